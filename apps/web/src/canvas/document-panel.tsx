@@ -7,12 +7,18 @@ import {
   setMaxActiveRuns,
   setName,
   setSchedule,
+  setSection,
 } from '../document/commands/index.ts'
 import { AfterField } from '../forms/after-field.tsx'
+import { DraftScope } from '../forms/drafts.tsx'
 import { FieldFrame } from '../forms/field-frame.tsx'
 import { readScalar, showValue } from '../forms/param-kind.ts'
+import { ParametersField } from '../forms/parameters-field.tsx'
+import { readJson, readTyped } from '../forms/read-typed.ts'
 import { SchedulingFields } from '../forms/scheduling-fields.tsx'
+import { NotifyField } from '../forms/section-fields.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
+import { useFaults } from '../forms/use-faults.ts'
 import { useEditor, useEditorState } from './editor-state.ts'
 import styles from './operator-panel.module.css'
 
@@ -29,6 +35,12 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
   const given = (key: Parameters<typeof readKey>[1]): JsonValue | undefined => readKey(document, key)
   const schedule = given('schedule')
+  const faults = useFaults(null)
+  const section = (key: 'parameters' | 'notify') => ({
+    value: document.data[key],
+    faults: faults.get(key),
+    onChange: (value: JsonValue | undefined) => editor.change((now) => setSection(now, key, value), key),
+  })
   return (
     <section className={styles['panel']} aria-label={t('dag.title')}>
       <header>
@@ -36,80 +48,96 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
         <p>{t('dag.counts', { operators: document.operators.size, edges: document.edges.length })}</p>
       </header>
       <fieldset disabled={isOff} className={styles['fields']}>
-        <FieldFrame label={t('dag.name')} description={t('dag.nameMore')}>
-          {(names) => (
-            <TypedInput<string>
-              {...names}
-              value={document.name ?? undefined}
-              placeholder={name ?? t('dag.unnamed')}
-              show={String}
-              fault=""
-              read={(text) => (text.trim() === '' ? undefined : text)}
-              onChange={(value) => editor.change((now) => setName(now, value), 'name')}
-            />
-          )}
-        </FieldFrame>
-        <FieldFrame label={t('dag.schedule')} description={t('dag.scheduleMore')}>
-          {(names) => (
-            <TypedInput<JsonValue>
-              {...names}
-              value={schedule}
-              placeholder={t('panel.noSchedule')}
-              show={showValue}
-              fault={t('form.notData')}
-              read={(text) => {
-                if (text.trim() === '') return undefined
-                if (!text.trim().startsWith('{')) return text
-                try {
-                  return JSON.parse(text) as JsonObject
-                } catch {
-                  return null
+        <DraftScope name="dag" isRoot>
+          <FieldFrame label={t('dag.name')} description={t('dag.nameMore')}>
+            {(names) => (
+              <TypedInput<string>
+                {...names}
+                value={document.name ?? undefined}
+                placeholder={name ?? t('dag.unnamed')}
+                show={String}
+                fault=""
+                read={(text) => (text.trim() === '' ? undefined : text)}
+                onChange={(value) => editor.change((now) => setName(now, value), 'name')}
+              />
+            )}
+          </FieldFrame>
+          <FieldFrame
+            label={t('dag.schedule')}
+            description={t('dag.scheduleMore')}
+            faults={faults.get('schedule')}
+          >
+            {(names) => (
+              <TypedInput<JsonValue>
+                {...names}
+                value={schedule}
+                placeholder={t('panel.noSchedule')}
+                show={showValue}
+                read={(text) => {
+                  if (text.trim() === '') return undefined
+                  return text.trim().startsWith('{') ? readJson(text) : text
+                }}
+                onChange={(value) =>
+                  editor.change(
+                    (now) => setSchedule(now, value as string | JsonObject | undefined),
+                    'schedule',
+                  )
                 }
-              }}
-              onChange={(value) =>
-                editor.change((now) => setSchedule(now, value as string | JsonObject | undefined), 'schedule')
-              }
-            />
-          )}
-        </FieldFrame>
-        <AfterField
-          schedule={schedule}
-          onChange={(after) => editor.change((now) => setAfter(now, after), 'after')}
-        />
-        <FieldFrame label={t('dag.timeout')} description={t('dag.timeoutMore')}>
-          {(names) => (
-            <TypedInput<JsonValue>
-              {...names}
-              value={given('timeout')}
-              placeholder={t('settings.noLimit')}
-              show={showValue}
-              fault=""
-              read={(text) => (text.trim() === '' ? undefined : readScalar(text, ['number']))}
-              onChange={(value) => editor.change((now) => setKey(now, 'timeout', value), 'timeout')}
-            />
-          )}
-        </FieldFrame>
-        <FieldFrame label={t('dag.maxRuns')} description={t('dag.maxRunsMore')}>
-          {(names) => (
-            <TypedInput<number>
-              {...names}
-              inputMode="numeric"
-              value={(given('max_active_runs') as number | undefined) ?? undefined}
-              placeholder={t('settings.noLimit')}
-              show={String}
-              fault={t('form.notANumber')}
-              read={(text) =>
-                text.trim() === '' ? undefined : /^[1-9]\d*$/.test(text.trim()) ? Number(text) : null
-              }
-              onChange={(value) => editor.change((now) => setMaxActiveRuns(now, value), 'max runs')}
-            />
-          )}
-        </FieldFrame>
-        <SchedulingFields
-          given={given}
-          otherwise={t('settings.notSet')}
-          onChange={(key, value) => editor.change((now) => setKey(now, key, value), key)}
-        />
+              />
+            )}
+          </FieldFrame>
+          <AfterField
+            schedule={schedule}
+            onChange={(after) => editor.change((now) => setAfter(now, after), 'after')}
+          />
+          <ParametersField {...section('parameters')} />
+          <FieldFrame
+            label={t('dag.timeout')}
+            description={t('dag.timeoutMore')}
+            faults={faults.get('timeout')}
+          >
+            {(names) => (
+              <TypedInput<JsonValue>
+                {...names}
+                value={given('timeout')}
+                placeholder={t('settings.noLimit')}
+                show={showValue}
+                fault=""
+                read={(text) => (text.trim() === '' ? undefined : readScalar(text, ['number']))}
+                onChange={(value) => editor.change((now) => setKey(now, 'timeout', value), 'timeout')}
+              />
+            )}
+          </FieldFrame>
+          <FieldFrame label={t('dag.maxRuns')} description={t('dag.maxRunsMore')}>
+            {(names) => (
+              <TypedInput<JsonValue>
+                {...names}
+                inputMode="numeric"
+                value={given('max_active_runs')}
+                placeholder={t('settings.noLimit')}
+                show={showValue}
+                fault={t('form.notANumber')}
+                read={(text) =>
+                  text.trim() === ''
+                    ? undefined
+                    : /^[1-9]\d*$/.test(text.trim())
+                      ? readTyped(text, ['integer'])
+                      : null
+                }
+                onChange={(value) =>
+                  editor.change((now) => setMaxActiveRuns(now, value as number | undefined), 'max runs')
+                }
+              />
+            )}
+          </FieldFrame>
+          <SchedulingFields
+            given={given}
+            faults={faults}
+            otherwise={t('settings.notSet')}
+            onChange={(key, value) => editor.change((now) => setKey(now, key, value), key)}
+          />
+          <NotifyField {...section('notify')} />
+        </DraftScope>
       </fieldset>
       <p className="hint">{t('dag.hint')}</p>
     </section>

@@ -68,6 +68,7 @@ export class DocumentSession {
   /** What waits for the text to be read. */
   #later: (() => void)[] = []
   #idle: (() => void)[] = []
+  #endedBursts = 0
 
   constructor(calls: TextCalls, now: () => number = Date.now) {
     this.#calls = calls
@@ -131,11 +132,22 @@ export class DocumentSession {
     const { document: before, history } = this.#state
     const after = command(before)
     if (after === before) return true
-    const next = record(history, { label, burst, at: this.#now(), before, after })
+    const next = record(history, {
+      label,
+      burst: burst && `${burst} ${this.#endedBursts}`,
+      at: this.#now(),
+      before,
+      after,
+    })
     const step = next.done.at(-1)?.id ?? 0
     this.#set({ document: after, history: next, isRewritten: false })
     this.#add({ kind: 'write', step, before, after })
     return true
+  }
+
+  /** Makes the next command a step of its own. Forms call this when the focus moves, so each cell of a row is undone alone. */
+  endBurst(): void {
+    this.#endedBursts += 1
   }
 
   /**

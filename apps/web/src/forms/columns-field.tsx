@@ -4,12 +4,12 @@ import { useTranslation } from 'react-i18next'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import type { ColumnChoice } from './columns-at.ts'
-import type { ControlNames } from './field-frame.tsx'
 import styles from './forms.module.css'
+import type { ValueInputProps } from './value-input.tsx'
 
 export interface ColumnsFieldProps {
   readonly label: string
-  readonly names: ControlNames
+  readonly names: ValueInputProps['names']
   /** Null: all, or none; the placeholder says which. */
   readonly value: readonly string[] | null
   readonly known: readonly ColumnChoice[] | null
@@ -53,7 +53,7 @@ export function ColumnsField({ label, names, value, known, placeholder, onChange
       <Button
         id={names.id}
         aria-labelledby={`${names['aria-labelledby']} ${names.id}`}
-        aria-describedby={names['aria-describedby']}
+        aria-describedby={names['aria-describedby'] ?? ''}
         onPress={() => setOpen(true)}
       >
         {value === null

@@ -1,16 +1,38 @@
+import type { JsonObject, JsonValue } from '@celeriac/core'
 import { CircleHelp, RotateCcw } from 'lucide-react'
-import { useId, type ReactNode } from 'react'
+import { useContext, useId, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
+import { EditorContext } from '../canvas/editor-state.ts'
 import { IconButton } from '../ui/button.tsx'
+import { DraftScope } from './drafts.tsx'
 import styles from './forms.module.css'
+import { shapeOf } from './value-shape.ts'
 
 /** A problem as a field shows it; its suggestion is one click away. */
 export interface FieldFault {
   readonly message: string
-  /** The place in the document. */
-  readonly path?: string
+  /** The keys and list positions that lead from the field to the faulty part. */
+  readonly below?: readonly string[]
+  /** The place inside a text of code, counted from 1. */
+  readonly position?: { readonly line: number; readonly column?: number } | undefined
   readonly isWarning?: boolean
   readonly fix?: { readonly label: string; readonly act: () => void } | null
+}
+
+/** The faults of one row or part, with their steps counted from there. */
+export const faultsBelow = (faults: readonly FieldFault[] | undefined, key: string): readonly FieldFault[] =>
+  (faults ?? []).flatMap(({ below = [], ...fault }) =>
+    below[0] === key ? [{ ...fault, below: below.slice(1) }] : [],
+  )
+
+/** The faults that no row of this value shows. */
+export function faultsOutsideRows(
+  faults: readonly FieldFault[] | undefined,
+  schema: JsonObject,
+  value: JsonValue | undefined,
+): readonly FieldFault[] | undefined {
+  if (typeof value !== 'object' || value === null || !['list', 'map'].includes(shapeOf(schema))) return faults
+  return faults?.filter(({ below: [key] = [] }) => key === undefined || !Object.keys(value).includes(key))
 }
 
 export interface FieldFrameProps {
@@ -38,9 +60,15 @@ export function FieldFrame(props: FieldFrameProps) {
   const { label, description, isRequired = false, onReset, actions, faults = [], children } = props
   const { t } = useTranslation('editor')
   const id = useId()
+  const editor = useContext(EditorContext)
   const isInvalid = faults.some(({ isWarning }) => isWarning !== true)
   return (
-    <div className={styles['field']} role="group" aria-labelledby={`${id}-label`}>
+    <div
+      className={styles['field']}
+      role="group"
+      aria-labelledby={`${id}-label`}
+      onFocus={() => editor?.session.endBurst()}
+    >
       <div className={styles['head']}>
         <label id={`${id}-label`} htmlFor={id}>
           {label}
@@ -59,12 +87,14 @@ export function FieldFrame(props: FieldFrameProps) {
           <IconButton icon={RotateCcw} label={t('form.reset', { name: label })} onPress={onReset} />
         )}
       </div>
-      {children({
-        id,
-        'aria-labelledby': `${id}-label`,
-        'aria-describedby': `${id}-more`,
-        'aria-invalid': isInvalid || undefined,
-      })}
+      <DraftScope name={label}>
+        {children({
+          id,
+          'aria-labelledby': `${id}-label`,
+          'aria-describedby': `${id}-more`,
+          'aria-invalid': isInvalid || undefined,
+        })}
+      </DraftScope>
       <div id={`${id}-more`}>
         <span className="unseen">{description}</span>
         <FaultLines faults={faults} />

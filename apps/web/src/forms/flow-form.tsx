@@ -1,19 +1,18 @@
-import type { JsonValue } from '@celeriac/core'
-import { useContext } from 'react'
-import { useTranslation } from 'react-i18next'
+import type { DagView } from '@celeriac/contracts/http'
+import type { JsonObject } from '@celeriac/core'
+import { useContext, type ReactNode } from 'react'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
 import type { FlowKind } from '../document/flow-operators.ts'
 import { textIn } from '../document/json.ts'
 import { ConnectionInput } from './connection-input.tsx'
-import type { ControlNames } from './field-frame.tsx'
 import styles from './forms.module.css'
-import { ListInput, MappingInput } from './list-input.tsx'
 import { ParamField } from './param-field.tsx'
 import type { ParamFormProps } from './param-form.tsx'
-import { isReference, showValue } from './param-kind.ts'
+import { isRequired, showValue } from './param-kind.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
-import { TypedInput } from './typed-input.tsx'
+import { TargetsInput } from './section-fields.tsx'
+import type { ValueInputProps } from './value-input.tsx'
 
 export interface FlowFormProps extends Pick<ParamFormProps, 'manifest' | 'params' | 'faults' | 'onChange'> {
   readonly flow: FlowKind
@@ -31,47 +30,31 @@ const fixedFields = new Set(['for', 'every', 'timezone', 'role', 'notify', 'dag'
 
 /** The form of a wait, a child run, a command or an HTTP call. Any name can be typed, since it may be set up later. */
 export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormProps) {
-  const { t, i18n } = useTranslation('editor')
   const references = useContext(ReferenceChoicesContext)
-  const targets = useRead(requests.listNotificationTargets(), { isOff: flow !== 'approval' }).data?.items
   const dags = useRead(requests.listDags({ limit: 200 }), { isOff: flow !== 'run' }).data?.items
   const child = useChildDag(flow === 'run' ? textIn(params['dag']) : null)
 
-  const controlOf = (name: string, title: string) => {
-    const value = params[name]
-    const change = (next: JsonValue | undefined): void => onChange(name, next)
-    const text = { value: value ?? undefined, show: showValue, fault: '', onChange: change }
-    const rows = { title, value, onChange: change }
-    const choose = (suggestions: readonly string[]) => (names: ControlNames) => (
-      <TypedInput<JsonValue>
+  const hintsFor = (name: string): JsonObject => {
+    if (name === 'timezone') return { examples: ['UTC', ...Intl.supportedValuesOf('timeZone')] }
+    if (name === 'dag') return { examples: dags?.map((dag) => dag.name) ?? [] }
+    if (name === 'output') return { examples: child?.operators.map(({ id }) => id) ?? [] }
+    if (flow === 'run' && name === 'parameters') return { properties: describeParameters(child) }
+    // These are sent as text, so a header such as `1.50` must stay as it is typed.
+    return (name === 'query' && flow === 'http') || name === 'headers'
+      ? { additionalProperties: { type: 'string' } }
+      : {}
+  }
+  const controls: Readonly<Record<string, (input: ValueInputProps) => ReactNode>> = {
+    connection: ({ names, value, onChange: change }) => (
+      <ConnectionInput
         {...names}
-        {...text}
-        suggestions={suggestions}
-        read={(given) => given || undefined}
+        value={value ?? undefined}
+        show={showValue}
+        kinds={connectionKinds[flow]}
+        onChange={change}
       />
-    )
-    if (name === 'connection')
-      return (names: ControlNames) => <ConnectionInput {...names} {...text} kinds={connectionKinds[flow]} />
-    if (name === 'timezone') return choose(['UTC', ...Intl.supportedValuesOf('timeZone')])
-    if (name === 'dag') return choose(dags?.map((dag) => dag.name) ?? [])
-    if (name === 'output') return choose(child?.operators.map(({ id }) => id) ?? [])
-    if (name === 'notify')
-      return (names: ControlNames) => (
-        <ListInput
-          {...rows}
-          names={names}
-          addLabel={t('form.addTarget')}
-          suggestions={targets?.map((target) => target.name) ?? []}
-        />
-      )
-    const isMapping = flow === 'run' ? name === 'parameters' : name === 'query' || name === 'headers'
-    if (!isMapping || isReference(value)) return undefined
-    const known = (child?.parameters ?? []).map((parameter) => ({
-      name: parameter.name,
-      type: parameter.type,
-      placeholder: showValue(parameter.default),
-    }))
-    return (names: ControlNames) => <MappingInput {...rows} names={names} known={known} />
+    ),
+    notify: (input) => <TargetsInput {...input} />,
   }
 
   return (
@@ -79,18 +62,30 @@ export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormP
       {Object.entries(manifest.params.properties).map(([name, spec]) => (
         <ReferenceChoicesContext key={name} value={fixedFields.has(name) ? null : references}>
           <ParamField
-            {...{ manifest, name, spec }}
+            name={name}
+            spec={{ ...spec, ...hintsFor(name) }}
+            isRequired={isRequired(manifest, name)}
             value={params[name]}
-            columns={null}
-            datasets={[]}
             faults={faults.get(name)}
-            control={controlOf(name, i18n.language === 'zh' ? showValue(spec['x-cn-title']) : spec.title)}
+            control={controls[name]}
             onChange={(value) => onChange(name, value)}
           />
         </ReferenceChoicesContext>
       ))}
     </div>
   )
+}
+
+/** A field for each parameter of the child DAG. */
+function describeParameters(child: DagView | undefined): JsonObject {
+  const fields = (child?.parameters ?? []).map(({ name, type, default: standard }): [string, JsonObject] => {
+    const json = type === 'list' ? 'array' : type === 'date' || type === 'datetime' ? 'string' : type
+    const items = { type: ['string', 'number', 'boolean'] }
+    const shape: JsonObject =
+      json === 'boolean' ? { type: ['boolean', 'string'], examples: [true, false] } : { type: json, items }
+    return [name, { ...shape, title: name, 'x-placeholder': showValue(standard) }]
+  })
+  return Object.fromEntries(fields)
 }
 
 /** Looks the name up in the list first, so that a half-typed name causes no failed request. */

@@ -5,10 +5,10 @@ import { useTranslation } from 'react-i18next'
 import type { OperatorSetting } from '../document/commands/index.ts'
 import type { Operator } from '../document/document.ts'
 import { isWait } from '../document/flow-operators.ts'
-import { isList } from '../document/json.ts'
 import { FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
-import { isReference, showValue } from './param-kind.ts'
+import { showValue } from './param-kind.ts'
+import { isReference, readJson, readTyped, Unreadable, type Reading } from './read-typed.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TypedInput } from './typed-input.tsx'
 
@@ -23,16 +23,11 @@ export interface SettingsFormProps {
   readonly onChange: (setting: OperatorSetting, value: JsonValue | undefined) => void
 }
 
-/** Reads a JSON list or a reference. Returns null for any other text. */
-function readList(text: string): JsonValue | undefined {
+/** Reads a JSON list or a reference. */
+function readList(text: string): Reading | undefined {
   if (text.trim() === '') return undefined
-  if (!text.trim().startsWith('[')) return isReference(text) ? text : null
-  try {
-    const list = JSON.parse(text) as JsonValue
-    return isList(list) ? list : null
-  } catch {
-    return null
-  }
+  if (text.trim().startsWith('[')) return readJson(text)
+  return isReference(text) ? text : new Unreadable('list')
 }
 
 export function ForEachFields({
@@ -58,7 +53,6 @@ export function ForEachFields({
               placeholder={t('settings.once')}
               value={details['for_each']}
               show={showValue}
-              fault={t('form.notAList')}
               read={readList}
               onChange={(value) => onChange('for_each', value)}
             />
@@ -76,7 +70,11 @@ export function ForEachFields({
               show={showValue}
               fault={t('form.notANumber')}
               read={(text) =>
-                text.trim() === '' ? undefined : /^[1-9]\d*$/.test(text.trim()) ? Number(text) : null
+                text.trim() === ''
+                  ? undefined
+                  : /^[1-9]\d*$/.test(text.trim())
+                    ? readTyped(text, ['integer'])
+                    : null
               }
               onChange={(value) => onChange('max_active', value)}
             />

@@ -1,45 +1,73 @@
-import type { AlgorithmManifest } from '@celeriac/dag'
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { useState } from 'react'
+import type { AlgorithmManifest } from '@celeriac/dag'
+import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import type { ColumnChoice } from './columns-at.ts'
-import type { FieldFault } from './field-frame.tsx'
+import { textIn } from '../document/json.ts'
+import { withHints } from './builtin-hints.ts'
 import styles from './forms.module.css'
 import { ParamField } from './param-field.tsx'
-import { groupParams } from './param-kind.ts'
+import { groupParams, isRequired } from './param-kind.ts'
+import { canPair, KeyPairs } from './rows/key-pairs.tsx'
+import type { FaultsByField } from './use-faults.ts'
 
 export interface ParamFormProps {
   readonly manifest: AlgorithmManifest
   readonly params: JsonObject
-  /** Those that arrive at the first input; null: not known. */
-  readonly columns: readonly ColumnChoice[] | null
   readonly datasets: readonly DatasetView[]
-  readonly faults: ReadonlyMap<string, readonly FieldFault[]>
-  readonly onChange: (name: string, value: JsonValue | undefined) => void
+  readonly faults: FaultsByField
+  /** Changes that name the same `field` are undone together. Default: the parameter's own name. */
+  readonly onChange: (name: string, value: JsonValue | undefined, field?: string) => void
 }
 
 /**
  * All parameters of an algorithm, made from its manifest. Give it the operator's id as key: fields keep their places while
  * one operator is edited, and are sorted anew for the next.
  */
-export function ParamForm({ manifest, params, columns, datasets, faults, onChange }: ParamFormProps) {
+export function ParamForm({ manifest: given, params, datasets, faults, onChange }: ParamFormProps) {
   const { t } = useTranslation('editor')
+  const manifest = useMemo(() => withHints(given), [given])
   const [groups] = useState(() => groupParams(manifest, params))
+  const specs = manifest.params.properties
+  // The two key lists of a join share one field, unless one of them is no plain list.
+  const partners = new Map(
+    Object.entries(specs).flatMap(([name, spec]) => {
+      const other = textIn(spec['x-paired-with'])
+      return other !== null && other in specs && canPair(params[name], params[other])
+        ? [[name, other] as const]
+        : []
+    }),
+  )
   const field = (name: string) => {
-    const spec = manifest.params.properties[name]
-    if (spec === undefined) return null
+    const spec = specs[name]
+    if (spec === undefined || [...partners.values()].includes(name)) return null
+    const shared = { name, datasets, isRequired: isRequired(manifest, name), value: params[name] }
+    const other = partners.get(name)
+    if (other === undefined)
+      return (
+        <ParamField
+          key={name}
+          {...shared}
+          spec={spec}
+          faults={faults.get(name)}
+          onChange={(value) => onChange(name, value)}
+          onChangeOther={onChange}
+        />
+      )
+    const changeBoth = (left: JsonValue | undefined, right?: JsonValue): void => {
+      onChange(name, left)
+      onChange(other, right, name)
+    }
     return (
       <ParamField
         key={name}
-        manifest={manifest}
-        name={name}
-        spec={spec}
-        value={params[name]}
-        columns={columns}
-        datasets={datasets}
-        faults={faults.get(name)}
-        onChange={(value) => onChange(name, value)}
+        {...shared}
+        spec={{ ...spec, 'x-columns': false, 'x-rows': true }}
+        faults={[...(faults.get(name) ?? []), ...(faults.get(other) ?? [])]}
+        control={(input) => (
+          <KeyPairs {...input} left={params[name]} right={params[other]} onChange={changeBoth} />
+        )}
+        onChange={(value) => changeBoth(value, value === undefined ? undefined : params[other])}
       />
     )
   }

@@ -1,79 +1,30 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
+import { isEqual, listIn } from '../document/json.ts'
+import { readTyped, Unreadable } from './read-typed.ts'
+import { shapeOf, type Shape } from './value-shape.ts'
 
-/** The kinds of fields that parameters are entered in. */
-export type ParamKind =
-  | 'dataset'
-  | 'column'
-  | 'columns'
-  | 'choice'
-  | 'choices'
-  | 'switch'
-  | 'number'
-  | 'text'
-  | 'texts'
-  /** The arguments of a program, each in a field of its own. */
-  | 'arguments'
-  /** Text of several lines, such as SQL or Python. */
-  | 'code'
-  /** One of several scalar types, as YAML would read it. */
-  | 'scalar'
-  /** Anything else, as JSON. */
-  | 'data'
-
-export const typesOf = ({ type }: ParamSpec): readonly string[] => (typeof type === 'string' ? [type] : type)
-
-const listIn = (value: JsonValue | undefined): readonly JsonValue[] | null =>
-  Array.isArray(value) ? value : null
-const objectIn = (value: JsonValue | undefined): JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as JsonObject) : {}
-
-export const itemTypesOf = (spec: ParamSpec): readonly string[] =>
-  [objectIn(spec['items'])['type'] ?? []].flat().map(showValue)
+/** The shape of a parameter's schema, or one of the controls that need to know the installation. `any` is a JSON box. */
+export type ParamKind = Shape | 'dataset' | 'columns' | 'trainer' | 'trainerParams'
 
 export function kindOf(spec: ParamSpec): ParamKind {
-  const types = typesOf(spec).filter((type) => type !== 'null')
-  const [only] = types.length === 1 ? types : []
-  const hasColumns = spec['x-columns'] === true
+  const shape = shapeOf(spec)
   if (spec['format'] === 'dataset-id') return 'dataset'
-  if (spec['x-arguments'] === true) return 'arguments'
-  if (spec['enum'] !== undefined) return 'choice'
-  if (types.includes('object')) return 'data'
-  if (only === 'array') {
-    const items = objectIn(spec['items'])
-    if (hasColumns) return 'columns'
-    if (items['type'] === 'object') return 'data'
-    return items['enum'] === undefined ? 'texts' : 'choices'
-  }
-  if (types.includes('array')) return 'data'
-  if (hasColumns && only === 'string') return 'column'
-  if (only === 'string' && spec['contentMediaType'] !== undefined) return 'code'
-  if (only === 'boolean') return 'switch'
-  if (only === 'integer' || only === 'number') return 'number'
-  return only === 'string' ? 'text' : 'scalar'
+  if (spec['x-algorithm'] === true) return 'trainer'
+  if (spec['x-params-of'] !== undefined) return 'trainerParams'
+  if (spec['x-arguments'] === true) return 'list'
+  // A JSON Schema is a document of its own, which rows would only obscure.
+  if (spec['x-json'] === true) return 'any'
+  return shape === 'scalars' && spec['x-columns'] === true ? 'columns' : shape
 }
 
-/** A reference to a value of the run may stand for a value of any type. */
-export const isReference = (value: JsonValue | undefined): boolean =>
-  typeof value === 'string' && value.includes('${{')
-
-export const choicesOf = (spec: ParamSpec): readonly JsonValue[] =>
-  listIn(spec['enum']) ?? listIn(objectIn(spec['items'])['enum']) ?? []
-
 export const isRequired = ({ params }: AlgorithmManifest, name: string): boolean =>
-  listIn(params['required'])?.includes(name) === true
+  listIn(params['required']).includes(name)
 
-export const sameValue = (a: JsonValue | undefined, b: JsonValue | undefined): boolean =>
-  a === b || (a !== undefined && b !== undefined && JSON.stringify(a) === JSON.stringify(b))
-
-/** What a person types, as YAML reads a plain scalar: `0.8` is a number, `true` a boolean, the rest text. */
+/** Reads a number where one of the types allows it. Any other text stays text, for validation to judge. */
 export function readScalar(text: string, types: readonly string[]): JsonValue {
-  const trimmed = text.trim()
-  if (types.includes('null') && (trimmed === 'null' || trimmed === '~')) return null
-  if (types.includes('boolean') && (trimmed === 'true' || trimmed === 'false')) return trimmed === 'true'
-  const isNumeric = types.includes('number') || types.includes('integer')
-  if (isNumeric && trimmed !== '' && Number.isFinite(Number(trimmed))) return Number(trimmed)
-  return text
+  const value = readTyped(text, types)
+  return value instanceof Unreadable ? text : value
 }
 
 export const showValue = (value: unknown): string =>
@@ -95,10 +46,10 @@ export function groupParams(manifest: AlgorithmManifest, given: JsonObject): Par
     .map(([name]) => name)
   const required = names.filter((name) => isRequired(manifest, name))
   const differs = (name: string): boolean =>
-    given[name] !== undefined && !sameValue(given[name], manifest.params.properties[name]?.['default'])
+    given[name] !== undefined && !isEqual(given[name], manifest.params.properties[name]?.['default'])
   const changed = names.filter((name) => !required.includes(name) && differs(name))
   const early = names
-    .slice(0, shownFirst)
+    .filter((name, at) => at < shownFirst || manifest.params.properties[name]?.['x-prominent'] === true)
     .filter((name) => !required.includes(name) && !changed.includes(name))
   const first = [...required, ...changed, ...early]
   const rest = names.filter((name) => !first.includes(name))

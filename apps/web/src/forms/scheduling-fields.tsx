@@ -3,6 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
+import { readTyped, type Reading } from './read-typed.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export const schedulingKeys = ['cache', 'pool', 'priority'] as const
@@ -19,7 +20,8 @@ export interface SchedulingFieldsProps {
 
 const readers = {
   pool: (text: string): string => text,
-  priority: (text: string): number | null => (/^(?:0|-?[1-9]\d*)$/.test(text) ? Number(text) : null),
+  priority: (text: string): Reading =>
+    /^(?:0|-?[1-9]\d*)$/.test(text) ? readTyped(text, ['integer']) : null,
 }
 
 /** The settings that a DAG has for all of its operators, and that each of them may have for itself. */

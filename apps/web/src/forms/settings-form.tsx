@@ -2,20 +2,31 @@ import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { needsNoWorker } from '../document/flow-operators.ts'
 import { objectIn } from '../document/json.ts'
+import { DraftScope } from './drafts.tsx'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { FailureFields, ForEachFields, type SettingsFormProps } from './outcome-fields.tsx'
 import { readScalar, showValue } from './param-kind.ts'
+import { readTyped } from './read-typed.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
+import { ResourcesField } from './section-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 
 /** When and how often an operator runs. */
-export function SettingsForm(props: SettingsFormProps) {
+export const SettingsForm = (props: SettingsFormProps) => (
+  <DraftScope key={props.operator.id} name={`settings ${props.operator.id}`} isRoot>
+    <SettingsFields {...props} />
+  </DraftScope>
+)
+
+function SettingsFields(props: SettingsFormProps) {
   const { operator, usualExecutor, faults, onChange } = props
   const { details, taskName, flow } = operator
   const { t } = useTranslation('editor')
   const { retries } = details
   const canRetry = flow === 'run' || !needsNoWorker(flow)
+  const canReserve =
+    taskName === null && !needsNoWorker(flow) && (details['executor'] ?? usualExecutor) !== 'dc'
   const given: JsonObject = typeof retries === 'number' ? { max: retries } : objectIn(retries)
   const setRetries = (name: string, value: JsonValue | undefined): void => {
     const next = Object.fromEntries(
@@ -44,7 +55,11 @@ export function SettingsForm(props: SettingsFormProps) {
               show={showValue}
               fault={t('form.notANumber')}
               read={(text) =>
-                text.trim() === '' ? undefined : /^\d+$/.test(text.trim()) ? Number(text) : null
+                text.trim() === ''
+                  ? undefined
+                  : /^\d+$/.test(text.trim())
+                    ? readTyped(text, ['integer'])
+                    : null
               }
               onChange={(value) => setRetries('max', value)}
             />
@@ -167,6 +182,13 @@ export function SettingsForm(props: SettingsFormProps) {
           otherwise={t('settings.asDag')}
           faults={faults}
           onChange={onChange}
+        />
+      )}
+      {(canReserve || 'resources' in details) && (
+        <ResourcesField
+          value={details['resources']}
+          faults={faults.get('resources')}
+          onChange={(value) => onChange('resources', value)}
         />
       )}
     </div>

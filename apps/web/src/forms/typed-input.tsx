@@ -1,60 +1,88 @@
-import { useContext, useState, type InputHTMLAttributes } from 'react'
+import { useContext, type ChangeEvent, type InputHTMLAttributes } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useDraft } from './drafts.tsx'
 import styles from './forms.module.css'
+import { Unreadable } from './read-typed.ts'
 import { completeReference, ReferenceChoicesContext } from './reference-choices.ts'
 
 export interface TypedInputProps<Value> extends Omit<
-  InputHTMLAttributes<HTMLInputElement>,
-  'value' | 'onChange' | 'className'
+  InputHTMLAttributes<HTMLElement>,
+  'value' | 'onChange' | 'onBlur' | 'className'
 > {
   readonly value: Value | undefined
   readonly show: (value: Value) => string
-  /** Null: the text is none. Undefined: nothing is given. */
-  readonly read: (text: string) => Value | null | undefined
+  /** Returns undefined if nothing is given. */
+  readonly read: (text: string) => Value | Unreadable | null | undefined
   readonly onChange: (value: Value | undefined) => void
-  /** Said while the text is none. */
-  readonly fault: string
-  readonly suggestions?: readonly string[]
+  /** The message for a text that `read` answers with null. Without it, null is a value. */
+  readonly fault?: string
+  readonly suggestions?: readonly string[] | undefined
+  /** Grows with its text. */
+  readonly isMultiline?: boolean
+}
+
+interface Typed<Value> {
+  readonly text: string
+  /** The value when the typing began. */
+  readonly start: Value | undefined
 }
 
 /**
- * Text that stands for a value. While one types it may stand for none (`1e-`): the field keeps it, the document its last
- * value. When the value changes elsewhere, by an undo for instance, the field follows.
+ * Text that stands for a value. An unreadable text stays in the field, and the document goes back to its value from before
+ * the typing, so it never holds the first digits of a refused number. The field follows changes made elsewhere, such as an
+ * undo.
  */
 export function TypedInput<Value>(props: TypedInputProps<Value>) {
-  const { value, show, read, onChange, fault, suggestions: usual, ...rest } = props
-  const shown = value === undefined ? '' : show(value)
-  const [typed, setTyped] = useState<string | null>(null)
-  const meant = typed === null ? undefined : read(typed)
-  const isOwn =
-    typed !== null && (meant === null || (meant === undefined ? shown === '' : show(meant) === shown))
+  const { value, show, read, onChange, fault, suggestions: usual, isMultiline = false, ...rest } = props
+  const { t } = useTranslation('forms')
+  const [draft, setDraft] = useDraft<Typed<Value>>(rest['aria-label'] ?? 'text')
+  const textOf = (given: Value | undefined): string => (given === undefined ? '' : show(given))
+  const interpret = ({ text, start }: Typed<Value>): { meant: Value | undefined; message?: string } => {
+    const meant = read(text)
+    if (meant instanceof Unreadable)
+      return { meant: start, message: t(`unreadable.${meant.reason}`, { text: meant.text }) }
+    return meant === null && fault !== undefined
+      ? { meant: start, message: fault }
+      : { meant: meant as Value }
+  }
+  const reading = draft === null ? null : interpret(draft)
+  const typed = reading !== null && textOf(reading.meant) === textOf(value) ? draft : null
+  const message = typed === null ? undefined : reading?.message
   const choices = useContext(ReferenceChoicesContext)
-  const suggestions = (isOwn && choices !== null ? completeReference(typed, choices) : null) ?? usual
-  const list = suggestions === undefined ? undefined : `${rest.id}-list`
+  const suggestions =
+    (typed !== null && choices !== null ? completeReference(typed.text, choices) : null) ?? usual
+  const list = suggestions === undefined || isMultiline ? undefined : `${rest.id}-list`
+  const text = typed?.text ?? textOf(value)
+  const control = {
+    ...rest,
+    className: styles['input'],
+    autoComplete: 'off',
+    spellCheck: false,
+    value: text,
+    'aria-invalid': message === undefined ? rest['aria-invalid'] : true,
+    onChange({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) {
+      const next = { text: target.value, start: typed === null ? value : typed.start }
+      const { meant } = interpret(next)
+      setDraft(next)
+      if (meant !== value) onChange(meant)
+    },
+    onBlur: () => message === undefined && setDraft(null),
+  }
   return (
     <>
-      <input
-        {...rest}
-        className={styles['input']}
-        list={list}
-        autoComplete="off"
-        spellCheck={false}
-        value={isOwn ? typed : shown}
-        aria-invalid={rest['aria-invalid'] ?? (isOwn && meant === null ? true : undefined)}
-        onChange={({ target }) => {
-          setTyped(target.value)
-          const next = read(target.value)
-          if (next !== null) onChange(next)
-        }}
-        onBlur={() => setTyped(null)}
-      />
-      {isOwn && meant === null && (
+      {isMultiline ? (
+        <textarea {...control} rows={Math.min(Math.max(text.split('\n').length, 2), 14)} />
+      ) : (
+        <input {...control} list={list} />
+      )}
+      {message !== undefined && (
         <p className={styles['fault']} role="alert">
-          {fault}
+          {t('unreadable.notApplied', { message })}
         </p>
       )}
-      {suggestions !== undefined && (
+      {list !== undefined && (
         <datalist id={list}>
-          {suggestions.slice(0, 500).map((each) => (
+          {suggestions?.slice(0, 500).map((each) => (
             <option key={each} value={each} />
           ))}
         </datalist>

@@ -69,6 +69,7 @@ export function StepCode({ dag, operator, whyNot, faults }: StepCodeProps) {
           text={tidyCode(typed) === code ? typed : code}
           onChange={whyNot === null ? type : undefined}
           failed={failed}
+          faults={faults}
           undoable={editor}
         />
       ) : (

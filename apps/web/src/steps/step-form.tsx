@@ -8,11 +8,13 @@ import { OperatorInputs } from '../canvas/operator-inputs.tsx'
 import panel from '../canvas/operator-panel.module.css'
 import type { Operator } from '../document/document.ts'
 import { isEqual, isList, listIn, objectIn, textIn, withKey } from '../document/json.ts'
-import { FaultLines, FieldFrame, type FieldFault } from '../forms/field-frame.tsx'
+import { withHints } from '../forms/builtin-hints.ts'
+import { FaultLines, faultsBelow, FieldFrame, type FieldFault } from '../forms/field-frame.tsx'
 import forms from '../forms/forms.module.css'
 import { ParamField } from '../forms/param-field.tsx'
 import type { ParamFormProps } from '../forms/param-form.tsx'
-import { showValue } from '../forms/param-kind.ts'
+import { isRequired, showValue } from '../forms/param-kind.ts'
+import { anyTypes } from '../forms/read-typed.ts'
 import { PortsField } from './ports-field.tsx'
 import { StepCode } from './step-code.tsx'
 
@@ -25,40 +27,27 @@ const shownWithCode = ['code', 'file', 'bundle']
 const shownApart = new Set([...shownWithCode, 'params', 'requirements', 'function', 'inputs', 'outputs'])
 
 /** The form of a Python step: its code, its values, and how it is called. */
-export function StepForm({ dag, operator, manifest, columns, datasets, faults, onChange }: StepFormProps) {
+export function StepForm({ dag, operator, manifest: declared, datasets, faults, onChange }: StepFormProps) {
   const { t } = useTranslation('editor')
   const { id, params } = operator
+  const manifest = withHints(declared)
   const whyOff = useEditorState((state) => state.readOnly ?? state.fault?.message ?? null)
   const maySubmitCode = useSession().data?.may_submit_code === true
   const whyNot = whyOff ?? (maySubmitCode ? null : t('step.mayNot'))
-  const shared = { columns, datasets }
   const field = (name: string) => {
     const spec = manifest.params.properties[name]
     const own = { name, value: params[name], faults: faults.get(name) }
-    return (
-      spec && (
-        <ParamField
-          key={name}
-          {...shared}
-          {...own}
-          manifest={manifest}
-          spec={spec}
-          onChange={(value) => onChange(name, value)}
-        />
-      )
-    )
+    return spec && <ParamField key={name} {...own} spec={spec} onChange={(value) => onChange(name, value)} />
   }
   const values = objectIn(params['params'])
   const described = describeValues(manifest, objectIn(params['schema']))
   const specs = Object.entries(described.params.properties)
-  // A value that the schema does not describe can be edited only as JSON.
-  const needsJson =
+  // A value that the schema does not describe has no field of its own, so all values get rows too.
+  const needsRows =
     specs.length === 0 ||
     Object.keys(values).some((name) => !Object.hasOwn(described.params.properties, name))
   const valueFaults = faults.get('params') ?? []
-  const faultsOf = (name: string) =>
-    valueFaults.filter(({ path }) => path?.replace(/\[\d+\]$/, '').endsWith(`.params.params.${name}`))
-  const placed = new Set(specs.flatMap(([name]) => faultsOf(name)))
+  const unplaced = valueFaults.filter(({ below = [] }) => !specs.some(([name]) => name === below[0]))
   return (
     <div className={panel['fields']}>
       <StepCode
@@ -72,20 +61,16 @@ export function StepForm({ dag, operator, manifest, columns, datasets, faults, o
         {specs.map(([name, spec]) => (
           <ParamField
             key={name}
-            {...shared}
-            manifest={described}
+            datasets={datasets}
+            isRequired={isRequired(described, name)}
             name={name}
             spec={spec}
             value={values[name]}
-            faults={faultsOf(name)}
+            faults={faultsBelow(valueFaults, name)}
             onChange={(value) => onChange('params', withKey(values, name, value))}
           />
         ))}
-        {needsJson ? (
-          field('params')
-        ) : (
-          <FaultLines faults={valueFaults.filter((fault) => !placed.has(fault))} />
-        )}
+        {needsRows ? field('params') : <FaultLines faults={unplaced} />}
         <fieldset disabled={!maySubmitCode} className={panel['fields']}>
           <RequirementsField
             value={params['requirements']}
@@ -104,13 +89,11 @@ export function StepForm({ dag, operator, manifest, columns, datasets, faults, o
   )
 }
 
-const anyType = ['string', 'number', 'boolean', 'array', 'object', 'null']
-
 /** A manifest whose parameters are those of the step's `schema`, so that they get the usual fields. */
 function describeValues(manifest: AlgorithmManifest, schema: JsonObject): AlgorithmManifest {
   const specs = Object.entries(objectIn(schema['properties'])).map(([name, written]): [string, ParamSpec] => {
     const spec = objectIn(written)
-    const type = isList(spec['type']) ? spec['type'].map(showValue) : (textIn(spec['type']) ?? anyType)
+    const type = isList(spec['type']) ? spec['type'].map(showValue) : (textIn(spec['type']) ?? anyTypes)
     return [
       name,
       { ...spec, type, title: textIn(spec['title']) ?? name, description: textIn(spec['description']) ?? '' },

@@ -20,6 +20,7 @@ import {
   highlightActiveLineGutter,
   keymap,
   lineNumbers,
+  placeholder,
 } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
 
@@ -36,6 +37,11 @@ export interface TextEditorOptions {
   readonly label: string
   readonly text: string
   readonly isReadOnly?: boolean
+  /** Leaves out the gutters and the highlight of the active line, for a narrow form. */
+  readonly isCompact?: boolean | undefined
+  /** False: Tab moves the focus on instead of indenting. */
+  readonly keepsTab?: boolean
+  readonly placeholder?: string | undefined
   readonly onType: (text: string) => void
   /** The cursor was moved by the person who types. */
   readonly onPlace?: (offset: number) => void
@@ -47,6 +53,8 @@ export interface TextEditor {
   setText(text: string): void
   setMarks(marks: readonly TextMark[]): void
   setReadOnly(isReadOnly: boolean): void
+  /** Types a text at the cursor, and takes the focus. */
+  insert(text: string): void
   /** Puts the cursor there, and the place into view. */
   show(from: number, isFocused?: boolean): void
   end(): void
@@ -91,6 +99,10 @@ const look = EditorView.theme({
     backgroundColor: 'var(--accent)',
     color: 'var(--accent-text)',
   },
+  '.cm-placeholder': { color: 'var(--muted)' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul': { fontFamily: 'var(--mono)', maxHeight: '16em' },
+  '.cm-tooltip.cm-tooltip-autocomplete > ul > li': { padding: '4px 8px' },
+  '.cm-completionDetail': { marginLeft: '1.5em', fontStyle: 'normal', fontSize: '12px' },
   '.cm-foldPlaceholder': { backgroundColor: 'var(--hover)', border: '0', color: 'var(--muted)' },
 })
 
@@ -112,13 +124,18 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
       doc: text,
       extensions: [
         EditorView.cspNonce.of(nonce),
-        lineNumbers(),
-        foldGutter(),
-        codeFolding(),
-        lintGutter(),
+        options.isCompact === true
+          ? []
+          : [
+              lineNumbers(),
+              foldGutter(),
+              codeFolding(),
+              lintGutter(),
+              highlightActiveLine(),
+              highlightActiveLineGutter(),
+            ],
+        options.placeholder === undefined ? [] : placeholder(options.placeholder),
         drawSelection(),
-        highlightActiveLine(),
-        highlightActiveLineGutter(),
         highlightSelectionMatches(),
         bracketMatching(),
         closeBrackets(),
@@ -141,7 +158,7 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
           ...searchKeymap,
           ...foldKeymap,
           ...defaultKeymap,
-          indentWithTab,
+          ...(options.keepsTab === false ? [] : [indentWithTab]),
         ]),
         EditorView.updateListener.of(({ docChanged, selectionSet, transactions, state }) => {
           if (transactions.some((transaction) => transaction.annotation(fromOutside) === true)) return
@@ -182,6 +199,10 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
       view.dispatch(setDiagnostics(view.state, diagnostics))
     },
     setReadOnly: (isOff) => view.dispatch({ effects: writing.reconfigure(writable(isOff)) }),
+    insert(inserted) {
+      if (!view.state.readOnly) view.dispatch(view.state.replaceSelection(inserted))
+      view.focus()
+    },
     show(from, isFocused = false) {
       const { length } = view.state.doc
       const anchor = Math.min(from, length)

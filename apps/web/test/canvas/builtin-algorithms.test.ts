@@ -1,9 +1,8 @@
-/** The palette and the forms with the manifests that are shipped, however many there are. */
+/** The palette with the manifests that are shipped, however many there are. */
 import { algorithmCategories } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
-import { kindOf } from '../../src/forms/param-kind.ts'
 
 const algorithms = new Map(catalog.all().map((manifest) => [manifest.algo_name, manifest]))
 const found = (search: string): string[] => findEntries(algorithms, { search }).map(idOfEntry)
@@ -26,16 +25,3 @@ test.each([
   ['woe', 'binning'],
   ['sql', 'sql'],
 ])('the first hit for "%s" is %s', (search, name) => expect(found(search)[0]).toBe(`algo_local_${name}`))
-
-test.each([
-  ['filter', 'expression', 'code'],
-  ['filter', 'conditions', 'data'],
-  ['derive', 'expressions', 'data'],
-  ['group_by', 'aggregates', 'data'],
-  ['date_parts', 'parts', 'choices'],
-  ['binning', 'y_col', 'column'],
-  ['pca', 'n_components', 'number'],
-  ['tfidf', 'stop_words', 'texts'],
-])('the form of %s takes %s as %s', (name, param, kind) =>
-  expect(kindOf(catalog.get(`algo_local_${name}`)!.params.properties[param]!)).toBe(kind),
-)

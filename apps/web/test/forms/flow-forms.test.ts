@@ -84,7 +84,7 @@ test('an approval offers the notification targets', () => {
 test.each<JsonObject>([{ distinct: '${{ operators.b.flag }}' }, { column: '${{ item }}' }])(
   'a typed field shows the reference in %j',
   (params) => {
-    const props = { ...propsOf({ algo_name: 'values', params }), columns: null, datasets: [] }
+    const props = { ...propsOf({ algo_name: 'values', params }), datasets: [] }
     expect(values(draw(createElement(ParamForm, props)))).toEqual(Object.values(params))
   },
 )

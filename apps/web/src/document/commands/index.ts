@@ -12,6 +12,7 @@ export {
   setMaxActiveRuns,
   setName,
   setSchedule,
+  setSection,
   viewOf,
 } from './set-document.ts'
 export { type OperatorSetting, setParam, setSetting } from './set-params.ts'

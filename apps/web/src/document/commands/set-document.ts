@@ -19,6 +19,22 @@ export function setKey(document: DagDocument, key: DocumentKey, value: JsonValue
   return withData(document, isNewName ? { name: value, ...data } : withKey(data, key, value))
 }
 
+/** `parameters` and `notify` are read only at the top. A new one is written above `dag`, where it is seen first. */
+export function setSection(
+  document: DagDocument,
+  key: 'parameters' | 'notify',
+  value: JsonValue | undefined,
+): DagDocument {
+  const { data } = document
+  if (value === undefined || Object.hasOwn(data, key)) return withData(document, withKey(data, key, value))
+  const entries = Object.entries(data)
+  const at = entries.findIndex(([name]) => name === 'dag')
+  return withData(
+    document,
+    Object.fromEntries(entries.toSpliced(at < 0 ? entries.length : at, 0, [key, value])),
+  )
+}
+
 /** Undefined takes it out. */
 export const setName = (document: DagDocument, name: string | undefined): DagDocument =>
   setKey(document, 'name', name)

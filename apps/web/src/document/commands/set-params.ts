@@ -37,6 +37,7 @@ export type OperatorSetting =
   | 'priority'
   | 'executor'
   | 'platform'
+  | 'resources'
   | 'cn_name'
   | 'algo_name'
   | 'task'

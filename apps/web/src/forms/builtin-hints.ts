@@ -1,0 +1,34 @@
+/**
+ * What the forms know about built-in algorithms beyond their manifests. The hints stay out of the manifests, where
+ * `x-columns` also changes how features are chosen.
+ */
+import type { JsonObject } from '@celeriac/core'
+import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
+
+/** `x-key` and `x-value` name the two headings of a map, below `fields` in the texts. */
+const columnTo = (value: string): JsonObject => ({ 'x-columns': true, 'x-value': value })
+const rename = { ...columnTo('newName'), 'x-key': 'oldName' }
+const prominent = { 'x-prominent': true }
+
+const hints: readonly (readonly [RegExp, JsonObject])[] = [
+  [/^(?:cast|read_file)\.types$/, columnTo('type')],
+  [/^(?:select_columns|read_file)\.rename$/, rename],
+  [/^select_columns\.order$/, { 'x-rows': true, items: { type: 'string', 'x-columns': true } }],
+  [/^group_by\.aggregates$/, columnTo('functions')],
+  [/^binning\.edges$/, columnTo('edges')],
+  [/^fill_missing\.strategies$/, columnTo('strategy')],
+  [/^label_encode\.template$/, columnTo('values')],
+  [/^model_\w+\.class_weight$/, { 'x-key': 'label', 'x-value': 'weight' }],
+  [/^python\.schema$/, { 'x-json': true }],
+  [/^join\.keys$/, { 'x-paired-with': 'right_keys' }],
+  [/^param_search\.(?:method|trials|metric)$/, prominent],
+]
+
+export function withHints(manifest: AlgorithmManifest): AlgorithmManifest {
+  const algorithm = manifest.algo_name.replace(/^algo_(?:local|dc)_/, '')
+  const specs = Object.entries(manifest.params.properties).map(([name, spec]): [string, ParamSpec] => [
+    name,
+    { ...spec, ...hints.find(([place]) => place.test(`${algorithm}.${name}`))?.[1] },
+  ])
+  return { ...manifest, params: { ...manifest.params, properties: Object.fromEntries(specs) } }
+}

@@ -1,0 +1,102 @@
+import type { DatasetView } from '@celeriac/contracts/http'
+import type { JsonValue } from '@celeriac/core'
+import { isPythonStep, type AlgorithmManifest } from '@celeriac/dag'
+import { useMemo } from 'react'
+import { useAlgorithms } from '../api/algorithms.ts'
+import { requests } from '../api/client.ts'
+import { useRead } from '../api/queries.ts'
+import { useEditor, useEditorState } from '../canvas/editor-state.ts'
+import { OperatorInputs } from '../canvas/operator-inputs.tsx'
+import panel from '../canvas/operator-panel.module.css'
+import { useTitles } from '../canvas/titles.ts'
+import { setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
+import type { Operator } from '../document/document.ts'
+import { usePreviewed } from '../preview/preview-state.ts'
+import { StepForm } from '../steps/step-form.tsx'
+import { columnsAt } from './columns-at.ts'
+import { DraftScope } from './drafts.tsx'
+import { FlowForm } from './flow-form.tsx'
+import { FormScopeContext, type FormScope } from './form-scope.ts'
+import { ParamForm } from './param-form.tsx'
+import { showValue } from './param-kind.ts'
+import { referenceChoices, ReferenceChoicesContext } from './reference-choices.ts'
+import { TaskForm } from './task-form.tsx'
+import type { FaultsByField } from './use-faults.ts'
+
+export interface OperatorFormProps {
+  readonly dag: string | null
+  readonly operator: Operator
+  /** With its parameters under the names that this operator uses. */
+  readonly manifest: AlgorithmManifest | undefined
+  readonly faults: FaultsByField
+}
+
+const noDatasets: readonly DatasetView[] = []
+
+/** The parameters of an operator of any kind. Give it the operator's id as key. */
+export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormProps) {
+  const editor = useEditor()
+  const datasets = useRead(requests.listDatasets({ limit: 200 })).data?.items ?? noDatasets
+  const scope = useScope(operator, manifest, datasets)
+  const { id, algoName, taskName, flow, params } = operator
+  const changeSetting = (setting: OperatorSetting, value: JsonValue | undefined): void =>
+    editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
+  const onChange = (name: string, value: JsonValue | undefined, field = name): void =>
+    editor.change((now) => setParam(now, { id, name, value }), `${id} ${field}`)
+  const shared = { faults, onChange }
+  return (
+    <DraftScope name={`operator ${id}`} isRoot>
+      <FormScopeContext value={scope}>
+        <ReferenceChoicesContext value={() => referenceChoices(editor.store.getState().document, id)}>
+          {manifest !== undefined && isPythonStep(algoName) ? (
+            <StepForm {...shared} {...{ dag, operator, manifest, datasets }} />
+          ) : (
+            <fieldset disabled={scope.isOff} className={panel['fields']}>
+              {manifest !== undefined && manifest.inputs.length > 0 && (
+                <OperatorInputs operator={id} manifest={manifest} />
+              )}
+              {taskName !== null && <TaskForm {...{ operator, faults }} onChange={changeSetting} />}
+              {flow !== null && manifest !== undefined && (
+                <FlowForm {...shared} {...{ flow, manifest, params }} />
+              )}
+              {taskName === null && flow === null && manifest !== undefined && (
+                <ParamForm
+                  key={`${algoName} ${Object.keys(manifest.params.properties).join()}`}
+                  {...shared}
+                  {...{ manifest, params, datasets }}
+                />
+              )}
+            </fieldset>
+          )}
+        </ReferenceChoicesContext>
+      </FormScopeContext>
+    </DraftScope>
+  )
+}
+
+function useScope(
+  { id, params }: Operator,
+  manifest: AlgorithmManifest | undefined,
+  datasets: readonly DatasetView[],
+): FormScope {
+  const titles = useTitles()
+  const algorithms = useAlgorithms()
+  const previewed = usePreviewed()
+  const document = useEditorState((state) => state.document)
+  const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
+  return useMemo(() => {
+    const inputs = (manifest?.inputs ?? []).map(({ name, index }) => {
+      const edge = document.edges.find(({ target, targetPort }) => target === id && targetPort === index)
+      return {
+        name,
+        source: edge === undefined ? null : titles.operator(edge.source),
+        columns:
+          edge === undefined ? null : columnsAt({ document, algorithms, datasets, previewed }, id, index),
+      }
+    })
+    const own = datasets.find(
+      (dataset) => String(dataset.id) === showValue(params['dataset'] ?? params['data_id']),
+    )
+    return { inputs, columns: own?.columns ?? inputs[0]?.columns ?? null, params, algorithms, isOff }
+  }, [id, params, manifest, document, algorithms, datasets, previewed, titles, isOff])
+}

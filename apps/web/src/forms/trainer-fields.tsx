@@ -1,0 +1,103 @@
+import type { JsonValue } from '@celeriac/core'
+import { createAlgorithmCatalog } from '@celeriac/dag'
+import { useContext, useMemo } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useAlgorithmName } from '../api/algorithms.ts'
+import { isList, isObject, objectIn, textIn } from '../document/json.ts'
+import { ChoiceSelect } from './choice-inputs.tsx'
+import { FaultLines } from './field-frame.tsx'
+import { FormScopeContext } from './form-scope.ts'
+import styles from './forms.module.css'
+import { showValue } from './param-kind.ts'
+import { MapRows } from './rows/map-rows.tsx'
+import {
+  countCombinations,
+  isOutOfBounds,
+  isTrainer,
+  searchedSchema,
+  showBounds,
+  trainerParam,
+  tunableParams,
+} from './trainer-schemas.ts'
+import { renderValue, type ValueInputProps } from './value-input.tsx'
+import { titleIn } from './value-shape.ts'
+
+/** The local trainers of this installation, custom ones included. */
+export function TrainerSelect({ names, value, onChange }: ValueInputProps) {
+  const { algorithms } = useContext(FormScopeContext)
+  const nameOf = useAlgorithmName()
+  const catalog = useMemo(() => createAlgorithmCatalog([...algorithms.values()]), [algorithms])
+  const chosen = catalog.get(textIn(value) ?? '')
+  const choices = catalog
+    .all()
+    .filter((manifest) => manifest === chosen || (isTrainer(manifest) && !manifest.hidden))
+    .map((manifest) => ({
+      value: manifest === chosen ? showValue(value) : catalog.plainName(manifest.algo_name),
+      label: nameOf(manifest),
+    }))
+    .toSorted((a, b) => a.label.localeCompare(b.label))
+  return <ChoiceSelect {...{ names, value, choices, onChange }} />
+}
+
+interface TrainerParamsProps extends ValueInputProps {
+  /** Sets another parameter of the operator. */
+  readonly onChangeOther?: ((name: string, value: JsonValue) => void) | undefined
+}
+
+/** Rows of a trainer's parameters: with one value each, or for a search with the values to try. */
+export function TrainerParams({ onChangeOther, ...props }: TrainerParamsProps) {
+  const { schema, value } = props
+  const { t, i18n } = useTranslation('forms')
+  const { algorithms, params } = useContext(FormScopeContext)
+  const trainer = algorithms.get(textIn(params[showValue(schema['x-params-of'])]) ?? '')
+  const isSearch = objectIn(schema['additionalProperties'])['anyOf'] !== undefined
+  const titles = { values: t('search.values'), range: t('search.range') }
+  const schemaFor = (key: string) => {
+    const spec = trainerParam(trainer, key)
+    return isSearch ? searchedSchema(spec ?? {}, titles) : (spec ?? {})
+  }
+  const noteFor = (key: string, given: JsonValue) => {
+    const spec = trainerParam(trainer, key)
+    if (spec === undefined) return null
+    const values = isList(given) ? given : isObject(given) ? [given['min'], given['max']] : [given]
+    const bounds = showBounds(spec)
+    const outside = values.find((each) => isOutOfBounds(spec, each))
+    const standard = spec['default'] == null ? '' : t('search.default', { value: showValue(spec['default']) })
+    return (
+      <>
+        <p className={styles['note']}>{[spec.description, bounds, standard].filter(Boolean).join(' · ')}</p>
+        {outside !== undefined && (
+          <FaultLines faults={[{ message: t('search.outside', { value: showValue(outside), bounds }) }]} />
+        )}
+      </>
+    )
+  }
+  const keys =
+    trainer &&
+    tunableParams(trainer, isSearch).map(([name, spec]) => ({
+      value: name,
+      label: `${titleIn(spec, i18n.language)} (${name})`,
+    }))
+  const space = objectIn(value)
+  const isGrid = isSearch && (params['method'] ?? 'grid') === 'grid' && Object.keys(space).length > 0
+  const count = countCombinations(space)
+  const useRandom = { label: t('search.useRandom'), act: () => onChangeOther?.('method', 'random') }
+  return (
+    <>
+      {trainer === undefined && <p className={styles['note']}>{t('search.noTrainer')}</p>}
+      <MapRows
+        {...props}
+        {...{ keys, schemaFor, noteFor, renderValue }}
+        schema={{ 'x-key': 'parameter', 'x-value': isSearch ? 'values' : 'value' }}
+      />
+      {isGrid && count !== null && (
+        <p className={styles['note']} role="status">
+          {t('search.combinations', { number: count })}
+        </p>
+      )}
+      {isGrid && Object.values(space).some(isObject) && (
+        <FaultLines faults={[{ message: t('search.needsRandom'), fix: useRandom }]} />
+      )}
+    </>
+  )
+}

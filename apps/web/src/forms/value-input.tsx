@@ -1,0 +1,138 @@
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import { useContext, useState, type ReactNode } from 'react'
+import { useTranslation } from 'react-i18next'
+import { isList, listIn, objectIn, textIn } from '../document/json.ts'
+import { ChoiceSelect, ChoiceToggles } from './choice-inputs.tsx'
+import { CodeField } from './code/code-field.tsx'
+import type { ControlNames, FieldFault } from './field-frame.tsx'
+import { FormScopeContext } from './form-scope.ts'
+import styles from './forms.module.css'
+import { showValue } from './param-kind.ts'
+import { anyTypes, readItems, readTyped, showItems, showTyped } from './read-typed.ts'
+import { EitherInput } from './rows/either-input.tsx'
+import { ListRows } from './rows/list-rows.tsx'
+import { MapRows } from './rows/map-rows.tsx'
+import { RecordFields } from './rows/record-fields.tsx'
+import { TypedInput } from './typed-input.tsx'
+import { canShow, enumOf, shapeOf, typesIn } from './value-shape.ts'
+
+export interface ValueInputProps {
+  readonly schema: JsonObject
+  /** Names the control, and prefixes the names of its parts. */
+  readonly label: string
+  /** The prefix for the names of a record's fields. Default: `label`. */
+  readonly rowLabel?: string
+  readonly names: Partial<ControlNames> & { readonly id: string; readonly 'aria-label'?: string }
+  readonly value: JsonValue | undefined
+  /** The caller shows the messages. The control uses them for its rows and to mark places in code. */
+  readonly faults?: readonly FieldFault[] | undefined
+  /** Called with undefined when the control is emptied. */
+  readonly onChange: (value: JsonValue | undefined) => void
+  /** Draws a nested value. Row editors get it passed, so that they need not import this module. */
+  readonly renderValue?: (props: ValueInputProps) => ReactNode
+}
+
+export type NestingProps = ValueInputProps & Required<Pick<ValueInputProps, 'renderValue'>>
+
+export const renderValue = (props: ValueInputProps): ReactNode => <ValueInput {...props} />
+
+/** The control for a value of any schema. A value that the control cannot show is edited as text. */
+export function ValueInput(props: ValueInputProps) {
+  const { schema, names, value, onChange } = props
+  // A text that starts to fit must not be replaced by another control while somebody types in it.
+  const [isTyping, setTyping] = useState(false)
+  if (!isTyping && canShow(schema, value)) return <ShapedInput {...props} renderValue={renderValue} />
+  return (
+    <div className={styles['cell']} onFocus={() => setTyping(true)} onBlur={() => setTyping(false)}>
+      <TypedInput<JsonValue>
+        {...names}
+        {...{ value, onChange }}
+        show={(given) => showTyped(given, anyTypes)}
+        read={(text) => (text === '' ? undefined : readTyped(text, anyTypes))}
+      />
+    </div>
+  )
+}
+
+function ShapedInput(props: NestingProps) {
+  const { schema, names, value, onChange } = props
+  const { t } = useTranslation('editor')
+  const { t: own } = useTranslation('forms')
+  const { columns } = useContext(FormScopeContext)
+  const standard = schema['default']
+  const placeholder = textIn(schema['x-placeholder']) ?? (standard === null ? t('form.automatic') : undefined)
+  switch (shapeOf(schema)) {
+    case 'choice':
+      return (
+        <ChoiceSelect
+          {...{ names, value, standard, onChange }}
+          choices={enumOf(schema).map((choice) => ({ value: choice }))}
+        />
+      )
+    case 'choices':
+      return (
+        <ChoiceToggles {...props} choices={enumOf(objectIn(schema['items']))} value={value ?? standard} />
+      )
+    case 'switch':
+      return (
+        <label className={styles['switch']} data-default={value === undefined || undefined}>
+          <input
+            {...names}
+            type="checkbox"
+            checked={(value ?? standard) === true}
+            onChange={({ target }) => onChange(target.checked)}
+          />
+          {t((value ?? standard) === true ? 'form.yes' : 'form.no')}
+        </label>
+      )
+    case 'scalar':
+    case 'any': {
+      const types = typesIn(schema)
+      const examples = [schema, ...listIn(schema['anyOf']).map(objectIn)]
+        .flatMap((each) => listIn(each['examples'] ?? each['enum']))
+        .map(showValue)
+      const suggestions = schema['x-columns'] === true ? columns?.map(({ name }) => name) : examples
+      return (
+        <TypedInput<JsonValue>
+          {...names}
+          {...{ value, onChange }}
+          placeholder={placeholder ?? showValue(standard)}
+          inputMode={types.includes('string') ? undefined : 'decimal'}
+          suggestions={suggestions?.length === 0 ? undefined : suggestions}
+          show={(given) =>
+            given === null && standard === null && types.length < 3 ? '' : showTyped(given, types)
+          }
+          read={(text) =>
+            (types.includes('string') ? text : text.trim()) === '' ? undefined : readTyped(text, types)
+          }
+        />
+      )
+    }
+    case 'scalars': {
+      const types = typesIn(objectIn(schema['items']))
+      return (
+        <TypedInput<JsonValue>
+          {...names}
+          {...{ value, onChange }}
+          placeholder={
+            isList(standard) && standard.length > 0
+              ? showItems(standard, types)
+              : (textIn(schema['x-placeholder']) ?? own('rows.commas'))
+          }
+          show={(given) => showItems(listIn(given), types)}
+          read={(text) => (text.trim() === '' ? undefined : readItems(text, types))}
+        />
+      )
+    }
+    case 'code':
+      return <CodeField {...props} />
+    case 'list':
+      return <ListRows {...props} />
+    case 'map':
+      return <MapRows {...props} />
+    case 'record':
+      return <RecordFields {...props} />
+    case 'either':
+      return <EitherInput {...props} />
+  }
+}
