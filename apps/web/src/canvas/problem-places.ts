@@ -19,8 +19,11 @@ export function wordAt(text: string, offset: number): { readonly from: number; r
 }
 
 /** A suggestion stands for what is written at the place of the problem. */
-export function withSuggestion(text: string, { line, column, suggestion }: ProblemView): string | null {
+export function withSuggestion(text: string, problem: ProblemView): string | null {
+  const { line, column, suggestion, position } = problem
   if (line === null || column === null || suggestion === null) return null
   const { from, to } = wordAt(text, offsetOf(text, line, column))
-  return text.slice(0, from) + suggestion + text.slice(to)
+  // Within SQL a name ends at any sign, as in `sum(amont)`.
+  const name = position === undefined ? null : /^[\p{L}\p{N}_]+/u.exec(text.slice(from, to))
+  return text.slice(0, from) + suggestion + text.slice(name === null ? to : from + name[0].length)
 }

@@ -1,7 +1,9 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts/http'
 import { useEffect } from 'react'
 import { api } from '../../api/client.ts'
+import { useMay } from '../../api/session.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
+import { createPreviewer } from '../../preview/previewer.ts'
 
 /** After the last change. */
 const pauseMs = 400
@@ -11,21 +13,27 @@ export const validate = (text: string, signal?: AbortSignal): Promise<Validation
 
 /**
  * Says what is wrong with the document: at once what the page finds by itself, soon after the last change what the server
- * finds, which knows the data sets too. One question at a time, and only the latest answer counts.
+ * finds, and then what a preview on a sample of rows finds. One question at a time, and only the latest answer counts.
  *
  * On opening there is no typing to wait for: the server is asked at once, and the page checks only if no answer comes.
  */
 export function useValidation(editor: Editor): void {
+  const mayPreview = useMay('editor')
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
     let isAsking = false
     let isChecked = false
     let isOver = false
+    let shown: { readonly text: string; readonly problems: readonly ProblemView[] } | null = null
+    const previewer = createPreviewer(editor, () => shown && show(shown.text, shown.problems))
+    const decline = (code: string): void => previewer.decline({ kind: 'unchecked', code, message: '' })
     const show = (text: string, problems: readonly ProblemView[]): void => {
+      const { typedText, document } = editor.store.getState()
+      if (isOver || typedText !== text) return
+      shown = { text, problems }
       // Nothing has been done yet: that is no error.
       const isEmpty = text.trim() === ''
-      if (!isOver && editor.store.getState().typedText === text)
-        editor.set({ problems: isEmpty ? [] : problems })
+      editor.set({ problems: isEmpty ? [] : [...problems, ...previewer.problemsOf({ text, document })] })
     }
     const check = (text: string): void => {
       isChecked = true
@@ -33,31 +41,38 @@ export function useValidation(editor: Editor): void {
     }
     const ask = async (): Promise<void> => {
       const { text } = editor.store.getState()
-      if (isAsking || text === null || text.trim() === '') return
+      if (isAsking || text === null) return
+      if (text.trim() === '') return previewer.decline({ kind: 'empty' })
       isAsking = true
-      try {
-        show(text, (await validate(text)).problems)
-      } catch {
-        // Without the server what the page found by itself stays.
-        if (!isChecked && !isOver) check(text)
-      }
+      // Without the server what the page found by itself stays.
+      const answer = await validate(text).catch(() => null)
       isAsking = false
-      if (!isOver && editor.store.getState().text !== text) later()
+      const { text: present, document } = editor.store.getState()
+      if (isOver) return
+      if (answer !== null) show(text, answer.problems)
+      else if (!isChecked) check(text)
+      if (present !== text) later()
+      else if (answer === null) decline('unreachable')
+      else if (!answer.valid) decline('invalid')
+      else if (mayPreview) previewer.offer({ text, document })
+      else decline('role')
     }
     const later = (): void => {
       clearTimeout(timer)
       timer = setTimeout(() => void ask(), pauseMs)
     }
     void ask()
-    const end = editor.store.subscribe((state, previous) => {
-      if (state.text === previous.text || state.text === null) return
-      check(state.text)
+    const end = editor.store.subscribe(({ text, document }, previous) => {
+      if (text === previous.text || text === null) return
+      previewer.noteChange({ text, document })
+      check(text)
       later()
     })
     return () => {
       isOver = true
       clearTimeout(timer)
+      previewer.stop()
       end()
     }
-  }, [editor])
+  }, [editor, mayPreview])
 }
