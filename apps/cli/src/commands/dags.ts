@@ -9,10 +9,12 @@ import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { submitDocument } from '../steps/submit-document.ts'
+import { addHistoryCommands } from './dag-history.ts'
 import { shellWord } from './new-file.ts'
 import { withPage, type PageFlags, paramOption, poolOption, priorityOption, wholeNumber } from './options.ts'
 import { selectionOf, withSelection } from './selection-options.ts'
 import { showSubmittedRun, type SubmitFlags } from './runs.ts'
+import { tagOption } from './tag-option.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
@@ -29,7 +31,7 @@ export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const dags = program
     .command('dags')
-    .description('registered DAGs: list, show, versions, pull, register, run')
+    .description('registered DAGs: list, show, grid, versions, pull, register, run, rerun, cancel')
 
   withPage(withServer(dags.command('list')))
     .description('list DAGs with their newest version, newest first')
@@ -122,6 +124,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .addOption(paramOption())
     .addOption(poolOption())
     .addOption(priorityOption())
+    .addOption(tagOption())
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .action(async (name: string, flags: VersionFlags & SubmitFlags) => {
       const client = await connect(flags)
@@ -135,6 +138,8 @@ export const dagCommands: AddCommands = (program, cli) => {
       const submitted = await client.runDag(name, { ...body, pool, priority }, { idempotencyKey })
       await showSubmittedRun(client, submitted, cli, flags)
     })
+
+  addHistoryCommands(dags, cli)
 }
 
 const dagTable = (dags: readonly DagSummaryView[], io: Io): string =>

@@ -21,6 +21,15 @@ export async function holdSchedule(api: Harness): Promise<void> {
 
 export const scheduleRouteCases = (notJson: NonNullable<RouteCase['bad']>): Record<string, RouteCase> => ({
   listSchedules: { good: () => ({ path: '/api/v1/schedules?limit=1', status: 200 }) },
+  getDagGrid: { good: () => ({ path: '/api/v1/dags/world/grid?limit=5', status: 200 }) },
+  changeRuns: {
+    good: ({ runId }) => ({
+      path: '/api/v1/run-changes',
+      status: 200,
+      options: json(JSON.stringify({ action: 'rerun', runs: [runId] })),
+    }),
+    bad: [...notJson, ['no runs', 400, json('{"action":"cancel","runs":[]}')]],
+  },
   createSchedule: {
     good: () => ({
       path: '/api/v1/schedules',

@@ -9,9 +9,10 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
+import { gridRunSchema } from './dag-grid.ts'
 import { operatorKindSchema } from './operator-flow.ts'
 import { declaredParametersField } from './run-context.ts'
-import { changedSchedulesField, documentScheduleField } from './schedules.ts'
+import { changedSchedulesField, documentScheduleField, scheduleSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
 /** A DAG document inside JSON, for clients that cannot send YAML. */
@@ -115,6 +116,11 @@ export const listedDagSchema = named(
       .nullable()
       .default(null)
       .describe('The latest run of any version; null if the DAG has not run yet.'),
+    recent_runs: z
+      .array(gridRunSchema)
+      .optional()
+      .describe('With `recent`: the latest due time first, without trial runs.'),
+    schedules: z.array(scheduleSchema).optional().describe('With `recent`: the schedules that start it.'),
   }),
 )
 export type ListedDagView = z.output<typeof listedDagSchema>
@@ -122,6 +128,7 @@ export const dagPageSchema = pageSchema('DagPage', listedDagSchema)
 export const dagVersionPageSchema = pageSchema('DagVersionPage', dagSummarySchema)
 export const dagsQuerySchema = pageQuerySchema.extend({
   search: textSchema(200).optional().describe('Only DAGs whose name contains this text, ignoring case.'),
+  recent: countSchema(1, 50).optional().describe('Add this many runs of each DAG, and its schedules.'),
 })
 /** Of registrations. */
 export const baseVersionField = countSchema(0)
@@ -201,6 +208,7 @@ export const validationSchema = named(
     name: z.string().nullable(),
     operator_count: z.number().int(),
     problems: z.array(problemSchema),
+    parameters: declaredParametersField,
   }),
 )
 export type ValidationView = z.output<typeof validationSchema>

@@ -168,6 +168,7 @@ export const scheduleSchema = named(
       '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after: previous`; or `{after: [sources]}`.',
     ),
     target: jsonObjectSchema.describe('`{dag, …}` or `{task, …}`.'),
+    dag_name: z.string().optional().describe('Present if the target names a registered DAG by its id.'),
     catch_up: scheduleSettingFields.catch_up,
     catch_up_limit: scheduleSettingFields.catch_up_limit,
     overlap: scheduleSettingFields.overlap,

@@ -12,6 +12,44 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
       sorts: 'twice the limit',
     },
   ],
+  listGridRuns: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.listGridRuns({ dagId, limit: 20 }),
+      sorts: 'twice the limit',
+    },
+  ],
+  listRecentRuns: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.listRecentRuns({ dagIds: [dagId], limit: 20 }),
+      sorts: 'twice the limit',
+    },
+  ],
+  findGridRuns: [
+    { what: 'one', run: (store: Store) => store.findGridRuns([runId]), sorts: 'the runs of one due time' },
+  ],
+  findGridCells: [
+    {
+      what: 'of one run',
+      run: (store: Store) => store.findGridCells([runId]),
+      sorts: 'the tasks of one run',
+    },
+  ],
+  listOperatorIds: [
+    { what: 'of one version', run: (store: Store) => store.listOperatorIds({ dagId, version: 1 }) },
+  ],
+  findBackfillProgress: [
+    {
+      what: 'of one DAG',
+      run: (store: Store) => store.findBackfillProgress(dagId),
+      sorts: 'open runs of one DAG',
+    },
+  ],
+  listSchedulesOfDags: [
+    { what: 'of one DAG', run: (store: Store) => store.listSchedulesOfDags([dagId]), sorts: 'its schedules' },
+  ],
+  findDagNames: [{ what: 'one', run: (store: Store) => store.findDagNames([dagId]) }],
   listOpenBackfillRuns: [
     {
       what: 'of one DAG',

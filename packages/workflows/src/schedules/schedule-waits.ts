@@ -18,13 +18,21 @@ export async function loadScheduleViews(
   schedules: readonly ScheduleRecord[],
   store: Store,
 ): Promise<(schedule: ScheduleRecord) => ScheduleView> {
-  const [failed, waits] = await Promise.all([
+  const dagOf = ({ target }: ScheduleRecord): string =>
+    target.kind === 'dag' ? target.dag.toLowerCase() : ''
+  const [failed, waits, dagNames] = await Promise.all([
     store.findFailedFirings(schedules.map(({ id }) => id)),
     store.findScheduleWaits(schedules.flatMap(({ id, spec }) => (spec['after'] === undefined ? [] : [id]))),
+    store.findDagNames(schedules.map(dagOf)),
   ])
   return (schedule) => {
     const wait = waits.get(schedule.id)
-    return { ...scheduleView(schedule, failed.get(schedule.id)), ...(wait && waitView(schedule, wait)) }
+    const dagName = dagNames.get(dagOf(schedule))
+    return {
+      ...scheduleView(schedule, failed.get(schedule.id)),
+      ...(dagName !== undefined && { dag_name: dagName }),
+      ...(wait && waitView(schedule, wait)),
+    }
   }
 }
 

@@ -1,0 +1,118 @@
+/** The commands that work on many runs of one DAG. */
+import { requests, type Client } from '@celeriac/client'
+import { maxChangedRuns, type ChangedRunsView, type ChangedRunView } from '@celeriac/contracts/http'
+import { runStates, type RunState } from '@celeriac/core'
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { usageFault } from '../cli-fault.ts'
+import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
+import { connect } from '../client/connect.ts'
+import { gridLines, runChangeLines } from '../output/grid-lines.ts'
+import { withPage, type PageFlags } from './options.ts'
+
+interface RangeFlags extends RemoteFlags {
+  readonly from?: string
+  readonly until?: string
+  readonly state?: RunState
+  readonly drafts?: boolean
+}
+
+interface ChangeFlags extends RangeFlags {
+  readonly all?: boolean
+  readonly plan?: boolean
+  readonly newest?: boolean
+  readonly superseded?: boolean
+}
+
+/** Small requests stay far below the time limit of the server. */
+const runsPerRequest = 25
+
+function instant(text: string): string {
+  const isIso = /^\d{4}-\d\d-\d\d(T.+(Z|[+-]\d\d:\d\d))?$/.test(text) && !Number.isNaN(Date.parse(text))
+  // JavaScript reads February 30 as a day in March.
+  if (isIso && new Date(text.slice(0, 10)).toISOString().startsWith(text.slice(0, 10)))
+    return new Date(text).toISOString()
+  throw new InvalidArgumentError('expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z')
+}
+
+const withRange = (command: Command): Command =>
+  withServer(command)
+    .argument('<dag>', 'name or id of the DAG')
+    .option('--from <time>', 'only runs due at or after this time, or this day in UTC', instant)
+    .option('--until <time>', 'only runs due before this time, or before this day in UTC', instant)
+    .option('--drafts', 'include trial runs')
+
+const withChange = (command: Command): Command =>
+  withRange(command)
+    .option('--all', 'every matching run; required without --from and --until')
+    .option('--plan', 'dry run: show what would happen to each run')
+
+const stateOption = (description: string, states: readonly RunState[]): Option =>
+  new Option('--state <state>', description).choices(states)
+
+export function addHistoryCommands(dags: Command, cli: Cli): void {
+  withPage(withRange(dags.command('grid')))
+    .description('show the runs of a DAG by due time, with the state of each operator')
+    .addOption(stateOption('only runs in this state', runStates))
+    .action(async (dag: string, flags: RangeFlags & PageFlags) => {
+      const { limit, cursor, state, from, until, drafts } = flags
+      const grid = await (await connect(flags)).getDagGrid(dag, { limit, cursor, state, from, until, drafts })
+      printResult(cli.io, flags, grid, () => gridLines(grid, cli.io))
+    })
+
+  withChange(dags.command('rerun'))
+    .description('rerun the failed runs of a DAG, from the earliest due time on')
+    .addOption(stateOption('which runs to rerun (default: failed)', ['failed', 'cancelled']))
+    .option('--newest', 'replace runs of older versions with new runs of the newest version')
+    .option('--superseded', 'also rerun runs whose due time has a later run')
+    .action((dag: string, flags: ChangeFlags) => change('rerun', dag, [flags.state ?? 'failed'], flags, cli))
+
+  withChange(dags.command('cancel'))
+    .description('cancel the unfinished runs of a DAG')
+    .addOption(stateOption('which runs to cancel (default: both)', ['queued', 'running']))
+    .action((dag: string, flags: ChangeFlags) =>
+      change('cancel', dag, flags.state === undefined ? ['queued', 'running'] : [flags.state], flags, cli),
+    )
+}
+
+async function change(
+  action: ChangedRunsView['action'],
+  dag: string,
+  states: readonly RunState[],
+  flags: ChangeFlags,
+  { io, end }: Cli,
+): Promise<void> {
+  const { all, from, until, plan = false, newest, superseded } = flags
+  if (all !== true && !plan && from === undefined && until === undefined)
+    throw usageFault('choose the runs with --from and --until, or pass --all')
+  const client = await connect(flags)
+  const runs = await findRuns(client, dag, states, flags)
+  const send = async (ids: readonly string[], isPlan: boolean): Promise<ChangedRunView[]> =>
+    (await client.changeRuns({ action, runs: ids, newest, superseded, dry_run: isPlan })).items
+  // The plan sees all runs together, and puts them in order.
+  const planned = runs.length === 0 ? [] : await send(runs, true)
+  const wanted = planned.filter(({ outcome }) => outcome !== 'skipped').map(({ run_id: id }) => id)
+  const done = new Map<string, ChangedRunView>()
+  for (let at = 0; !plan && at < wanted.length; at += runsPerRequest) {
+    for (const item of await send(wanted.slice(at, at + runsPerRequest), false)) done.set(item.run_id, item)
+    if (done.size < wanted.length) io.err(`${done.size} of ${wanted.length} runs`)
+  }
+  const view = { action, dry_run: plan, items: planned.map((item) => done.get(item.run_id) ?? item) }
+  printResult(io, flags, view, () => runChangeLines(view, io))
+  if (view.items.some(({ outcome }) => outcome === 'refused')) end('runFailed')
+}
+
+async function findRuns(
+  client: Client,
+  dag: string,
+  state: readonly RunState[],
+  { from, until, drafts }: RangeFlags,
+): Promise<string[]> {
+  const query = { state, from, until, drafts, limit: 200, cells_since: new Date().toISOString() }
+  const ids: string[] = []
+  for await (const { id } of client.paginate(requests.getDagGrid(dag, query)))
+    if (ids.push(id) > maxChangedRuns)
+      throw usageFault(
+        `more than ${maxChangedRuns} runs match; choose a shorter range with --from and --until`,
+      )
+  return ids
+}

@@ -1,0 +1,46 @@
+import {
+  changeRunsBodySchema,
+  dagGridQuerySchema,
+  dagGridSchema,
+  changedRunsSchema,
+} from '@celeriac/contracts'
+import { jsonBody } from '@celeriac/runtime/http'
+import { changeRuns, readDagGrid, runChangesAudit, type ChangeRunsDeps } from '@celeriac/workflows'
+import { nameOf } from '../http/caller.ts'
+import { dagParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+
+export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/dags/{id}/grid',
+    operationId: 'getDagGrid',
+    tag: 'dags',
+    summary: 'The runs of a DAG by due time, with the state and duration of each operator.',
+    access: 'viewer',
+    params: dagParams,
+    query: dagGridQuerySchema,
+    answers: { 200: { description: 'A page of the grid', schema: dagGridSchema } },
+    errors: ['NOT_FOUND_DAG'],
+    handle: async ({ params, query }, { store }) => ({
+      status: 200,
+      body: await readDagGrid(params.id, query, store),
+    }),
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/run-changes',
+    operationId: 'changeRuns',
+    tag: 'runs',
+    summary: 'Reruns or cancels many runs, and reports the outcome for each.',
+    access: 'editor',
+    audit: runChangesAudit,
+    body: jsonBody(changeRunsBodySchema),
+    answers: { 200: { description: 'The outcomes, or the planned outcomes', schema: changedRunsSchema } },
+    errors: [],
+    takesWork: true,
+    async handle({ body, caller }, deps) {
+      return { status: 200, body: await changeRuns({ ...body, caller, submittedBy: nameOf(caller) }, deps) }
+    },
+  }),
+]

@@ -1,0 +1,133 @@
+/** Reruns or cancels many runs. One that fails does not stop the others, and each gets its own outcome. */
+import type { ChangeRunsBody, ChangedRunsView, ChangedRunView } from '@celeriac/contracts'
+import {
+  backfillPoolChoice,
+  isAppError,
+  type CodeRole,
+  type DagVersionRecord,
+  type Grant,
+  type GridRun,
+  type JsonObject,
+} from '@celeriac/core'
+import { derivedId, isoOf } from '@celeriac/runtime'
+import type { BackfillDeps } from '../backfill/backfill.ts'
+import { findDag } from '../dags/register-document.ts'
+import { refuseImportRerun } from '../models/import-model.ts'
+import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
+import { inputsOf, submitRun } from '../runs/submit-run.ts'
+import { planChanges, type PlannedChange } from './plan-changes.ts'
+
+export type ChangeRunsDeps = BackfillDeps & { readonly codeRole: CodeRole }
+
+export interface ChangeRunsRequest extends ChangeRunsBody {
+  readonly caller: Grant | null
+  readonly submittedBy: string
+}
+
+/** Each change waits for the engine. If that is slow, the request answers in time and names the runs that are left. */
+const timeLimitMs = 25_000
+/** The default of a backfill. */
+const activeReplacements = 4
+
+export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDeps): Promise<ChangedRunsView> {
+  const ids = [...new Set(request.runs.map((id) => id.toLowerCase()))]
+  const runs = await deps.store.findGridRuns(ids)
+  const dags = new Map<string, DagVersionRecord>()
+  for (const { dagId } of runs)
+    if (!dags.has(dagId)) dags.set(dagId, await findDag({ idOrName: dagId }, deps))
+  const isOutdated = ({ dagId, dagVersion }: GridRun): boolean => dags.get(dagId)?.version !== dagVersion
+  const shared = { ...request, backfillId: deps.newId(), deadlineAt: deps.clock.now() + timeLimitMs }
+  const items: ChangedRunView[] = []
+  // One at a time, because runs are admitted in the order in which they return to the queue.
+  for (const change of planChanges(runs, request, isOutdated)) {
+    const { run, ...decision } = change
+    const dag = dags.get(run.dagId) as DagVersionRecord
+    const done = decision.outcome === 'skipped' ? {} : await apply(change, dag, shared, deps).catch(refusalOf)
+    items.push({
+      run_id: run.id,
+      dag_name: dag.name,
+      at: isoOf(run.at),
+      is_outdated: isOutdated(run),
+      ...decision,
+      ...done,
+    })
+  }
+  const known = new Set(runs.map(({ id }) => id))
+  for (const id of ids.filter((each) => !known.has(each)))
+    items.push({ run_id: id, dag_name: null, at: null, is_outdated: false, ...refusalOf(runNotFound(id)) })
+  return { action: request.action, dry_run: request.dry_run, items }
+}
+
+type SharedRequest = ChangeRunsRequest & { readonly backfillId: string; readonly deadlineAt: number }
+type Result = Partial<Pick<ChangedRunView, 'outcome' | 'reason' | 'other_run_id'>>
+
+async function apply(
+  { run, outcome }: PlannedChange,
+  dag: DagVersionRecord,
+  request: SharedRequest,
+  deps: ChangeRunsDeps,
+): Promise<Result> {
+  if (!request.dry_run && deps.clock.now() > request.deadlineAt)
+    return { outcome: 'refused', reason: 'time_limit' }
+  if (outcome !== 'cancelled') await refuseImportRerun(run.id, request.caller, deps)
+  if (outcome === 'replaced') return replace(run, dag, request, deps)
+  if (request.dry_run) return {}
+  if (outcome === 'cancelled') await requestCancel(run.id, deps)
+  else await requestRerun({ runId: run.id, from: 'failed', only: false }, deps)
+  return {}
+}
+
+/**
+ * Starts the newest version with the times and values of the run. A scheduled run is replaced by a backfill run, so that
+ * old due times run in order, a few at a time, and leave the served models alone.
+ */
+async function replace(
+  run: GridRun,
+  dag: DagVersionRecord,
+  request: SharedRequest,
+  deps: ChangeRunsDeps,
+): Promise<Result> {
+  // With a derived id, a repeated request finds the run that the first one made.
+  const runId = derivedId(`${run.id} ${dag.version}`, dag.dagId)
+  if ((await deps.store.findRunHead(runId)) !== null)
+    return { outcome: 'skipped', reason: 'superseded', other_run_id: runId }
+  const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
+  const values = Object.entries(run.context?.parameters ?? {})
+  const parameters = Object.fromEntries(
+    values.filter(([name, value]) => declared.has(name) && value !== null),
+  )
+  const inputs = await inputsOf(runId, { dag, parameters, times: run.context ?? undefined }, deps)
+  if (request.dry_run) return {}
+  const { pool, priority } = (await deps.store.findRunHead(run.id)) ?? {}
+  const turn =
+    run.trigger === 'hand' || run.context === null
+      ? { pool, priority }
+      : { ...backfillPoolChoice(dag.plan), backfillLimit: activeReplacements, backfillId: request.backfillId }
+  const { submittedBy } = request
+  await submitRun(
+    { runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true, ...turn },
+    deps,
+  )
+  return { other_run_id: runId }
+}
+
+function refusalOf(error: unknown): Pick<ChangedRunView, 'outcome' | 'error'> {
+  if (!isAppError(error)) throw error
+  const [problem] = (error.details['problems'] ?? []) as readonly { readonly message: string }[]
+  return { outcome: 'refused', error: { code: error.code, message: problem?.message ?? error.message } }
+}
+
+type Answer = Readonly<Record<string, unknown>>
+
+/** The audit log gets one entry per request, with the ids of the changed runs by outcome. */
+export const runChangesAudit = {
+  action: 'run.change_many',
+  isChange: ({ dry_run: isPlan }: Answer): boolean => isPlan !== true,
+  target: (_params: Answer, { action }: Answer): unknown => action,
+  details(answer: Answer): JsonObject {
+    const changed: Record<string, string[]> = {}
+    for (const { outcome, run_id: id } of (answer as ChangedRunsView).items)
+      if (outcome !== 'skipped' && outcome !== 'refused') (changed[outcome] ??= []).push(id)
+    return changed
+  },
+} as const
