@@ -1,7 +1,7 @@
 /** What a person does in the editor of the console, and what came of it. */
-import type { DagView } from '@celeriac/contracts/http'
+import type { DagView, RunView } from '@celeriac/contracts/http'
 import type { Locator, Page } from 'playwright-core'
-import type { ApiClient } from './api-client.ts'
+import { finalStates, type ApiClient } from './api-client.ts'
 
 /** An operator on the canvas, by the title that it shows. */
 export const operatorNamed = (page: Page, title: string): Locator =>
@@ -34,4 +34,28 @@ export function edgesOf({ document, operators }: DagView): readonly string[] {
       ),
     )
     .toSorted()
+}
+
+/** Publishes the open draft through its dialog. A new DAG needs a name. */
+export async function publish(page: Page, version: number, name?: string): Promise<void> {
+  await page.getByRole('button', { name: 'Publish', exact: true }).click()
+  const dialog = page.getByRole('dialog', { name: /^Publish/ })
+  if (name !== undefined) await dialog.getByRole('textbox', { name: 'Name' }).fill(name)
+  await dialog.getByRole('button', { name: 'Publish', exact: true }).click()
+  await page.getByText(`published as v${version}`).waitFor()
+  await dialog.waitFor({ state: 'detached' })
+}
+
+/** Does what starts a trial, and returns that run once the editor shows that it has ended. */
+export async function runTrial(page: Page, api: ApiClient, start: () => Promise<unknown>): Promise<RunView> {
+  const [answer] = await Promise.all([
+    page.waitForResponse((each) => each.status() === 202 && new URL(each.url()).pathname === '/api/v1/runs'),
+    start(),
+  ])
+  const { id } = (await answer.json()) as { id: string }
+  const run = await api.waitFor(id, finalStates)
+  const status = page.getByRole('group', { name: 'Last trial' })
+  await status.locator(`a[href$="${id}"]`).waitFor()
+  await status.getByText(run.state, { exact: true }).waitFor()
+  return api.json('GET', `/api/v1/runs/${id}`)
 }

@@ -2,9 +2,16 @@
 import { creditDocument, dataSet } from '@celeriac/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { edgesOf, newestOf, operatorNamed, portOf, registerDag } from '../../support/editor.ts'
+import {
+  edgesOf,
+  newestOf,
+  operatorNamed,
+  portOf,
+  publish,
+  registerDag,
+  runTrial,
+} from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 let platform: Platform
@@ -39,16 +46,13 @@ const openNew = async (): Promise<Console> => {
   return console
 }
 
-/** The page has gone to the run: it succeeds, and what was saved is the sample DAG. */
-async function succeeds(page: Page, name: string): Promise<void> {
-  await page.waitForURL(/\/runs\/[^/]+$/)
-  const { state } = await platform.api.waitFor(new URL(page.url()).pathname.split('/').at(-1)!, finalStates)
-  expect(state).toBe('succeeded')
-  await page.getByRole('main').getByText('succeeded').first().waitFor()
+/** The trial succeeds, and what was published is the sample DAG. */
+async function succeeds(page: Page, name: string, start: () => Promise<void>): Promise<void> {
+  expect((await runTrial(page, platform.api, start)).state).toBe('succeeded')
   expect(edgesOf(await newestOf(platform.api, name))).toEqual(expected)
 }
 
-test('a DAG is built with the mouse, saved and run, and its model is promoted and asked', async () => {
+test('a DAG is built with the mouse, published and run, and its model is promoted and asked', async () => {
   const console = await openNew()
   const { page } = console
   const palette = page.getByRole('region', { name: 'Operators', exact: true })
@@ -86,26 +90,20 @@ test('a DAG is built with the mouse, saved and run, and its model is promoted an
   await page.getByRole('button', { name: 'No problems' }).waitFor()
   expect(await console.findings()).toEqual([])
 
-  await page.getByRole('button', { name: 'Save', exact: true }).click()
-  const naming = page.getByRole('dialog', { name: 'Name the DAG' })
-  await naming.getByRole('textbox', { name: 'Name' }).fill('by-mouse')
-  await naming.getByRole('button', { name: 'Save' }).click()
-  await page.getByText('saved as v1').waitFor()
+  await publish(page, 1, 'by-mouse')
   await page.waitForURL((url) => url.pathname !== '/dags/new')
   // The document has an address of its own, and still its history.
   await page.getByRole('button', { name: /^Undo/, disabled: false }).waitFor()
-  await page.getByRole('button', { name: 'Run', exact: true }).click()
-  await succeeds(page, 'by-mouse')
+  await succeeds(page, 'by-mouse', () => page.getByRole('button', { name: 'Run draft' }).click())
   expect(await console.findings()).toEqual([])
 
   // The sample DAG deploys nothing, so it gets one operator more.
-  await page.goBack()
   await operatorNamed(page, 'Logistic regression (binary)').click()
   await palette.getByRole('button', { name: 'Deploy model', exact: true }).dblclick()
   await page.getByRole('textbox', { name: 'Model name' }).fill('credit')
-  await page.getByRole('button', { name: 'Save', exact: true }).click()
-  await page.getByText('saved as v2').waitFor()
-  await page.getByRole('button', { name: 'Run', exact: true }).click()
+  await publish(page, 2)
+  await console.goto('/dags')
+  await page.getByRole('button', { name: 'Run by-mouse' }).click()
   await page.waitForURL(/\/runs\/[^/]+$/)
   await expect.poll(async () => (await platform.api.request('GET', '/api/v1/models/credit')).status).toBe(200)
   await console.goto('/models/credit')
@@ -126,7 +124,7 @@ test('a DAG is built with the mouse, saved and run, and its model is promoted an
   await console.close()
 })
 
-test('a DAG is built with the keyboard, saved and run', async () => {
+test('a DAG is built with the keyboard, published and run', async () => {
   const console = await openNew()
   const { page } = console
   const { keyboard } = page
@@ -180,14 +178,13 @@ test('a DAG is built with the keyboard, saved and run', async () => {
   expect(await console.findings()).toEqual([])
 
   await keyboard.press('Control+s')
-  await page.getByRole('dialog', { name: 'Name the DAG' }).getByRole('textbox').and(focused).waitFor()
+  await page.getByRole('dialog', { name: 'Publish a new DAG' }).getByRole('textbox').and(focused).waitFor()
   await keyboard.type('by-keyboard')
   await keyboard.press('Enter')
-  await page.getByText('saved as v1').waitFor()
+  await page.getByText('published as v1').waitFor()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await page.waitForURL((url) => url.pathname !== '/dags/new')
-  await keyboard.press('Control+Enter')
-  await succeeds(page, 'by-keyboard')
+  await succeeds(page, 'by-keyboard', () => keyboard.press('Control+Enter'))
   expect(await console.findings()).toEqual([])
   await console.close()
 })

@@ -3,7 +3,7 @@ import { creditDocument, dataSet } from '@celeriac/testkit'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { newestOf, operatorNamed, registerDag } from '../../support/editor.ts'
+import { newestOf, operatorNamed, publish, registerDag } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 let platform: Platform
@@ -36,9 +36,8 @@ const trees = (page: Page) => page.getByRole('textbox', { name: 'Trees' })
 async function setTrees(page: Page, count: string): Promise<void> {
   await operatorNamed(page, 'GBDT').click()
   await trees(page).fill(count)
-  await page.getByText('draft', { exact: true }).waitFor()
+  await page.getByText('draft, not published', { exact: true }).waitFor()
 }
-const save = (page: Page): Promise<void> => page.getByRole('button', { name: 'Save', exact: true }).click()
 
 /** How many documents this browser keeps that are on no server. */
 const keptDrafts = (page: Page): Promise<number> =>
@@ -55,7 +54,7 @@ const keptDrafts = (page: Page): Promise<number> =>
     }
   })`)
 
-test('an unsaved change survives a reload, and is saved with the settings made after it', async () => {
+test('an unsaved change survives a reload, and is published with the settings made after it', async () => {
   const { id } = await registerDag(platform.api, 'reloaded', creditDocument())
   const console = await open(id)
   const { page } = console
@@ -69,8 +68,7 @@ test('an unsaved change survives a reload, and is saved with the settings made a
   await page.getByRole('tab', { name: 'Settings' }).click()
   await page.getByRole('combobox', { name: 'Executor' }).selectOption('dc')
   await page.getByRole('textbox', { name: 'Compute platform' }).fill('lab')
-  await save(page)
-  await page.getByText('saved as v2').waitFor()
+  await publish(page, 2)
   const { source } = await newestOf(platform.api, id)
   for (const line of ['n_estimators: 17', 'executor: dc', 'platform: lab']) expect(source).toContain(line)
   expect(await console.findings()).toEqual([])
@@ -96,28 +94,34 @@ test('a long document with a short edge opens without a worker, and a change lea
   await expect.poll(() => page.locator('.react-flow__edge').count()).toBe(1)
   expect(page.workers()).toHaveLength(0)
   await setTrees(page, '17')
-  await save(page)
-  await page.getByText('saved as v2').waitFor()
+  await publish(page, 2)
   expect((await newestOf(platform.api, id)).source).toBe(
     source.replace('n_estimators: 5', 'n_estimators: 17'),
   )
   await console.close()
 })
 
-test('who saves after somebody else is told, and can compare', async () => {
+test('publishing after somebody else shows their change, and needs a confirmation for each version', async () => {
   const { id } = await registerDag(platform.api, 'shared', creditDocument())
   const [first, second] = await Promise.all([open(id), open(id)])
   await setTrees(first.page, '21')
   await setTrees(second.page, '22')
-  await save(first.page)
-  await first.page.getByText('saved as v2').waitFor()
-  await save(second.page)
-  const told = second.page.getByRole('dialog', { name: 'A newer version exists' })
-  await told.getByRole('button', { name: 'Compare' }).click()
+  await publish(first.page, 2)
+  await second.page.getByRole('button', { name: 'Publish', exact: true }).click()
+  const dialog = second.page.getByRole('dialog', { name: 'Publish shared' })
+  await dialog.getByText('v2 was published after you started editing').waitFor()
   const differs = second.page.getByRole('region', { name: 'Differences' })
   await differs.getByText('n_estimators: 21').waitFor()
   await differs.getByText('n_estimators: 22').waitFor()
   expect((await newestOf(platform.api, id)).source).toContain('n_estimators: 21')
+  // A version that appears while the dialog is open is not overwritten either.
+  await setTrees(first.page, '23')
+  await publish(first.page, 3)
+  await dialog.getByRole('button', { name: 'Publish over v2' }).click()
+  await differs.getByText('n_estimators: 23').waitFor()
+  expect((await newestOf(platform.api, id)).version).toBe(3)
+  await dialog.getByRole('button', { name: 'Publish over v3' }).click()
+  await second.page.getByText('published as v4').waitFor()
   // The browser itself writes of the refusal.
   const found = [...(await first.findings()), ...(await second.findings())]
   expect(found.filter((finding) => !finding.includes('status of 409'))).toEqual([])
@@ -135,15 +139,13 @@ test('a document comes back byte for byte after a move that was undone', async (
   await page.mouse.down()
   await page.mouse.move(fromX + 40, fromY + 25, { steps: 5 })
   await page.mouse.up()
-  await page.getByText('draft', { exact: true }).waitFor()
-  await save(page)
-  await page.getByText('saved as v2').waitFor()
+  await page.getByText('draft, not published', { exact: true }).waitFor()
+  await publish(page, 2)
   expect((await newestOf(platform.api, id)).source).not.toBe(creditDocument())
   await page.getByRole('button', { name: /^Undo/ }).click()
-  await page.getByText('draft', { exact: true }).waitFor()
-  await save(page)
+  await page.getByText('draft, not published', { exact: true }).waitFor()
   // The same bytes are the same version, which is the newest again.
-  await page.getByText('saved as v1').waitFor()
+  await publish(page, 1)
   expect((await newestOf(platform.api, id)).source).toBe(creditDocument())
   expect(await console.findings()).toEqual([])
   await console.close()

@@ -4,7 +4,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser, type Look } from '../../support/browser.ts'
-import { newestOf, operatorNamed, registerDag } from '../../support/editor.ts'
+import { newestOf, operatorNamed, publish, registerDag } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 const source = `parameters:
@@ -106,8 +106,7 @@ test('the editor sets conditions, pools and the cache, and leaves all else as it
   await field(page, 'Condition').fill("region = 'eu'")
   await page.getByRole('combobox', { name: 'Cache' }).selectOption('false')
   await field(page, 'Pool').fill('backfill')
-  await press(page, 'Run')
-  await field(page, 'day *').waitFor()
+  await publish(page, 2)
   const added = "      when: region = 'eu'\n      cache: false\n      pool: backfill\n"
   expect((await newestOf(platform.api, id)).source).toBe(
     `${source.replace('    alarm:', `${added}$&`)}priority: 30\n`,

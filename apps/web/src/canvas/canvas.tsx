@@ -1,3 +1,4 @@
+import { ArrowDownToLine, Play } from 'lucide-react'
 import { useCallback, useMemo, useRef, type DragEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms, type Algorithms } from '../api/algorithms.ts'
@@ -10,8 +11,12 @@ import { graphOperator, type GraphOperator } from '../graph/graph-data.ts'
 import type { GraphView } from '../graph/graph-view.ts'
 import { boundsOf, holds } from '../graph/view-window.ts'
 import { OperatorMarksContext, type OperatorMarks } from '../graph/operator-marks.ts'
+import { OperatorStates, OperatorStatesContext } from '../graph/operator-states.ts'
+import { TemplateGallery } from '../templates/template-gallery.tsx'
+import { useTrialResults } from '../trial/use-trials.ts'
 import { addEntry } from './add-entry.ts'
 import { useClipboard } from './clipboard.ts'
+import { CommandButton } from './command-button.tsx'
 import { useEditor, useEditorState, type Editor } from './editor-state.ts'
 import styles from './canvas.module.css'
 import { entryOf } from './palette-entries.ts'
@@ -31,7 +36,8 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
   const view = useRef<GraphView | null>(null)
   const pointer = useRef<Point | undefined>(undefined)
   const editing = useEditing()
-  const marks = useMarks(document, operators)
+  const marks = useMarks(document, operators, isOff)
+  const states = useTrialStates()
   useClipboard(
     editor,
     useCallback(() => pointer.current, []),
@@ -71,28 +77,25 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
       }}
     >
       <OperatorMarksContext value={marks}>
-        <DagGraph
-          label={t('canvas.label')}
-          operators={operators}
-          edges={document.edges}
-          selected={selected}
-          onSelect={editor.select}
-          selectedEdge={edge}
-          onSelectEdge={(chosen) => editor.set({ edge: chosen })}
-          editing={isOff ? null : editing}
-          onReady={(ready) => {
-            view.current = ready
-            onReady(ready)
-          }}
-          start={(ready) => startView(ready, document, operators)}
-        />
+        <OperatorStatesContext value={states}>
+          <DagGraph
+            label={t('canvas.label')}
+            operators={operators}
+            edges={document.edges}
+            selected={selected}
+            onSelect={editor.select}
+            selectedEdge={edge}
+            onSelectEdge={(chosen) => editor.set({ edge: chosen })}
+            editing={isOff ? null : editing}
+            onReady={(ready) => {
+              view.current = ready
+              onReady(ready)
+            }}
+            start={(ready) => startView(ready, document, operators)}
+          />
+        </OperatorStatesContext>
       </OperatorMarksContext>
-      {operators.length === 0 && (
-        <div className={styles['empty']}>
-          <p>{t('canvas.empty')}</p>
-          <p>{t('canvas.emptyMore')}</p>
-        </div>
-      )}
+      {operators.length === 0 && <TemplateGallery isOff={isOff} />}
     </div>
   )
 }
@@ -205,8 +208,26 @@ function useEditing(): GraphEditing {
   }, [editor, t])
 }
 
-function useMarks(document: DagDocument, operators: readonly GraphOperator[]): OperatorMarks {
+function useTrialStates(): OperatorStates {
+  const results = useTrialResults()
+  return useMemo(() => {
+    const states = new OperatorStates()
+    for (const [id, { task }] of results) states.set(id, task)
+    return states
+  }, [results])
+}
+
+const toolbar = (
+  <>
+    <CommandButton id="runThis" icon={Play} isShort />
+    <CommandButton id="runToHere" icon={ArrowDownToLine} isShort />
+  </>
+)
+
+function useMarks(document: DagDocument, operators: readonly GraphOperator[], isOff: boolean): OperatorMarks {
   const { t } = useTranslation('editor')
+  const { t: common } = useTranslation()
+  const results = useTrialResults()
   const titles = useTitles()
   const problems = useProblemCounts()
   const selected = useEditorState((state) => state.selected)
@@ -225,21 +246,26 @@ function useMarks(document: DagDocument, operators: readonly GraphOperator[]): O
   return useMemo(
     () => ({
       problems,
+      results,
+      toolbar: isOff ? null : toolbar,
       clear,
       describe: (id: string) => {
         const { category = 'unknown', inputs = [], outputs = [] } = byId.get(id) ?? {}
         const count = problems.get(id)
+        const result = results.get(id)
         return [
           titles.operator(id),
           t(`category.${category}`),
           t('canvas.inputs', { count: inputs.length }),
           t('canvas.outputs', { count: outputs.length }),
           count === undefined ? '' : t('list.found', { count: count.errors + count.warnings }),
+          result === undefined ? '' : common(`state.${result.task.state}`),
+          result?.change == null ? '' : t(`trial.changed.${result.change}`),
         ]
           .filter((part) => part !== '')
           .join(', ')
       },
     }),
-    [problems, clear, byId, titles, t],
+    [problems, results, isOff, clear, byId, titles, t, common],
   )
 }

@@ -38,6 +38,8 @@ export async function createEditor({ content, calls, host }: NewEditor): Promise
     goTo: null,
     readOnly: null,
     problems: [],
+    isStartingTrial: false,
+    runningTrial: null,
   }))
   session.subscribe(() => {
     const shown = shownOf(session.getState())

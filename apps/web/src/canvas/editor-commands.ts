@@ -1,6 +1,7 @@
 import {
   AlignHorizontalJustifyCenter,
   AlignVerticalJustifyCenter,
+  ArrowDownToLine,
   ClipboardPaste,
   Copy,
   CopyPlus,
@@ -16,12 +17,14 @@ import {
   Play,
   Plus,
   Redo2,
-  Save,
   Scissors,
   Search,
+  Settings2,
+  Square,
   SquareDashedMousePointer,
   Trash2,
   Undo2,
+  Upload,
   Waypoints,
   Workflow,
   type LucideIcon,
@@ -33,7 +36,15 @@ import { align, fitAll, go, keepThisView, move, selectReached } from './navigate
 
 /** Why something cannot be done now: a key below `why`. */
 export type WhyNotNow =
-  'readOnly' | 'broken' | 'nothingSelected' | 'oneNeeded' | 'twoNeeded' | 'noStep' | 'empty'
+  | 'readOnly'
+  | 'broken'
+  | 'nothingSelected'
+  | 'oneNeeded'
+  | 'twoNeeded'
+  | 'noStep'
+  | 'empty'
+  | 'trialRuns'
+  | 'noTrial'
 
 interface CommandRest {
   readonly icon?: LucideIcon
@@ -48,7 +59,7 @@ interface CommandRest {
 export interface EditorCommand extends CommandRest {
   /** Its name is the text `command.<id>`. */
   readonly id: CommandId
-  readonly group: 'edit' | 'view' | 'document'
+  readonly group: 'test' | 'edit' | 'view' | 'document'
 }
 
 const writable = ({ readOnly, fault }: EditorState): WhyNotNow | null =>
@@ -59,6 +70,8 @@ const one = ({ selected }: EditorState): WhyNotNow | null => (selected.size === 
 const two = ({ selected }: EditorState): WhyNotNow | null => (selected.size > 1 ? null : 'twoNeeded')
 const filled = ({ document }: EditorState): WhyNotNow | null =>
   document.operators.size === 0 ? 'empty' : null
+const idle = ({ isStartingTrial, runningTrial }: EditorState): WhyNotNow | null =>
+  isStartingTrial || runningTrial !== null ? 'trialRuns' : null
 const all =
   (...rules: readonly ((state: EditorState) => WhyNotNow | null)[]) =>
   (state: EditorState): WhyNotNow | null => {
@@ -69,14 +82,46 @@ const all =
     return null
   }
 
-const command = <const Id extends string>(
-  id: Id,
-  group: 'edit' | 'view' | 'document',
-  rest: CommandRest,
-) => ({ id, group, ...rest })
+const command = <const Id extends string>(id: Id, group: EditorCommand['group'], rest: CommandRest) => ({
+  id,
+  group,
+  ...rest,
+})
+
+const runPart =
+  (kind: 'only' | 'to') =>
+  ({ host, store }: Editor): void => {
+    const [operator] = store.getState().selected
+    if (operator !== undefined) host.startTrial({ kind, operator })
+  }
 
 /** Everything that can be done. Menus, keys, the search and the dialog of keys read this table. */
 const table = [
+  command('runThis', 'test', {
+    icon: Play,
+    keys: ['Mod+Shift+Enter'],
+    whyNot: all(writable, one, idle),
+    run: runPart('only'),
+  }),
+  command('runToHere', 'test', {
+    icon: ArrowDownToLine,
+    keys: ['Mod+Alt+Enter'],
+    whyNot: all(writable, one, idle),
+    run: runPart('to'),
+  }),
+  command('run', 'test', {
+    icon: Play,
+    keys: ['Mod+Enter'],
+    whyNot: all(writable, filled, idle),
+    run: ({ host }) => host.startTrial({ kind: 'all' }),
+  }),
+  command('cancelTrial', 'test', {
+    icon: Square,
+    keys: ['Mod+.'],
+    whyNot: ({ readOnly, runningTrial }) =>
+      readOnly !== null ? 'readOnly' : runningTrial === null ? 'noTrial' : null,
+    run: ({ host }) => host.cancelTrial(),
+  }),
   command('add', 'edit', {
     icon: Plus,
     keys: ['A', '/'],
@@ -191,17 +236,18 @@ const table = [
     keys: ['Mod+K'],
     run: ({ set }) => set({ popup: { kind: 'find' } }),
   }),
-  command('save', 'document', {
-    icon: Save,
+  command('publish', 'document', {
+    icon: Upload,
     keys: ['Mod+S'],
-    whyNot: writable,
-    run: ({ host }) => host.save(),
-  }),
-  command('run', 'document', {
-    icon: Play,
-    keys: ['Mod+Enter'],
     whyNot: all(writable, filled),
-    run: ({ host }) => host.run(),
+    run: ({ host }) => host.publish(),
+  }),
+  command('dagSettings', 'document', {
+    icon: Settings2,
+    run: ({ select, host }) => {
+      select([])
+      host.openForm()
+    },
   }),
   command('openFile', 'document', {
     icon: FolderOpen,

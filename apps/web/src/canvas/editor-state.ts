@@ -2,7 +2,7 @@ import type { ProblemView } from '@celeriac/contracts/http'
 import { createContext, useContext } from 'react'
 import { useStore, type StoreApi } from 'zustand'
 import type { Algorithms } from '../api/algorithms.ts'
-import type { DagDocument, Edge, Point } from '../document/document.ts'
+import type { DagDocument, Edge, Operator, Point } from '../document/document.ts'
 import type { DocumentSession } from '../document/session.ts'
 import type { GraphView } from '../graph/graph-view.ts'
 import type { PortPlace } from '../graph/port.tsx'
@@ -28,6 +28,10 @@ export type Popup =
   | { readonly kind: 'find' | 'keys' }
 
 export type Shown = 'canvas' | 'split' | 'text' | 'list'
+
+/** The part of the document that a trial runs: all of it, one operator, or one operator and everything upstream. */
+export type TrialScope =
+  { readonly kind: 'all' } | { readonly kind: 'only' | 'to'; readonly operator: string }
 
 export interface EditorState {
   readonly document: DagDocument
@@ -55,6 +59,9 @@ export interface EditorState {
   readonly failure: string | null
   /** The last step was written anew as a whole, without its comments. */
   readonly isRewritten: boolean
+  readonly isStartingTrial: boolean
+  /** The id of the trial run that has not ended yet. */
+  readonly runningTrial: string | null
 }
 
 /** What the page of the editor does for its commands. */
@@ -63,8 +70,10 @@ export interface EditorHost {
   /** In the language of the page. */
   readonly nameOf: (entry: PaletteEntry) => string
   readonly view: () => GraphView | null
-  readonly save: () => void
-  readonly run: () => void
+  /** Opens the dialog. Nothing is published without it. */
+  readonly publish: () => void
+  readonly startTrial: (scope: TrialScope) => void
+  readonly cancelTrial: () => void
   readonly show: (shown: Shown) => void
   readonly openForm: () => void
   readonly download: () => void
@@ -98,3 +107,9 @@ export function useEditor(): Editor {
 }
 
 export const useEditorState = <T>(choose: (state: EditorState) => T): T => useStore(useEditor().store, choose)
+
+/** Undefined unless exactly one operator is selected. */
+export const useSelectedOperator = (): Operator | undefined =>
+  useEditorState(({ selected, document }) =>
+    selected.size === 1 ? document.operators.get([...selected][0] ?? '') : undefined,
+  )

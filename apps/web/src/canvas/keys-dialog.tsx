@@ -9,7 +9,7 @@ export function KeysDialog({ onClose }: { readonly onClose: () => void }) {
   return (
     <Dialog title={t('command.keys')} onClose={onClose} size="large">
       <div className={styles['groups']}>
-        {(['edit', 'view', 'document'] as const).map((group) => (
+        {(['test', 'edit', 'view', 'document'] as const).map((group) => (
           <section key={group}>
             <h3>{t(`group.${group}`)}</h3>
             <dl>

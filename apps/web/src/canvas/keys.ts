@@ -33,7 +33,8 @@ export const showKeys = (combination: string): readonly string[] =>
   combination === '+' ? ['+'] : combination.split('+').map((key) => signs[key] ?? key)
 
 /** These work in fields too: there is one history for all that is typed and drawn. */
-const isForFields = (combination: string): boolean => /^Mod\+(S|K|Enter|Z|Shift\+Z|Y)$/.test(combination)
+const isForFields = (combination: string): boolean =>
+  /^Mod\+(S|K|\.|(Shift\+|Alt\+)?Enter|Z|Shift\+Z|Y)$/.test(combination)
 
 const isCanvas = (target: EventTarget | null): boolean =>
   target === document.body || (target instanceof Element && target.closest('[data-canvas]') !== null)

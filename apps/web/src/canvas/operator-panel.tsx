@@ -1,6 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
-import { isPythonStep, spellManifest } from '@celeriac/dag'
+import { spellManifest } from '@celeriac/dag'
+import { ArrowDownToLine, Play } from 'lucide-react'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -9,30 +10,23 @@ import { useRead } from '../api/queries.ts'
 import {
   renameOperator,
   renamingFault,
-  setParam,
   setSetting,
   type OperatorSetting,
 } from '../document/commands/index.ts'
 import { manifestOf, type Operator } from '../document/document.ts'
-import { flowPath } from '../document/flow-operators.ts'
-import { columnsAt } from '../forms/columns-at.ts'
-import type { FieldFault } from '../forms/field-frame.tsx'
 import { FaultLines, FieldFrame } from '../forms/field-frame.tsx'
-import { FlowForm } from '../forms/flow-form.tsx'
-import { ParamForm } from '../forms/param-form.tsx'
-import { showValue } from '../forms/param-kind.ts'
-import { referenceChoices, ReferenceChoicesContext } from '../forms/reference-choices.ts'
+import { OperatorForm } from '../forms/operator-form.tsx'
+import { referenceChoices } from '../forms/reference-choices.ts'
 import { SettingsForm } from '../forms/settings-form.tsx'
-import { TaskForm } from '../forms/task-form.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
-import { StepForm } from '../steps/step-form.tsx'
-import { problemText } from '../text/server-text.ts'
+import { useFaults, type FaultsByField } from '../forms/use-faults.ts'
+import { errorText } from '../text/server-text.ts'
+import { findFailedField } from '../trial/failed-field.ts'
+import { useTrialResults } from '../trial/use-trials.ts'
 import { Tabs } from '../ui/tabs.tsx'
+import { CommandButton } from './command-button.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
-import { LastOutputs } from './last-outputs.tsx'
-import { OperatorInputs } from './operator-inputs.tsx'
 import styles from './operator-panel.module.css'
-import { withSuggestion } from './problem-places.ts'
 import { useTitles } from './titles.ts'
 
 export const useDatasets = (): readonly DatasetView[] =>
@@ -56,6 +50,7 @@ const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'args',
   'kwargs',
   'queue',
+  'resources',
 ])
 
 /** The form of the selected operator: what it does, what feeds it, when it runs. */
@@ -71,11 +66,10 @@ export function OperatorPanel({
   const titles = useTitles()
   const nameOf = useAlgorithmName()
   const algorithms = useAlgorithms()
-  const datasets = useDatasets()
   const document = useEditorState((state) => state.document)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
-  const faults = useFaults(operator)
-  const [tab, setTab] = useState<'params' | 'settings' | 'data'>('params')
+  const faults = useWithTrialFault(useFaults(operator), operator)
+  const [tab, setTab] = useState<'params' | 'settings'>('params')
   const { id, algoName, taskName, flow } = operator
   const found = manifestOf(algorithms, operator)
   // The form reads and writes each parameter under the name that this operator uses.
@@ -85,15 +79,9 @@ export function OperatorPanel({
   const others = [...faults].flatMap(([field, about]) =>
     manifest?.params.properties[field] !== undefined || settings.has(field) ? [] : about,
   )
-  const columns = useMemo(
-    () => columnsFor({ document, algorithms, datasets }, operator),
-    [document, algorithms, datasets, operator],
-  )
   const choices = () => referenceChoices(document, id)
   const change = (setting: OperatorSetting, value: JsonValue | undefined): void =>
     editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
-  const changeParam = (name: string, value: JsonValue | undefined): void =>
-    editor.change((now) => setParam(now, { id, name, value }), `${id} ${name}`)
   return (
     <section className={styles['panel']} aria-label={t('panel.title', { name: titles.operator(id) })}>
       <header>
@@ -103,8 +91,11 @@ export function OperatorPanel({
           <p className="hint">{i18n.language === 'zh' ? manifest.cn_description : manifest.description}</p>
         )}
       </header>
+      <div className={styles['run']}>
+        <CommandButton id="runThis" icon={Play} />
+        <CommandButton id="runToHere" icon={ArrowDownToLine} />
+      </div>
       <FaultLines faults={others} />
-
       <Tabs
         label={t('panel.parts')}
         value={tab}
@@ -113,42 +104,7 @@ export function OperatorPanel({
           {
             id: 'params',
             title: t('panel.params'),
-            content: () => (
-              <ReferenceChoicesContext value={choices}>
-                {manifest !== undefined && isPythonStep(algoName) ? (
-                  <StepForm
-                    {...{ dag, operator, manifest, columns, datasets, faults }}
-                    onChange={changeParam}
-                  />
-                ) : (
-                  <fieldset disabled={isOff} className={styles['fields']}>
-                    {manifest !== undefined && manifest.inputs.length > 0 && (
-                      <OperatorInputs operator={id} manifest={manifest} />
-                    )}
-                    {taskName !== null && <TaskForm operator={operator} faults={faults} onChange={change} />}
-                    {flow !== null && manifest !== undefined && (
-                      <FlowForm
-                        key={id}
-                        {...{ flow, manifest, faults }}
-                        params={operator.params}
-                        onChange={changeParam}
-                      />
-                    )}
-                    {taskName === null && flow === null && manifest !== undefined && (
-                      <ParamForm
-                        key={`${id} ${algoName} ${Object.keys(manifest.params.properties).join()}`}
-                        manifest={manifest}
-                        params={operator.params}
-                        columns={columns}
-                        datasets={datasets}
-                        faults={faults}
-                        onChange={changeParam}
-                      />
-                    )}
-                  </fieldset>
-                )}
-              </ReferenceChoicesContext>
-            ),
+            content: () => <OperatorForm key={id} {...{ dag, operator, manifest, faults }} />,
           },
           {
             id: 'settings',
@@ -166,19 +122,27 @@ export function OperatorPanel({
               </fieldset>
             ),
           },
-          {
-            id: 'data',
-            title: t('panel.data'),
-            content: () => (
-              <div className={styles['fields']}>
-                <LastOutputs dag={dag} operator={operator} />
-              </div>
-            ),
-          },
         ]}
       />
     </section>
   )
+}
+
+/** Adds the error of the last trial at the field that it names, until the operator or its inputs change. */
+function useWithTrialFault(faults: FaultsByField, operator: Operator): FaultsByField {
+  const { t } = useTranslation('editor')
+  const manifest = manifestOf(useAlgorithms(), operator)
+  const result = useTrialResults().get(operator.id)
+  const error = result?.change === null ? result.task.error : null
+  return useMemo(() => {
+    if (error === null || manifest === undefined) return faults
+    const field = findFailedField(error, manifest, operator.params)
+    // The preview often finds the same error first.
+    if (field === null || faults.get(field)?.some(({ isWarning }) => isWarning !== true) === true)
+      return faults
+    const fault = { message: t('trial.failed', { message: errorText(error) }) }
+    return new Map(faults).set(field, [fault, ...(faults.get(field) ?? [])])
+  }, [faults, error, manifest, operator, t])
 }
 
 function Names({
@@ -231,52 +195,4 @@ function Names({
       </FieldFrame>
     </>
   )
-}
-
-/** Those of the data set itself, for operators that read one; else what arrives at the first input. */
-function columnsFor(sources: Parameters<typeof columnsAt>[0], { id, params }: Operator) {
-  const own = sources.datasets.find(
-    (dataset) => String(dataset.id) === showValue(params['dataset'] ?? params['data_id']),
-  )
-  return own?.columns ?? columnsAt(sources, id, 0)
-}
-
-/** The field of a flow operator's form that this place in the document belongs to. */
-function flowFieldAt({ id, flow }: Operator, path: string): string | undefined {
-  if (flow === null) return undefined
-  if (path.endsWith('.wait') && flow === 'duration') return 'for'
-  if (path.endsWith('.run') && flow === 'run') return 'dag'
-  const prefix = `.${flowPath(flow).join('.')}.`
-  const at = path.indexOf(prefix, 'dag.operator_details.'.length + id.length)
-  return at < 0 ? undefined : /^\w+/.exec(path.slice(at + prefix.length))?.[0]
-}
-
-/** Problems of an operator by field; those of none of its fields under ''. */
-function useFaults(operator: Operator): ReadonlyMap<string, readonly FieldFault[]> {
-  const { t } = useTranslation('editor')
-  const editor = useEditor()
-  const problems = useEditorState((state) => state.problems)
-  return useMemo(() => {
-    const faults = new Map<string, FieldFault[]>()
-    const { text } = editor.store.getState()
-    for (const problem of problems) {
-      // An input that lacks its edge says so itself.
-      if (problem.operator_id !== operator.id || problem.code === 'input_unwired') continue
-      const field = flowFieldAt(operator, problem.path) ?? problem.parameter ?? problem.setting ?? ''
-      const fixed = text === null ? null : withSuggestion(text, problem)
-      const fault: FieldFault = {
-        message: problemText({ ...problem, message: problem.message.replace(/^\w+: /, '') }),
-        path: problem.path,
-        isWarning: problem.severity === 'warning',
-        fix:
-          fixed === null
-            ? null
-            : { label: t('problems.fix', { value: problem.suggestion }), act: () => editor.type(fixed) },
-      }
-      const known = faults.get(field)
-      if (known === undefined) faults.set(field, [fault])
-      else known.push(fault)
-    }
-    return faults
-  }, [editor, problems, operator, t])
 }

@@ -1,4 +1,5 @@
-import { createContext } from 'react'
+import type { OperatorTaskView } from '@celeriac/contracts/http'
+import { createContext, type ReactNode } from 'react'
 
 /** What an editor shows on an operator beside what it is. */
 export interface OperatorMark {
@@ -6,7 +7,17 @@ export interface OperatorMark {
   readonly warnings: number
 }
 
+/** The outcome of an operator in a trial. */
+export interface OperatorResult {
+  readonly task: Pick<OperatorTaskView, 'outputs' | 'error'>
+  /** Set if the operator, or one upstream, was edited since. */
+  readonly change: 'own' | 'upstream' | null
+}
+
 export interface OperatorMarks {
+  readonly results?: ReadonlyMap<string, OperatorResult>
+  /** Buttons beside the selected operator. */
+  readonly toolbar?: ReactNode
   readonly problems: ReadonlyMap<string, OperatorMark>
   /** Null: none is faded. */
   readonly clear: ReadonlySet<string> | null

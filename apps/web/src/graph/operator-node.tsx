@@ -1,10 +1,12 @@
-import { Handle, Position, type Node, type NodeHandle, type NodeProps } from '@xyflow/react'
+import { Handle, NodeToolbar, Position, type Node, type NodeHandle, type NodeProps } from '@xyflow/react'
 import {
   BarChart3,
   Cpu,
   Database,
   FlaskConical,
+  History,
   ListTodo,
+  Pencil,
   Rocket,
   Sparkles,
   Wand2,
@@ -14,8 +16,11 @@ import {
   type LucideIcon,
 } from 'lucide-react'
 import { memo, useContext } from 'react'
+import { useTranslation } from 'react-i18next'
+import { errorText } from '../text/server-text.ts'
+import { useFormats } from '../ui/format.tsx'
 import { operatorSize, portShare, type GraphOperator, type GraphPort } from './graph-data.ts'
-import { OperatorMarksContext } from './operator-marks.ts'
+import { OperatorMarksContext, type OperatorResult } from './operator-marks.ts'
 import styles from './operator-node.module.css'
 import { useOperatorState } from './operator-states.ts'
 import { OperatorStatus } from './operator-status.tsx'
@@ -78,7 +83,8 @@ export const OperatorNode = memo(function OperatorNode({
 }: NodeProps<OperatorFlowNode>) {
   const { id, title, subtitle, category, inputs, outputs } = operator
   const state = useOperatorState(id)
-  const { problems, clear } = useContext(OperatorMarksContext)
+  const { problems, clear, results, toolbar } = useContext(OperatorMarksContext)
+  const result = results?.get(id)
   const mark = problems.get(id)
   const count = (mark?.errors ?? 0) + (mark?.warnings ?? 0)
   const Icon = categoryIcons[category]
@@ -89,6 +95,7 @@ export const OperatorNode = memo(function OperatorNode({
       data-category={category}
       data-selected={selected || undefined}
       data-state={state?.state}
+      data-changed={result?.change ?? undefined}
       data-faded={(clear !== null && !clear.has(id)) || undefined}
     >
       <Icon size={18} aria-hidden className={styles['icon']} />
@@ -105,6 +112,12 @@ export const OperatorNode = memo(function OperatorNode({
           {count}
         </span>
       )}
+      {result !== undefined && <ResultMarks result={result} outputs={outputs} />}
+      {selected && toolbar != null && (
+        <NodeToolbar position={Position.Right} offset={12} className={styles['toolbar'] ?? ''}>
+          {toolbar}
+        </NodeToolbar>
+      )}
       {inputs.map((port) => (
         <Port key={port.index} operator={id} port={port} count={inputs.length} side="in" />
       ))}
@@ -116,3 +129,46 @@ export const OperatorNode = memo(function OperatorNode({
     </div>
   )
 })
+
+interface ResultMarksProps {
+  readonly result: OperatorResult
+  readonly outputs: readonly GraphPort[]
+}
+
+/** Below the operator: the rows at each output port, or its error. */
+function ResultMarks({ result: { task, change }, outputs }: ResultMarksProps) {
+  const { t } = useTranslation('editor')
+  const { number } = useFormats()
+  const Icon = change === 'own' ? Pencil : History
+  const error = task.error === null ? null : errorText(task.error)
+  return (
+    <>
+      {outputs.map(({ index }) => {
+        const count = task.outputs[index]?.rows ?? null
+        if (count === null || task.outputs[index]?.type !== 'Table') return null
+        const text = t(count === 1 ? 'trial.row' : 'trial.rows', { rows: number(count) })
+        const isLast = index === outputs.length - 1
+        return (
+          <small
+            key={index}
+            className={styles['rows']}
+            style={{ left: `${portShare(index, outputs.length) * 100}%` }}
+            data-before={(index === 0 && !isLast) || undefined}
+          >
+            {index === 0 || isLast ? text : number(count)}
+          </small>
+        )
+      })}
+      {error !== null && (
+        <small className={styles['error']} title={error}>
+          {error}
+        </small>
+      )}
+      {change !== null && (
+        <span className={styles['changed']} title={t(`trial.changed.${change}`)}>
+          <Icon size={11} aria-hidden />
+        </span>
+      )}
+    </>
+  )
+}

@@ -12,6 +12,7 @@ export type OperatorProgress = Pick<
   | 'items'
   | 'attempts'
   | 'skipped_by'
+  | 'reuse'
 >
 
 /**

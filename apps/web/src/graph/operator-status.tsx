@@ -7,7 +7,7 @@ import styles from './operator-status.module.css'
 
 /** How an operator of a run stands, in words: state, how far, how long, which attempt. */
 export function OperatorStatus({ progress: operator }: { readonly progress: OperatorProgress }) {
-  const { t } = useTranslation()
+  const { t } = useTranslation(['common', 'editor'])
   const { state, attempt, progress, wait, items, started_at: from } = operator
   const to = operator.finished_at === null ? null : endOf(operator)
   const total = items?.total ?? 0
@@ -16,7 +16,13 @@ export function OperatorStatus({ progress: operator }: { readonly progress: Oper
   const share =
     state === 'running' && progress !== null && progress.total > 0 ? progress.current / progress.total : null
   const { tone, icon: Icon } = stateLook[state]
-  const hasTime = total === 0 && from !== null && (state === 'running' || state === 'waiting' || to !== null)
+  const { kind } = operator.reuse ?? {}
+  const reused = kind === 'hit' || kind === 'taken' ? kind : null
+  const hasTime =
+    reused === null &&
+    total === 0 &&
+    from !== null &&
+    (state === 'running' || state === 'waiting' || to !== null)
   return (
     <small className={styles['status']} data-tone={tone}>
       <Icon size={12} aria-hidden />
@@ -29,6 +35,7 @@ export function OperatorStatus({ progress: operator }: { readonly progress: Oper
       {total > 0 && state === 'waiting' && (
         <progress className={styles['progress']} value={done} max={total} aria-label={`${done}/${total}`} />
       )}
+      {reused !== null && ` · ${t(`editor:trial.reused.${reused}`)}`}
       {hasTime && (
         <>
           {' · '}

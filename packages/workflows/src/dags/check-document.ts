@@ -20,6 +20,7 @@ import type { FollowingDocument } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
+import { parameterView } from './views.ts'
 
 /** What a verdict depends on, besides the document. */
 export interface DocumentRules {
@@ -102,6 +103,7 @@ export function validateDocument(
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),
+      ...(parsed.plan.parameters && { parameters: parsed.plan.parameters.map(parameterView) }),
       valid: true,
       name: dagName,
       operator_count: parsed.plan.operators.length,

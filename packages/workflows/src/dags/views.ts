@@ -44,7 +44,7 @@ function inWrittenOrder({ document, plan }: DagVersionRecord): JsonObject {
   return { ...document, dag: { ...dag, operator_details: Object.fromEntries(ordered) } }
 }
 
-const parameterView = ({
+export const parameterView = ({
   isRequired,
   defaultFrom,
   ...terms

@@ -1,16 +1,18 @@
+import { useQuery } from '@tanstack/react-query'
 import { useParams } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { nameOfCaller } from '../../app/account-menu.tsx'
 import { useAlgorithms } from '../../api/algorithms.ts'
-import { requests } from '../../api/client.ts'
-import { useRead } from '../../api/queries.ts'
+import { api, requests } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
-import { Loaded } from '../../ui/loaded.tsx'
+import { nameOfCaller } from '../../app/account-menu.tsx'
+import { useSearchState } from '../../app/search.ts'
+import { readDraft, type KeptDraft } from '../../canvas/drafts.ts'
+import { Fault } from '../../ui/fault.tsx'
 import { Page } from '../../ui/page.tsx'
-import { draftKey, readDraft, type KeptDraft } from '../../canvas/drafts.ts'
 import { OpenEditor } from './open-editor.tsx'
-import { nothingSaved, savedOf, type Saved } from './saved.ts'
+import { findListedDag, nothingSaved, savedOf } from './saved.ts'
+import { draftKeyOf, type Opening } from './use-publishing.ts'
 
 /**
  * `/dags/new` is a document that has no name yet. With its first version it gets an address of its own, and stays open as it
@@ -18,72 +20,78 @@ import { nothingSaved, savedOf, type Saved } from './saved.ts'
  */
 export function EditorPage() {
   const { dag: id } = useParams({ from: '/dags/$dag' })
+  const [version] = useSearchState<string>('version', '')
   const [fresh, setFresh] = useState<{ readonly number: number; readonly id: string | null }>({
     number: 0,
     id: null,
   })
-  // The address is still `new` for a moment after the first save: only going elsewhere ends that document.
-  const [shownId, setShownId] = useState(id)
-  if (id !== shownId) {
-    setShownId(id)
-    if (id !== fresh.id) setFresh({ number: fresh.number + 1, id: null })
+  // The address is still `new` for a moment after the first publication: only going elsewhere ends that document.
+  const address = `${id}\n${version}`
+  const [shown, setShown] = useState(address)
+  if (address !== shown) {
+    setShown(address)
+    if (id !== fresh.id || version !== '') setFresh({ number: fresh.number + 1, id: null })
   }
   return id === 'new' || id === fresh.id ? (
     <WithDraft
       key={`new ${fresh.number}`}
-      saved={nothingSaved}
-      onFirstSave={(given) => setFresh({ ...fresh, id: given })}
+      opened={nothingSaved}
+      published={null}
+      isPinned={false}
+      onFirstPublish={(given) => setFresh({ ...fresh, id: given })}
     />
   ) : (
-    <SavedDag key={id} id={id} />
+    <StoredDag key={address} id={id} version={version} />
   )
 }
 
-function SavedDag({ id }: { readonly id: string }) {
-  const dag = useRead(requests.getDag(id))
+async function loadVersions(id: string, version: string, signal: AbortSignal) {
+  if (version === '') {
+    const published = savedOf(await api.getDag(id, { signal }))
+    return { opened: published, published }
+  }
+  const dag = await api.getDagVersion(id, Number(version), { signal })
+  const isPublished = (await findListedDag(dag.name, signal)) !== null
+  return {
+    opened: savedOf(dag),
+    published: isPublished ? savedOf(await api.getDag(dag.id, { signal })) : null,
+  }
+}
+
+function StoredDag({ id, version }: { readonly id: string; readonly version: string }) {
   const { t } = useTranslation('editor')
+  const { t: common } = useTranslation()
+  const { data, error, refetch } = useQuery({
+    queryKey: [requests.getDag(id).path, 'editor', version],
+    queryFn: ({ signal }) => loadVersions(id, version, signal),
+    // The editor keeps the first answer, so that must not come from the cache.
+    gcTime: 0,
+  })
+  if (data !== undefined) return <WithDraft {...data} isPinned={version !== ''} />
+  if (error === null) return <p role="status">{common('loading')}</p>
   return (
-    <Loaded from={dag}>
-      {(loaded) =>
-        loaded.source === undefined ? (
-          <Page title={t('title')}>…</Page>
-        ) : (
-          <WithDraft saved={savedOf(loaded)} />
-        )
-      }
-    </Loaded>
+    <Page title={t('title')}>
+      <Fault error={error} onRetry={() => void refetch()} />
+    </Page>
   )
 }
 
 /** What this person left here earlier comes first. */
-function WithDraft({
-  saved: newest,
-  onFirstSave,
-}: {
-  readonly saved: Saved
-  readonly onFirstSave?: (id: string) => void
-}) {
+function WithDraft(props: Omit<Opening, 'user' | 'draft'>) {
   const caller = useSession().data?.caller
   const algorithms = useAlgorithms()
-  // What is saved later by others does not replace what is open.
-  const [saved] = useState(newest)
+  // What others publish later does not replace what is open.
+  const [opened] = useState(props.opened)
   const [draft, setDraft] = useState<KeptDraft | null | undefined>(undefined)
   // While the session has ended, the open draft still belongs to the person who was signed in.
   const signedIn = caller === null || caller === undefined ? null : nameOfCaller(caller)
   const [user, setUser] = useState(signedIn ?? '')
   if (signedIn !== null && signedIn !== user) setUser(signedIn)
+  const key = draftKeyOf(user, opened, props.isPinned)
   useEffect(() => {
-    void readDraft(draftKey(user, saved.id ?? 'new')).then(setDraft)
-  }, [user, saved.id])
+    void readDraft(key).then(setDraft)
+  }, [key])
   // Ports and forms come from the manifests.
   if (draft === undefined || algorithms.size === 0) return null
-  return (
-    <OpenEditor
-      user={user}
-      opened={saved}
-      draft={draft}
-      newest={newest.version}
-      {...(onFirstSave && { onFirstSave })}
-    />
-  )
+  return <OpenEditor {...props} user={user} opened={opened} draft={draft} />
 }

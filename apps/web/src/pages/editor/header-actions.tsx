@@ -1,3 +1,4 @@
+import { Link } from '@tanstack/react-router'
 import {
   Columns2,
   Ellipsis,
@@ -6,17 +7,19 @@ import {
   Network,
   Play,
   Redo2,
-  Save,
   Search,
   Undo2,
+  Upload,
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { CommandButton } from '../../canvas/command-button.tsx'
 import { commandOf, type CommandId } from '../../canvas/editor-commands.ts'
 import { useEditor, useEditorState, type Shown } from '../../canvas/editor-state.ts'
 import { showKeys } from '../../canvas/keys.ts'
-import { Button, IconButton } from '../../ui/button.tsx'
+import { IconButton } from '../../ui/button.tsx'
 import { MenuButton, type MenuEntry } from '../../ui/menu.tsx'
 import styles from './editor.module.css'
+import type { Publishing } from './use-publishing.ts'
 
 const views: readonly (readonly [Shown, typeof Network, CommandId])[] = [
   ['canvas', Network, 'showCanvas'],
@@ -24,73 +27,91 @@ const views: readonly (readonly [Shown, typeof Network, CommandId])[] = [
   ['text', FileCode2, 'showText'],
   ['list', LayoutList, 'showList'],
 ]
-const inMenu: readonly CommandId[] = ['layOut', 'fit', 'focus', 'versions', 'openFile', 'download', 'keys']
+const inMenu: readonly CommandId[] = [
+  'dagSettings',
+  'layOut',
+  'fit',
+  'focus',
+  'versions',
+  'openFile',
+  'download',
+  'keys',
+]
 
 export interface HeaderActionsProps {
   readonly shown: Shown
-  readonly isBusy: boolean
   readonly hasVersions: boolean
 }
 
-export function HeaderActions({ shown, isBusy, hasVersions }: HeaderActionsProps) {
+export function HeaderActions({ shown, hasVersions }: HeaderActionsProps) {
   const { t } = useTranslation('editor')
-  const { t: common } = useTranslation()
   const editor = useEditor()
   const state = useEditorState((all) => all)
-  const reasonOf = (id: CommandId): string | null => {
-    const reason = commandOf(id).whyNot?.(state) ?? null
-    return reason === null ? null : reason === 'readOnly' ? state.readOnly : t(`why.${reason}`)
-  }
-  const named = (id: CommandId): string => {
-    const [keys] = commandOf(id).keys ?? []
-    return keys === undefined ? t(`command.${id}`) : `${t(`command.${id}`)} (${showKeys(keys).join(' ')})`
-  }
-  const icon = (id: CommandId, look: typeof Undo2) => (
-    <IconButton
-      icon={look}
-      label={named(id)}
-      isDisabled={reasonOf(id) !== null}
-      onPress={() => commandOf(id).run(editor)}
-    />
-  )
   return (
     <>
-      <div className={styles['group']}>
-        {icon('undo', Undo2)}
-        {icon('redo', Redo2)}
-        {icon('find', Search)}
+      <div className={styles['group']} data-wide>
+        <CommandButton id="undo" icon={Undo2} isShort />
+        <CommandButton id="redo" icon={Redo2} isShort />
+        <CommandButton id="find" icon={Search} isShort />
       </div>
       <div className={styles['group']} role="group" aria-label={t('views')}>
         {views.map(([view, look, id]) => (
-          <IconButton
-            key={view}
-            icon={look}
-            label={t(`command.${id}`)}
-            isOn={view === shown}
-            onPress={() => editor.host.show(view)}
-          />
+          <span key={view} data-wide={view === 'split' || undefined}>
+            <IconButton
+              icon={look}
+              label={t(`command.${id}`)}
+              isOn={view === shown}
+              onPress={() => editor.host.show(view)}
+            />
+          </span>
         ))}
       </div>
       <MenuButton
         icon={Ellipsis}
         label={t('menu')}
         items={inMenu.map((id): MenuEntry => {
-          const [keys] = commandOf(id).keys ?? []
+          const { keys: [keys] = [], whyNot, run } = commandOf(id)
           return {
             id,
             label: t(`command.${id}`),
-            isDisabled: reasonOf(id) !== null || (id === 'versions' && !hasVersions),
-            act: () => commandOf(id).run(editor),
+            isDisabled: (whyNot?.(state) ?? null) !== null || (id === 'versions' && !hasVersions),
+            act: () => run(editor),
             ...(keys === undefined ? {} : { keys: showKeys(keys).join(' ') }),
           }
         })}
       />
-      <Button icon={Save} isDisabled={isBusy} whyNot={reasonOf('save')} onPress={editor.host.save}>
-        {common('action.save')}
-      </Button>
-      <Button look="main" icon={Play} isDisabled={isBusy} whyNot={reasonOf('run')} onPress={editor.host.run}>
-        {common('action.run')}
-      </Button>
+      <CommandButton id="run" icon={Play} />
+      <CommandButton id="publish" icon={Upload} look="main" />
+    </>
+  )
+}
+
+export interface PublishStateProps {
+  readonly publishing: Publishing
+  /** The browser cannot store the draft. */
+  readonly isUnkept: boolean
+}
+
+const tones = { published: 'good', none: 'idle', other: 'warn', draft: 'warn', unkept: 'bad' } as const
+
+/** Says whether the open text is the published one, and links to the DAG's page. */
+export function PublishState({ publishing: { saved, published }, isUnkept }: PublishStateProps) {
+  const { t } = useTranslation('editor')
+  const state = useEditorState(({ typedText: text }) => {
+    if (text === published?.text) return 'published'
+    if (text !== saved.text) return isUnkept ? 'unkept' : 'draft'
+    return saved.id === null ? 'none' : 'other'
+  })
+  return (
+    <>
+      <span role="status" className={styles['saved']} data-tone={tones[state]}>
+        {t(`draft.${state}`, { version: state === 'published' ? published?.version : saved.version })}
+      </span>
+      {published?.id != null && (
+        <Link to="/dags/$dag/runs" params={{ dag: published.id }} className={styles['link'] ?? ''}>
+          {t('draft.runs')}
+        </Link>
+      )}
     </>
   )
 }

@@ -1,89 +1,127 @@
-import { useState } from 'react'
+import { Link } from '@tanstack/react-router'
+import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useEditorState } from '../../canvas/editor-state.ts'
+import { problemText } from '../../text/server-text.ts'
+import type { TrialStarter } from '../../trial/use-start-trial.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
-import type { KeptDraft } from '../../canvas/drafts.ts'
 import styles from './editor.module.css'
+import type { Opening, Publishing } from './use-publishing.ts'
 import type { TabLockState } from './use-tab-lock.ts'
-import type { Saving } from './use-saving.ts'
 
-export interface NoticesProps {
-  readonly draft: KeptDraft | null
-  readonly newest: number
-  readonly saving: Saving
-  /** What was restored is still other than what was saved. */
+export interface NoticesProps extends Pick<Opening, 'draft' | 'opened' | 'isPinned'> {
+  readonly publishing: Publishing
+  readonly starter: TrialStarter
+  /** What was restored still differs from what was opened. */
   readonly isDraft: boolean
   readonly lock: TabLockState
-  readonly onCompare: (version: number | 'newest') => void
+  readonly onCompare: () => void
 }
 
-/** What one has to know about the document before going on. */
-export function Notices({ draft, newest, saving, isDraft, lock, onCompare }: NoticesProps) {
+/** What the user has to know about the document before going on. */
+export function Notices({
+  draft,
+  opened,
+  isPinned,
+  publishing,
+  starter,
+  isDraft,
+  lock,
+  onCompare,
+}: NoticesProps) {
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
   const [isRead, setRead] = useState(false)
-  const { saved, obstacle, error } = saving
+  const { saved, published, baseVersion, candidate, warnings } = publishing
   const failure = useEditorState((state) => state.failure)
   const isRewritten = useEditorState((state) => state.isRewritten)
+  const compare = published !== null && <Button onPress={onCompare}>{t('compare.action')}</Button>
   return (
     <>
       {!lock.isOurs && (
-        <div className={styles['notice']} role="status" data-tone="warn">
+        <Notice tone="warn">
           {t('tab.reads')}
           <Button onPress={lock.takeOver}>{t('tab.takeOver')}</Button>
-        </div>
+        </Notice>
       )}
-      {draft !== null && isDraft && !isRead && lock.isOurs && (
-        <div className={styles['notice']} role="status">
+      {isPinned && published !== null && published.version !== opened.version && (
+        <Notice>
+          {t('draft.pinned', { version: opened.version, published: published.version })}
+          {compare}
+          <Link to="/dags/$dag" params={{ dag: published.id ?? '' }}>
+            {t('draft.openPublished')}
+          </Link>
+        </Notice>
+      )}
+      {draft !== null && isDraft && !isRead && lock.isOurs && saved === opened && (
+        <Notice onClose={() => setRead(true)}>
           <span>
             {t('draft.restored')} <When at={draft.at} />
-            {newest > draft.baseVersion &&
-              draft.baseVersion > 0 &&
-              ` ${t('draft.older', { version: newest })}`}
           </span>
-          {saved.id !== null && <Button onPress={() => onCompare('newest')}>{t('compare.action')}</Button>}
+          {compare}
           <Button
             onPress={() => {
-              saving.discard()
+              publishing.discard()
               setRead(true)
             }}
           >
             {common('action.discard')}
           </Button>
-          <Button look="quiet" onPress={() => setRead(true)}>
-            {common('action.close')}
-          </Button>
-        </div>
+        </Notice>
       )}
-      {draft === null && newest > saved.version && saved.version > 0 && (
-        <div className={styles['notice']} role="status" data-tone="warn">
-          {t('draft.newer', { version: newest })}
-          <Button onPress={() => onCompare(newest)}>{t('compare.action')}</Button>
-        </div>
+      {published !== null && published.version !== baseVersion && candidate === null && (
+        <Notice tone="warn">
+          {t('draft.newer', { version: published.version })}
+          {compare}
+        </Notice>
       )}
-      {obstacle !== null && (
-        <div className={styles['notice']} role="alert" data-tone="bad">
+      {warnings.length > 0 && (
+        <Notice tone="warn" onClose={publishing.close}>
           <span>
-            <strong>{t('run.not')}</strong> {obstacle}
+            <strong>{t('publish.warnings')}</strong> {warnings.map(problemText).join(' · ')}
           </span>
-          <Button look="quiet" onPress={saving.forget}>
-            {common('action.close')}
-          </Button>
-        </div>
+        </Notice>
+      )}
+      {starter.obstacle !== null && (
+        <Notice tone="bad" onClose={starter.dismiss}>
+          <span>
+            <strong>{t('trial.not')}</strong> {starter.obstacle}
+          </span>
+        </Notice>
       )}
       {failure !== null && (
-        <div className={styles['notice']} role="alert" data-tone="bad">
+        <Notice tone="bad">
           {t('text.failure')} {failure}
-        </div>
+        </Notice>
       )}
-      {isRewritten && (
-        <div className={styles['notice']} role="status" data-tone="warn">
-          {t('text.rewritten')}
-        </div>
+      {isRewritten && <Notice tone="warn">{t('text.rewritten')}</Notice>}
+      {starter.question === null && starter.error !== null && (
+        <Notice onClose={starter.dismiss} tone="idle">
+          <Fault error={starter.error} />
+        </Notice>
       )}
-      <Fault error={error} onRetry={saving.forget} />
     </>
+  )
+}
+
+interface NoticeProps {
+  readonly tone?: 'idle' | 'warn' | 'bad'
+  readonly onClose?: () => void
+  readonly children: ReactNode
+}
+
+function Notice({ tone, onClose, children }: NoticeProps) {
+  const { t } = useTranslation()
+  return (
+    <div className={styles['notice']} role={tone === 'bad' ? 'alert' : 'status'} data-tone={tone}>
+      {children}
+      {onClose !== undefined && (
+        <Button look="quiet" onPress={onClose}>
+          {t('action.close')}
+        </Button>
+      )}
+    </div>
   )
 }

@@ -4,38 +4,42 @@ import { useSearchState } from '../../app/search.ts'
 import { createEditor } from '../../canvas/create-editor.ts'
 import { EditorContext, type Editor, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
 import { placeForViewing } from '../../canvas/lay-out.ts'
+import { boxOf } from '../../canvas/navigate.ts'
 import { deferredCalls } from '../../document/deferred-calls.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { startDocumentWorker } from '../../workers/document-client.ts'
-import { EditorFrame, type FrameActions, type OpenEditorProps } from './editor-frame.tsx'
+import { EditorFrame, type FrameActions } from './editor-frame.tsx'
+import type { Opening } from './use-publishing.ts'
 
 /** A shorter text is read in no time, and then forms and copies have its keys in the order of their author. */
 const largeText = 100_000
 
 /** Makes the editor of one document, and tells it what the page can do for it. */
-export function OpenEditor(props: OpenEditorProps) {
+export function OpenEditor(props: Opening) {
   const { opened, draft } = props
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
   const [shown, setShown] = useSearchState<Shown>('view', 'canvas')
+  const [linked] = useSearchState<string>('operator', '')
   const [editor, setEditor] = useState<Editor | null>(null)
   const [error, setError] = useState<unknown>(null)
   const view = useRef<GraphView | null>(null)
   const actions = useRef<FrameActions | null>(null)
-  const latest = useRef({ algorithms, nameOf, setShown })
+  const latest = useRef({ algorithms, nameOf, setShown, linked })
   useEffect(() => {
-    latest.current = { algorithms, nameOf, setShown }
+    latest.current = { algorithms, nameOf, setShown, linked }
   })
   const host = useMemo((): EditorHost => {
-    const act = (name: keyof FrameActions) => (): void => actions.current?.[name]()
+    const act = (name: Exclude<keyof FrameActions, 'startTrial'>) => (): void => actions.current?.[name]()
     return {
       algorithms: () => latest.current.algorithms,
       nameOf: (entry) => (entry.kind === 'task' ? (entry.name ?? '') : latest.current.nameOf(entry.manifest)),
       view: () => view.current,
       show: (next) => latest.current.setShown(next),
-      save: act('save'),
-      run: act('run'),
+      publish: act('publish'),
+      startTrial: (scope) => actions.current?.startTrial(scope),
+      cancelTrial: act('cancelTrial'),
       openForm: act('openForm'),
       download: act('download'),
       openFile: act('openFile'),
@@ -51,6 +55,8 @@ export function OpenEditor(props: OpenEditorProps) {
       try {
         const made = await createEditor({ content: draft?.content ?? opened.text, calls, host })
         await placeForViewing(made)
+        const { linked: id } = latest.current
+        if (made.store.getState().document.operators.has(id)) made.select([id])
         if (!isOver) setEditor(made)
       } catch (cause) {
         if (!isOver) setError(cause)
@@ -73,6 +79,9 @@ export function OpenEditor(props: OpenEditorProps) {
         }}
         onReady={(ready) => {
           view.current = ready
+          // The first view fits the whole graph, in which a linked operator may be too small to see.
+          const box = boxOf(editor, linked)
+          if (box !== null) requestAnimationFrame(() => ready.reveal(box))
         }}
       />
     </EditorContext>

@@ -1,13 +1,14 @@
-import type { DagView, RegisteredDagView } from '@celeriac/contracts/http'
-import type { JsonObject } from '@celeriac/core'
-import { api, ApiError } from '../../api/client.ts'
+import type { DagView, ListedDagView } from '@celeriac/contracts/http'
+import type { JsonObject, JsonValue } from '@celeriac/core'
+import { api } from '../../api/client.ts'
+import { objectIn } from '../../document/json.ts'
 
-/** The version that the open document began from. */
+/** A version of a DAG that the server has stored. */
 export interface Saved {
-  /** Null: none was saved yet. */
+  /** Null for a new document. */
   readonly id: string | null
   readonly name: string | null
-  /** 0: none. */
+  /** 0 for a new document. */
   readonly version: number
   readonly text: string
   /** What the server read in the text. The database does not keep the order of its keys. */
@@ -25,16 +26,23 @@ export const savedOf = ({ id, name, version, source, document }: DagView): Saved
   data: document as JsonObject,
 })
 
-/**
- * Registers the text as it is. Throws ApiError: 409 where somebody saved a newer version meanwhile. `isForced` saves over
- * it.
- */
-export async function register(
-  text: string,
-  { name, base }: { readonly name: string; readonly base: number | null },
-): Promise<RegisteredDagView> {
-  return api.registerDag(text, { name: name === '' ? undefined : name, base_version: base ?? undefined })
-}
+/** These keys may stand at the top of a document or below `dag`. */
+export const readTopKey = (data: JsonObject | undefined, key: 'name' | 'schedule'): JsonValue | undefined =>
+  data?.[key] ?? objectIn(data?.['dag'])[key] ?? undefined
 
-export const isConflict = (error: unknown): boolean =>
-  error instanceof ApiError && error.code === 'CONFLICT_DAG_CHANGED'
+/** A DAG can be registered under another name than its document's. It keeps that name until the document's is edited. */
+export const targetNameOf = (written: string | null, { name, data }: Saved): string | null =>
+  written === null || (name !== null && written === readTopKey(data, 'name')) ? name : written
+
+/** The DAG with this name, and its schedules. Null if there is no such DAG, or it has only drafts. */
+export async function findListedDag(name: string, signal: AbortSignal): Promise<ListedDagView | null> {
+  // Searching avoids a 404, which browsers log as an error.
+  let cursor: string | undefined
+  do {
+    const page = await api.listDags({ search: name, recent: 1, limit: 50, cursor }, { signal })
+    const found = page.items.find((dag) => dag.name === name)
+    if (found !== undefined) return found
+    cursor = page.next_cursor ?? undefined
+  } while (cursor !== undefined)
+  return null
+}

@@ -10,7 +10,7 @@ const pauseMs = 300
 export function useDraft(
   editor: Editor,
   key: string,
-  saved: Saved,
+  saved: Pick<Saved, 'text' | 'version'>,
 ): { readonly state: DraftState; readonly keep: () => Promise<void> } {
   const [state, setState] = useState<DraftState>('saved')
   const { text: base, version } = saved

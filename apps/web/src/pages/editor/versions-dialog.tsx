@@ -2,6 +2,7 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
+import { Tag } from '../../learn/tag.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -13,18 +14,17 @@ import styles from './editor.module.css'
 export interface VersionsDialogProps {
   readonly dag: string
   readonly text: string
-  /** Chosen when it opens. */
-  readonly version?: number
+  /** Chosen when it opens. Other versions are older publications, or drafts of trials. */
+  readonly published: number
   readonly onOpen: (text: string) => void
   readonly onClose: () => void
 }
 
 /** All versions of a DAG, each compared with what is open. */
-export function VersionsDialog({ dag, text, version, onOpen, onClose }: VersionsDialogProps) {
+export function VersionsDialog({ dag, text, published, onOpen, onClose }: VersionsDialogProps) {
   const { t } = useTranslation('editor')
   const versions = usePages(requests.listDagVersions(dag, { limit: 50 }))
-  const [chosen, setChosen] = useState(version ?? null)
-  const shown = chosen ?? versions.items[0]?.version ?? null
+  const [shown, setChosen] = useState(published)
   return (
     <Dialog title={t('command.versions')} onClose={onClose} size="large">
       <Fault error={versions.error} />
@@ -34,24 +34,26 @@ export function VersionsDialog({ dag, text, version, onOpen, onClose }: Versions
             <li key={number}>
               <button type="button" aria-pressed={number === shown} onClick={() => setChosen(number)}>
                 <strong>v{number}</strong>
-                <When at={created} />
+                {number === published ? (
+                  <Tag tone="good">{t('compare.published')}</Tag>
+                ) : (
+                  <When at={created} />
+                )}
               </button>
             </li>
           ))}
           <More of={versions} />
         </ul>
-        {shown !== null && (
-          <Version
-            key={shown}
-            dag={dag}
-            version={shown}
-            text={text}
-            onOpen={(source) => {
-              onOpen(source)
-              onClose()
-            }}
-          />
-        )}
+        <Version
+          key={shown}
+          dag={dag}
+          version={shown}
+          text={text}
+          onOpen={(source) => {
+            onOpen(source)
+            onClose()
+          }}
+        />
       </div>
     </Dialog>
   )

@@ -14,6 +14,7 @@ import { DownloadLink } from '../../learn/link-button.tsx'
 import { RowsTable } from '../../learn/rows-table.tsx'
 import { TaskProgress } from '../../learn/task-progress.tsx'
 import { useTask } from '../../learn/use-task.ts'
+import { useRunKey } from '../../run/start/run-key.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Checkbox } from '../../ui/fields.tsx'
@@ -33,8 +34,10 @@ export function WholeDataset({ model, version }: WayProps) {
   const [explain, setExplain] = useState(false)
   const task = useTask(taskId === '' ? null : taskId)
   const maySubmit = useMay('editor')
+  const runKey = useRunKey()
   const submit = useChange(
-    (body: object) => api.batchPredict(model.name, body as BodyOf<'batchPredict'>),
+    (body: object) =>
+      api.batchPredict(model.name, body as BodyOf<'batchPredict'>, { idempotencyKey: runKey.of(body) }),
     'runs',
   )
   const faults = fieldFaults(submit.error, ['dataset', 'keep'])
@@ -47,7 +50,12 @@ export function WholeDataset({ model, version }: WayProps) {
         ...(keep !== null && { keep }),
         ...(explain && { explain }),
       },
-      { onSuccess: ({ task_id: started }) => setTaskId(started) },
+      {
+        onSuccess: ({ task_id: started }) => {
+          runKey.renewSoon()
+          setTaskId(started)
+        },
+      },
     )
   return (
     <div className={styles['sides']}>

@@ -12,6 +12,7 @@ import { fieldFaults } from '../../learn/field-faults.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { paramsOf } from '../../learn/params.ts'
 import { trainBody, usualTarget, type TrainingChoice } from '../../learn/training.ts'
+import { useRunKey } from '../../run/start/run-key.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Card } from '../../ui/page.tsx'
@@ -45,6 +46,9 @@ const fields = [
   'split',
   'group_col',
   'time_col',
+  'name',
+  'evaluate',
+  'deploy.alias',
   'deploy.name',
   'deploy.threshold',
 ]
@@ -56,7 +60,12 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   const algorithms = useAlgorithms()
   const manifest = algorithms.get(choice.algorithm)
   const whyNot = useWhyNot('editor')
-  const train = useChange((body: object) => api.train(body as BodyOf<'train'>), 'runs', 'dags')
+  const runKey = useRunKey()
+  const train = useChange(
+    (body: object) => api.train(body as BodyOf<'train'>, { idempotencyKey: runKey.of(body) }),
+    'runs',
+    'dags',
+  )
   const params = manifest === undefined ? [] : paramsOf(manifest).map(({ name }) => `params.${name}`)
   const faults = fieldFaults(train.error, [...fields, ...params])
   const change = (part: Partial<TrainingChoice>): void => {
@@ -68,7 +77,12 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   const submit = (event: FormEvent): void => {
     event.preventDefault()
     if (dataset === undefined || manifest === undefined || whyNot !== null) return
-    train.mutate(trainBody(chosen, dataset, manifest), { onSuccess: ({ task_id: task }) => onStarted(task) })
+    train.mutate(trainBody(chosen, dataset, manifest), {
+      onSuccess: ({ task_id: task }) => {
+        runKey.renewSoon()
+        onStarted(task)
+      },
+    })
   }
   const part = { choice: chosen, change, faults }
   return (

@@ -1,9 +1,12 @@
-import type { ApiRequest, BodyOf } from '@celeriac/client'
-import type { DagView, SubmittedRunView } from '@celeriac/contracts/http'
+import type { BodyOf } from '@celeriac/client'
+import type { DagView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { useState, type ReactNode } from 'react'
-import { api, requests, type ApiError } from '../../api/client.ts'
+import { useTranslation } from 'react-i18next'
+import { api, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
+import { areValidOptions, noRunOptions, optionsToSend, RunOptionFields, tagNewRun } from '../run-options.tsx'
+import { useRunKey } from './run-key.ts'
 import { dagRequest, type RunValues } from './run-values.ts'
 import { ValuesDialog } from './values-dialog.tsx'
 
@@ -14,7 +17,8 @@ export interface RunWish {
   /** What the form begins with in place of the defaults. */
   readonly values?: RunValues | undefined
   readonly isDraft?: boolean | undefined
-  readonly onCancel?: () => void
+  /** Opens the form even if the document has no parameters, for options such as the pool. */
+  readonly asksOptions?: boolean
 }
 
 export interface RunStarter {
@@ -28,18 +32,35 @@ export interface RunStarter {
 
 /** Starts a run and goes to its page. A document with parameters gets a form first. */
 export function useStartRun(): RunStarter {
+  const { t } = useTranslation('editor')
   const navigate = useNavigate()
+  const runKey = useRunKey()
   const [asked, setAsked] = useState<{ readonly dag: DagView; readonly wish: RunWish } | null>(null)
-  const submit = useChange((request: ApiRequest<SubmittedRunView>) => api.send(request), 'runs', 'dags')
-  const send = (dag: DagView, wish: RunWish, parameters: RunValues): void =>
+  const [options, setOptions] = useState(noRunOptions)
+  const submit = useChange(
+    async ({ dag, body }: { readonly dag: string; readonly body: BodyOf<'runDag'> }) => {
+      const run = await api.runDag(dag, body, { idempotencyKey: runKey.of([dag, body]) })
+      await tagNewRun(run.id, options)
+      return run
+    },
+    'runs',
+    'dags',
+  )
+  const send = ({ id: dag, version }: DagView, wish: RunWish, parameters: RunValues): void =>
     submit.mutate(
-      requests.runDag(dag.id, { version: dag.version, parameters, draft: wish.isDraft } as BodyOf<'runDag'>),
-      { onSuccess: ({ id }) => void navigate({ to: '/runs/$run', params: { run: id } }) },
+      {
+        dag,
+        body: { version, parameters, draft: wish.isDraft, ...optionsToSend(options) } as BodyOf<'runDag'>,
+      },
+      {
+        onSuccess: ({ id }) =>
+          void navigate({ to: '/runs/$run', params: { run: id } }).then(runKey.renewSoon),
+      },
     )
   const open = useChange(async (wish: RunWish) => {
     submit.reset()
     const dag = await api.send(dagRequest(wish.dag, wish.version))
-    if ((dag.parameters ?? []).length === 0) send(dag, wish, {})
+    if ((dag.parameters ?? []).length === 0 && wish.asksOptions !== true) send(dag, wish, {})
     else setAsked({ dag, wish })
   })
   const forgetError = (): void => {
@@ -55,17 +76,20 @@ export function useStartRun(): RunStarter {
     forgetError,
     dialog: asked !== null && (
       <ValuesDialog
-        dag={asked.dag}
+        title={t('trial.start', { name: asked.dag.name })}
+        declared={asked.dag.parameters ?? []}
         given={asked.wish.values ?? {}}
-        isSent={isSent}
+        isDisabled={isSent || !areValidOptions(options)}
         error={submit.error}
         onStart={(values) => send(asked.dag, asked.wish, values)}
         onClose={() => {
           setAsked(null)
+          setOptions(noRunOptions)
           forgetError()
-          asked.wish.onCancel?.()
         }}
-      />
+      >
+        <RunOptionFields options={options} onChange={setOptions} />
+      </ValuesDialog>
     ),
   }
 }

@@ -1,0 +1,106 @@
+import { ChevronDown, ChevronsDownUp, ChevronsUpDown } from 'lucide-react'
+import { useState, type ReactNode } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useSearchState } from '../../app/search.ts'
+import { useEditor, useEditorState, useSelectedOperator, type Shown } from '../../canvas/editor-state.ts'
+import { ProblemList } from '../../canvas/problem-list.tsx'
+import { offsetOf } from '../../canvas/problem-places.ts'
+import { ProblemsStatus } from '../../canvas/problem-status.tsx'
+import { PreviewPanel } from '../../preview/preview-panel.tsx'
+import { TrialLog, TrialOutput } from '../../trial/trial-output.tsx'
+import { IconButton } from '../../ui/button.tsx'
+import styles from './drawer.module.css'
+
+const parts = ['problems', 'preview', 'output', 'log'] as const
+type Part = (typeof parts)[number]
+
+export interface DrawerProps {
+  readonly shown: Shown
+  readonly dag: string | null
+  /** Shown at the end of the bar. */
+  readonly status: ReactNode
+}
+
+/** The panel below the canvas: the document's problems, and the preview, output and log of the selected operator. */
+export function Drawer({ shown, dag, status }: DrawerProps) {
+  const { t } = useTranslation(['editor', 'preview'])
+  const editor = useEditor()
+  const operator = useSelectedOperator()
+  const problems = useEditorState((state) => state.problems)
+  const [asked, setPart] = useSearchState<string>('panel', '')
+  const [isTall, setTall] = useState(false)
+  const part = parts.find((each) => each === asked)
+  const hasErrors = problems.some(({ severity }) => severity === 'error')
+  const titles = {
+    problems: t('problems.title'),
+    preview: t('preview:title'),
+    output: t('drawer.output'),
+    log: t('drawer.log'),
+  }
+  const toggle = (own: Part, children: ReactNode = titles[own], tone?: string) => (
+    <button
+      type="button"
+      className={styles['part']}
+      aria-expanded={part === own}
+      data-tone={tone}
+      onClick={() => setPart(part === own ? '' : own)}
+    >
+      {children}
+    </button>
+  )
+  const showText = ({
+    line,
+    column,
+  }: {
+    readonly line?: number | null
+    readonly column?: number | null
+  }): void => {
+    const { typedText } = editor.store.getState()
+    editor.set({ goTo: { offset: offsetOf(typedText, line ?? 1, column ?? 1) } })
+    if (shown === 'canvas' || shown === 'list') editor.host.show('split')
+  }
+  return (
+    <div
+      className={styles['drawer']}
+      data-part={part}
+      data-tall={(isTall && part !== undefined) || undefined}
+    >
+      <div className={styles['bar']}>
+        <div className={styles['parts']}>
+          {toggle(
+            'problems',
+            <ProblemsStatus />,
+            hasErrors ? 'bad' : problems.length > 0 ? 'warn' : undefined,
+          )}
+          {toggle('preview')}
+          {toggle('output')}
+          {toggle('log')}
+          {part !== undefined && (
+            <>
+              <IconButton
+                icon={isTall ? ChevronsDownUp : ChevronsUpDown}
+                label={t('drawer.tall')}
+                isOn={isTall}
+                onPress={() => setTall(!isTall)}
+              />
+              <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
+            </>
+          )}
+        </div>
+        {status}
+      </div>
+      {part !== undefined && (
+        <section
+          className={styles['content']}
+          aria-label={t('drawer.of', { part: titles[part] })}
+          tabIndex={0}
+        >
+          {part === 'problems' && problems.length > 0 && <ProblemList onShowText={showText} />}
+          {part === 'preview' && <PreviewPanel operator={operator?.id ?? null} />}
+          {part === 'output' && <TrialOutput dag={dag} operator={operator} />}
+          {part === 'log' && <TrialLog operator={operator} />}
+        </section>
+      )}
+    </div>
+  )
+}

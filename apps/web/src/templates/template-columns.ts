@@ -1,0 +1,36 @@
+import { findIndexColumns, type DatasetPreviewView } from '@celeriac/contracts/http'
+import { isRowNumber } from '../learn/training.ts'
+import type { TemplateChoice, TemplateId } from './templates.ts'
+
+type Sample = Pick<DatasetPreviewView, 'columns' | 'sampled_rows'>
+type Column = Sample['columns'][number]
+
+const mostClasses = 20
+/** Text with more values is a name, an id or free text, which a model cannot use as a category. */
+const mostCategories = 100
+
+const isNumber = ({ type }: Column): boolean => type === 'number' || type === 'integer'
+const isDate = ({ type }: Column): boolean => type === 'date' || type === 'datetime'
+const isClass = (column: Column): boolean =>
+  !isDate(column) && column.type !== 'number' && column.distinct <= mostClasses
+
+function listCandidates({ columns }: Sample): readonly Column[] {
+  const indexes = findIndexColumns(columns)
+  return columns.filter(({ name, distinct }) => distinct > 1 && !isRowNumber(name) && !indexes.includes(name))
+}
+
+/** The columns that a template can predict. */
+export const listLabels = (template: TemplateId, sample: Sample): readonly Column[] =>
+  listCandidates(sample).filter(
+    (column) => (template !== 'regress' && isClass(column)) || (template !== 'classify' && isNumber(column)),
+  )
+
+/** The columns to learn from, without ids, dates, constants and free text. */
+export const listFeatures = (sample: Sample, label: string): TemplateChoice['features'] =>
+  listCandidates(sample)
+    .filter((column) => column.name !== label && !isDate(column))
+    .filter(
+      ({ type, distinct, nulls }) =>
+        type !== 'string' || distinct <= Math.min(mostCategories, (sample.sampled_rows - nulls) / 2),
+    )
+    .map(({ name, type }) => ({ name, isText: type === 'string' }))

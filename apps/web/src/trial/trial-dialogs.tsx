@@ -1,0 +1,105 @@
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { ApiError } from '../api/client.ts'
+import { useEditorState } from '../canvas/editor-state.ts'
+import { useTitles } from '../canvas/titles.ts'
+import { ValuesDialog } from '../run/start/values-dialog.tsx'
+import { errorText } from '../text/server-text.ts'
+import { Dialog } from '../ui/dialog.tsx'
+import { Fault } from '../ui/fault.tsx'
+import { Checkbox } from '../ui/fields.tsx'
+import { Stack } from '../ui/page.tsx'
+import type { Effect } from './effects.ts'
+import styles from './trial.module.css'
+import type { TrialStarter } from './use-start-trial.ts'
+
+/** The questions that come up before a trial. Closing any of them stores nothing. */
+export function TrialDialogs({ starter }: { readonly starter: TrialStarter }) {
+  const { t } = useTranslation('editor')
+  const titles = useTitles()
+  const isBusy = useEditorState((state) => state.isStartingTrial)
+  const { question, error, dismiss } = starter
+  switch (question?.kind) {
+    case 'values':
+      return (
+        <ValuesDialog
+          title={t('trial.values')}
+          declared={question.trial.declared}
+          given={question.given}
+          isDisabled={isBusy}
+          error={error instanceof ApiError ? error : null}
+          onStart={(values) => starter.plan(question.trial, values)}
+          onClose={dismiss}
+        />
+      )
+    case 'effects':
+      return <EffectsDialog effects={question.effects} starter={starter} isBusy={isBusy} />
+    case 'noInputs': {
+      const { trial, operator, why } = question
+      const runToHere = (): void => starter.plan({ ...trial, scope: { kind: 'to', operator } }, trial.values)
+      return (
+        <Dialog
+          title={t('trial.noInputs')}
+          onClose={dismiss}
+          confirm={{
+            children: t('command.runToHere'),
+            autoFocus: true,
+            isDisabled: isBusy,
+            onPress: runToHere,
+          }}
+        >
+          <Stack>
+            <p>{t('trial.noInputsMore', { name: titles.operator(operator) })}</p>
+            <details>
+              <summary>{t('trial.why')}</summary>
+              <p className="hint">{errorText(why)}</p>
+            </details>
+            <Fault error={error} />
+          </Stack>
+        </Dialog>
+      )
+    }
+    case undefined:
+      return null
+  }
+}
+
+interface EffectsDialogProps {
+  readonly effects: readonly Effect[]
+  readonly starter: TrialStarter
+  readonly isBusy: boolean
+}
+
+function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
+  const { t } = useTranslation('editor')
+  const titles = useTitles()
+  const [isRemembered, setRemembered] = useState(false)
+  return (
+    <Dialog
+      title={t('trial.effects')}
+      onClose={starter.dismiss}
+      confirm={{
+        children: t('trial.runAnyway'),
+        look: 'danger',
+        isDisabled: isBusy,
+        onPress: () => starter.confirm(isRemembered),
+      }}
+    >
+      <Stack>
+        <p>{t('trial.effectsMore', { count: effects.length })}</p>
+        <ul className={styles['effects']}>
+          {effects.map(({ operator: { id }, kind, target }) => (
+            <li key={id}>
+              <strong>{titles.operator(id)}</strong>
+              <span>
+                {t(`trial.effect.${kind}`)} {target !== '' && <code>{target}</code>}
+              </span>
+            </li>
+          ))}
+        </ul>
+        <Checkbox label={t('trial.remember')} isSelected={isRemembered} onChange={setRemembered} />
+        <Fault error={starter.error} />
+      </Stack>
+    </Dialog>
+  )
+}

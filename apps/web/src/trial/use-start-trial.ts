@@ -1,0 +1,159 @@
+import type { RunPlanView } from '@celeriac/contracts/http'
+import { useRef, useState } from 'react'
+import { api, ApiError, requests } from '../api/client.ts'
+import { queryClient, readQuery, refresh } from '../api/queries.ts'
+import { useEditor, type TrialScope } from '../canvas/editor-state.ts'
+import { show } from '../canvas/navigate.ts'
+import { useRunKey } from '../run/start/run-key.ts'
+import { valuesToSend, type RunValues } from '../run/start/run-values.ts'
+import { problemText } from '../text/server-text.ts'
+import { listEffects, type Effect } from './effects.ts'
+import { prepareTrial, type PreparedTrial } from './prepare-trial.ts'
+import { definitionOf, findSourceRun } from './trial-results.ts'
+import type { Trials } from './use-trials.ts'
+
+interface PlannedTrial extends PreparedTrial {
+  readonly values: RunValues | null
+  /** The run to take upstream outputs from. Without it, the server chooses one. */
+  readonly reuse?: string
+}
+
+/** A question that must be answered before the trial starts. */
+export type TrialQuestion =
+  | { readonly kind: 'values'; readonly trial: PreparedTrial; readonly given: RunValues }
+  | { readonly kind: 'effects'; readonly trial: PlannedTrial; readonly effects: readonly Effect[] }
+  | {
+      readonly kind: 'noInputs'
+      readonly trial: PlannedTrial
+      readonly operator: string
+      readonly why: ApiError
+    }
+
+export interface TrialStarter {
+  readonly start: (scope: TrialScope) => void
+  readonly question: TrialQuestion | null
+  /** Continues after the values were entered, or with another scope. */
+  readonly plan: (trial: PreparedTrial, values: RunValues | null) => void
+  readonly confirm: (isRemembered: boolean) => void
+  /** The first error in the document that keeps the trial from starting. */
+  readonly obstacle: string | null
+  readonly error: unknown
+  readonly dismiss: () => void
+}
+
+const hasCode = (error: unknown, code: string): error is ApiError =>
+  error instanceof ApiError && error.code === code
+
+/** Starts trial runs of the open document: validate, ask for values, plan, ask about side effects, submit. */
+export function useStartTrial(
+  name: string,
+  trials: Trials,
+  onStarted: (scope: TrialScope) => void,
+): TrialStarter {
+  const editor = useEditor()
+  const runKey = useRunKey()
+  const [question, setQuestion] = useState<TrialQuestion | null>(null)
+  const [obstacle, setObstacle] = useState<string | null>(null)
+  const [error, setError] = useState<unknown>(null)
+  const allowed = useRef(new Set<string>())
+  /** Closing a dialog while its request is under way must not start the trial after all. */
+  const isDismissed = useRef(false)
+
+  const attempt = async (work: () => Promise<void>): Promise<void> => {
+    if (editor.store.getState().isStartingTrial) return
+    editor.set({ isStartingTrial: true })
+    isDismissed.current = false
+    setObstacle(null)
+    setError(null)
+    await work().catch(setError)
+    editor.set({ isStartingTrial: false })
+  }
+  const queryOf = ({ scope, values, reuse }: PlannedTrial) => ({
+    name,
+    draft: true,
+    ...(scope.kind !== 'all' && { [scope.kind]: scope.operator }),
+    ...(values !== null && { parameters: JSON.stringify(values) }),
+    ...(reuse !== undefined && { reuse }),
+  })
+  const submit = async (trial: PlannedTrial): Promise<void> => {
+    const query = queryOf(trial)
+    const { id } = await api.submitRun(trial.text, query, { idempotencyKey: runKey.of([trial.text, query]) })
+    runKey.renew()
+    // The buttons stay off until the run has loaded, so that the second half of a double click finds them off.
+    await queryClient.prefetchQuery(readQuery(requests.getRun(id)))
+    editor.set({ runningTrial: id })
+    trials.add(id, trial.values)
+    setQuestion(null)
+    onStarted(trial.scope)
+    void refresh('runs')
+  }
+  /** Prefers the outputs that the canvas shows, as long as they are up to date. */
+  const findPlan = async (trial: PlannedTrial): Promise<readonly [PlannedTrial, RunPlanView]> => {
+    const { scope, text, document } = trial
+    const source = scope.kind === 'only' ? findSourceRun(trials.runs, document, scope.operator) : undefined
+    if (source !== undefined) {
+      const named = { ...trial, reuse: source.id }
+      const plan = await api.planRun(text, queryOf(named)).catch(() => null)
+      if (plan?.operators.every(({ changes }) => changes.length === 0) === true) return [named, plan]
+    }
+    return [trial, await api.planRun(text, queryOf(trial))]
+  }
+  const plan = async (prepared: PreparedTrial, values: RunValues | null): Promise<void> => {
+    const asked = { ...prepared, values }
+    try {
+      const [trial, { operators }] = await findPlan(asked)
+      if (isDismissed.current) return
+      const running = operators.filter(({ action }) => action === 'run').map(({ id }) => id)
+      const effects = listEffects(trial.document, running)
+      if (effects.every((effect) => allowed.current.has(effectKey(effect, values)))) await submit(trial)
+      else setQuestion({ kind: 'effects', trial, effects })
+    } catch (cause) {
+      const { scope } = prepared
+      if (isDismissed.current) return
+      if (scope.kind === 'only' && hasCode(cause, 'CONFLICT_OUTPUTS_UNAVAILABLE'))
+        return setQuestion({ kind: 'noInputs', trial: asked, operator: scope.operator, why: cause })
+      if (values !== null && hasCode(cause, 'VALIDATION_PARAMETERS_INVALID'))
+        setQuestion({ kind: 'values', trial: prepared, given: values })
+      throw cause
+    }
+  }
+  const start = async (scope: TrialScope): Promise<void> => {
+    const trial = await prepareTrial(editor, scope)
+    if ('obstacle' in trial) {
+      const { operator_id: id } = trial.obstacle
+      editor.set({ problems: trial.problems })
+      setObstacle(problemText(trial.obstacle))
+      if (id === undefined) return
+      show(editor, id)
+      return editor.host.openForm()
+    }
+    const { values } = trials.kept
+    if (trial.declared.length === 0) return plan(trial, null)
+    // Trying one step after another keeps the values; only the whole draft asks every time.
+    if (scope.kind !== 'all' && values !== null) return plan(trial, valuesToSend(trial.declared, values))
+    setQuestion({ kind: 'values', trial, given: values ?? trials.runs[0]?.context?.parameters ?? {} })
+  }
+  return {
+    question,
+    obstacle,
+    error,
+    start: (scope) => void attempt(() => start(scope)),
+    plan: (trial, values) => void attempt(() => plan(trial, values)),
+    confirm(isRemembered) {
+      if (question?.kind !== 'effects') return
+      const { trial, effects } = question
+      if (isRemembered) for (const effect of effects) allowed.current.add(effectKey(effect, trial.values))
+      void attempt(() => submit(trial))
+    },
+    dismiss() {
+      isDismissed.current = true
+      setQuestion(null)
+      setObstacle(null)
+      setError(null)
+    },
+  }
+}
+
+/** Values are part of the key, because they can change where an operator writes. */
+const effectKey = ({ operator }: Effect, values: RunValues | null): string =>
+  JSON.stringify([operator.id, definitionOf(operator), values])

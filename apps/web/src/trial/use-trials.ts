@@ -1,0 +1,104 @@
+import type { RunView } from '@celeriac/contracts/http'
+import type { JsonObject } from '@celeriac/core'
+import { useQueries } from '@tanstack/react-query'
+import { createContext, useContext, useEffect, useMemo, useState } from 'react'
+import { useAlgorithms } from '../api/algorithms.ts'
+import { ApiError, requests } from '../api/client.ts'
+import { queryClient, readQuery } from '../api/queries.ts'
+import { useEditor, useEditorState } from '../canvas/editor-state.ts'
+import { emptyDocumentWith, readDocument } from '../document/document.ts'
+import { isFinalRun } from '../run/run-changes.ts'
+import type { RunValues } from '../run/start/run-values.ts'
+import { storeTrials, type KeptTrials } from './kept-trials.ts'
+import { collectResults, type TrialResult } from './trial-results.ts'
+
+/** Each remembered trial costs two requests when the editor opens. */
+const mostTrials = 12
+
+export interface Trials {
+  readonly kept: KeptTrials
+  /** The remembered runs that have loaded, newest first. */
+  readonly runs: readonly RunView[]
+  readonly results: ReadonlyMap<string, TrialResult>
+  readonly add: (run: string, values: RunValues | null) => void
+  readonly clear: () => void
+}
+
+export const TrialResultsContext = createContext<Trials['results']>(new Map())
+export const useTrialResults = (): Trials['results'] => useContext(TrialResultsContext)
+
+interface Answer<T> {
+  readonly data: T | undefined
+  readonly error: unknown
+}
+
+/** Retention deletes old runs. */
+const isGone = ({ error }: Answer<unknown>): boolean => error instanceof ApiError && error.status === 404
+
+const combine = <T>(answers: readonly Answer<T>[]) => ({
+  loaded: answers.flatMap(({ data }) => data ?? []),
+  gone: answers.map(isGone),
+})
+
+/** The trials of the open document, and the newest result of each operator. `key` names their place in the browser. */
+export function useTrials(key: string, initial: () => KeptTrials): Trials {
+  const editor = useEditor()
+  const algorithms = useAlgorithms()
+  const document = useEditorState((state) => state.document)
+  const [kept, setKept] = useState(initial)
+  useEffect(() => storeTrials(key, kept), [key, kept])
+
+  const { loaded: runs, gone } = useQueries({
+    queries: kept.runs.map((id) => readQuery(requests.getRun(id))),
+    combine,
+  })
+  if (gone.includes(true)) setKept({ ...kept, runs: kept.runs.filter((_, index) => gone[index] !== true) })
+  const wanted = new Map(runs.map((run) => [`${run.dag_id} ${run.dag_version}`, run]))
+  const { loaded: versions } = useQueries({
+    queries: [...wanted.values()].map(({ dag_id: dag, dag_version: version }) => ({
+      ...readQuery(requests.getDagVersion(dag, version)),
+      staleTime: Infinity,
+    })),
+    combine,
+  })
+  const documents = useMemo(() => {
+    const empty = emptyDocumentWith(algorithms)
+    return new Map(
+      versions.map((each) => [
+        `${each.id} ${each.version}`,
+        readDocument(each.document as JsonObject, empty),
+      ]),
+    )
+  }, [versions, algorithms])
+  const results = useMemo(() => {
+    const trials = runs.flatMap((run) => {
+      const ran = documents.get(`${run.dag_id} ${run.dag_version}`)
+      return ran === undefined ? [] : [{ run, document: ran }]
+    })
+    return collectResults(trials, document)
+  }, [runs, documents, document])
+
+  const [latestId] = kept.runs
+  const latest = runs.find(({ id }) => id === latestId)
+  const isRunning = latest?.is_draft === true && !isFinalRun(latest.state)
+  useEffect(() => {
+    editor.set({ runningTrial: isRunning ? (latestId ?? null) : null })
+    // The forms of Python steps mark the line of the last failure.
+    if (!isRunning) void queryClient.invalidateQueries({ queryKey: ['last failure'] })
+  }, [editor, isRunning, latestId])
+
+  return {
+    kept,
+    runs,
+    results,
+    add(run, values) {
+      const shown = new Set([...results.values()].map((result) => result.run.id))
+      setKept((old) => ({
+        ...old,
+        values: values ?? old.values,
+        runs: [run, ...old.runs.filter((id) => id !== run && shown.has(id))].slice(0, mostTrials),
+      }))
+    },
+    clear: () => setKept((old) => ({ ...old, runs: [] })),
+  }
+}

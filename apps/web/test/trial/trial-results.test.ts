@@ -1,0 +1,130 @@
+/** What the editor concludes from its trials, and what it warns about before one. */
+import type { JsonObject } from '@celeriac/core'
+import { expect, test } from 'vitest'
+import { catalog } from '../../../../packages/dag/test/document/documents.ts'
+import { emptyDocumentWith, ManifestIndex, readDocument } from '../../src/document/document.ts'
+import { listEffects } from '../../src/trial/effects.ts'
+import { findFailedField } from '../../src/trial/failed-field.ts'
+import { collectResults, findSourceRun } from '../../src/trial/trial-results.ts'
+import { opened } from '../document/documents.ts'
+import { anOperator, aRun } from '../run/an-operator.ts'
+
+const own = {
+  ...catalog.get('describe')!,
+  algo_name: 'post_report',
+  plain_name: 'post_report',
+  deterministic: false,
+}
+const empty = emptyDocumentWith(new ManifestIndex([...catalog.all(), own]))
+const documentOf = (text: string) => readDocument(opened(text).data, empty)
+
+const source = `parameters: { least: 1 }
+dag:
+  operator_rels: { read: [query, other], query: [stats] }
+  operator_details:
+    read: { algo_name: read_file, params: { dataset: 1 } }
+    query: { algo_name: sql, coordinate: { x: 0, y: 0 }, params: { query: 'SELECT \${{ parameters.least }}' } }
+    stats: { algo_name: describe }
+    other: { algo_name: describe }
+`
+const document = documentOf(source)
+const whole = aRun(
+  ['read', 'query', 'stats', 'other'].map((id) => anOperator({ id })),
+  { id: 'whole' },
+)
+const leftOut = (id: string) => anOperator({ id, state: 'skipped', reuse: { kind: 'left_out' } })
+const part = aRun(
+  [
+    anOperator({ id: 'read', reuse: { kind: 'taken', run: 'whole' } }),
+    anOperator({ id: 'query' }),
+    leftOut('stats'),
+    leftOut('other'),
+  ],
+  { id: 'part' },
+)
+
+test.each([
+  ['x: 0', 'x: 90', {}],
+  ['algo_name: sql', 'algo_name: sql, cn_name: Orders', {}],
+  ['SELECT', 'SELECT 2,', { query: 'own', stats: 'upstream' }],
+  ['least: 1', 'least: 2', { query: 'own', stats: 'upstream' }],
+  ['[query, other], query: [stats]', '[query], query: [stats, other]', { other: 'own' }],
+  ['dataset: 1', 'dataset: 2', { read: 'own', query: 'upstream', stats: 'upstream', other: 'upstream' }],
+])('changing "%s" to "%s" outdates the results %j', (before, after, expected) => {
+  const results = collectResults([{ run: whole, document }], documentOf(source.replace(before, after)))
+  const changed = [...results].filter(([, { change }]) => change !== null)
+  expect(Object.fromEntries(changed.map(([id, { change }]) => [id, change]))).toEqual(expected)
+})
+
+test('a partial trial keeps the other results, and those after it stay outdated', () => {
+  const edited = documentOf(source.replace('SELECT', 'SELECT 2,'))
+  const results = collectResults(
+    [
+      { run: part, document: edited },
+      { run: whole, document },
+    ],
+    edited,
+  )
+  expect([...results].map(([id, { run, change }]) => [id, run.id, change])).toEqual([
+    ['read', 'whole', null],
+    ['query', 'part', null],
+    ['stats', 'whole', 'upstream'],
+    ['other', 'whole', null],
+  ])
+})
+
+test('an operator takes its inputs from the newest trial that has them', () => {
+  const failed = aRun([anOperator({ id: 'query', state: 'failed' })], { id: 'failed' })
+  const without = aRun([leftOut('query')], { id: 'without' })
+  expect(findSourceRun([failed, without, part, whole], document, 'stats')?.id).toBe('part')
+  expect(findSourceRun([whole], document, 'read')).toBeUndefined()
+})
+
+test.each([
+  [
+    '{ algo_name: write_sql, params: { connection: shop, table: scores, mode: replace } }',
+    'table',
+    'shop · scores · replace',
+  ],
+  ['{ algo_name: write_file, params: { path: /out/a.csv } }', 'file', '/out/a.csv'],
+  ['{ algo_name: algo_local_write_dataset, params: { id: 7 } }', 'dataset', '7'],
+  ['{ algo_name: deploy, params: { name: credit } }', 'model', 'credit'],
+  ['{ command: { connection: dbt } }', 'command', 'dbt'],
+  ['{ http: { connection: crm, method: POST, path: /sync } }', 'http', 'crm · POST · /sync'],
+  ['{ run: nightly }', 'dag', 'nightly'],
+  ['{ task: mail.send }', 'task', 'mail.send'],
+  ['{ algo_name: python, params: { code: pass, outputs: [] } }', 'code', ''],
+  ['{ algo_name: post_report }', 'code', ''],
+])('a trial asks before it runs %s', (operator, kind, target) => {
+  const effects = listEffects(documentOf(`dag: { operator_details: { it: ${operator} } }`), ['it'])
+  expect(effects).toMatchObject([{ kind, target }])
+})
+
+test('of the built-in algorithms, a trial asks about exactly those that write or call out', () => {
+  const names = catalog.all().map(({ algo_name: name }) => name)
+  const details = Object.fromEntries(names.map((name) => [name, { algo_name: name }]))
+  const effects = listEffects(readDocument({ dag: { operator_details: details } }, empty), names)
+  expect(effects.map(({ operator }) => operator.id.replace('algo_', '')).toSorted()).toEqual([
+    'dc_model_deploy',
+    'dc_python',
+    'local_command',
+    'local_http',
+    'local_model_deploy',
+    'local_model_import',
+    'local_write_dataset',
+    'local_write_file',
+    'local_write_sql',
+  ])
+})
+
+test.each<[string, JsonObject, string, JsonObject, string | null]>([
+  ['sql', { query: 'SELEC' }, 'query: syntax error', {}, 'query'],
+  ['gbdt', { target: 'paid' }, 'there is no column "paid"', {}, 'target'],
+  ['gbdt', { target: 7 }, 'wrong', { problems: [{ param: 'y_col' }] }, 'target'],
+  ['cast', { types: { agee: 'integer' } }, 'unknown', { column: 'agee' }, 'types'],
+  ['gbdt', { target: 'paid', weight: 'paid' }, 'there is no column "paid"', {}, null],
+  ['gbdt', { target: 'paid' }, 'the table has no rows', {}, null],
+])('an error of %s with %j, "%s", is placed at its field', (algorithm, params, message, details, field) => {
+  const error = { code: 'TASK_INVALID_INPUT', message, details }
+  expect(findFailedField(error, catalog.get(algorithm)!, params)).toBe(field)
+})
