@@ -60,3 +60,4 @@ export function splitText(text: string, quote: '"' | 'none' = '"'): readonly Csv
     ({ cells, quoted }) => quoted.length > 0 || cells.join(dialect.delimiter).trim() !== '',
   )
 }
+export { isChangedBySpreadsheets } from './tables/spreadsheet-csv.ts'

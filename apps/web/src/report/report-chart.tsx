@@ -49,6 +49,11 @@ function Bars({ chart, title }: { readonly chart: BarChart; readonly title: stri
 function Matrix({ chart, title }: { readonly chart: MatrixChart; readonly title: string }) {
   const words = useChartWords()
   const { number, percent } = useFormats()
+  const isOfSides = chart.rows.join() === 'negative,positive'
+  const nameOf = (name: unknown, index: number): string => {
+    if (chart.labels !== undefined) return chart.labels[index] ?? words('axis', 'other labels')
+    return isOfSides ? words('axis', String(name)) : String(name)
+  }
   return (
     <div className={styles['matrixFrame']} tabIndex={0} role="region" aria-label={title}>
       <table className={styles['matrix']}>
@@ -57,7 +62,7 @@ function Matrix({ chart, title }: { readonly chart: MatrixChart; readonly title:
             <td>{words('axis', 'truth')} ↓</td>
             {chart.columns.map((name, index) => (
               <th key={index} scope="col">
-                {words('axis', String(name))}
+                {nameOf(name, index)}
               </th>
             ))}
           </tr>
@@ -67,7 +72,7 @@ function Matrix({ chart, title }: { readonly chart: MatrixChart; readonly title:
             const sum = row.reduce((total, value) => total + value, 0)
             return (
               <tr key={at}>
-                <th scope="row">{words('axis', String(chart.rows[at]))}</th>
+                <th scope="row">{nameOf(chart.rows[at], at)}</th>
                 {row.map((value, index) => {
                   const share = sum === 0 ? 0 : value / sum
                   return (

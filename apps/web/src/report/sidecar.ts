@@ -34,6 +34,8 @@ export interface MatrixChart extends Labels {
   readonly rows: readonly unknown[]
   readonly columns: readonly unknown[]
   readonly values: readonly (readonly number[])[]
+  /** For two classes: the labels that `negative` and `positive` stand for. Null stands for all other labels. */
+  readonly labels?: readonly (string | null)[]
 }
 export interface TableChart extends Labels {
   readonly kind: 'table'

@@ -1,6 +1,6 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { AlgorithmManifest } from '@celeriac/dag'
+import { complementOf, type JsonObject, type JsonValue } from '@celeriac/core'
+import { canonicalParamName, type AlgorithmManifest } from '@celeriac/dag'
 
 /** What became of a parameter that today's libraries know otherwise. */
 export interface Mapping {
@@ -17,6 +17,10 @@ export interface Parameter {
   readonly isWritten: boolean
   readonly isDefault: boolean
   readonly mapping: Mapping | null
+  /** The text of the document, if references in it were replaced. */
+  readonly template?: JsonValue
+  /** It holds a reference that has no value in this run. */
+  readonly isUnresolved?: boolean
 }
 
 /** All parameters that an operator ran with: written ones first, then the defaults of its algorithm. */
@@ -36,6 +40,43 @@ export function parametersOf(
       !isWritten || (defaults.has(name) && JSON.stringify(value) === JSON.stringify(defaults.get(name)))
     return { name, value, isWritten, isDefault, mapping: mappings.get(name) ?? null }
   })
+}
+
+const hasReference = (value: unknown): boolean => JSON.stringify(value ?? null).includes('${{')
+
+const asParameter = (name: string, value: unknown): Parameter => ({
+  name,
+  value: value as JsonValue,
+  isWritten: true,
+  isDefault: false,
+  mapping: null,
+  isUnresolved: hasReference(value),
+})
+
+/** Puts the run's values in place of references. The server names parameters canonically, the document as it likes. */
+export function withResolved(
+  written: readonly Parameter[],
+  resolved: OperatorTaskView['resolved'],
+  manifest: AlgorithmManifest | undefined,
+): readonly Parameter[] {
+  if (resolved === undefined) return written
+  const unlisted = new Map(Object.entries(resolved.params as JsonObject))
+  const listed = (resolved.args === undefined ? written : []).map((parameter): Parameter => {
+    const { name, value: template } = parameter
+    const canonical = manifest === undefined ? name : canonicalParamName(manifest, name)
+    const found = unlisted.get(canonical)
+    if (found === undefined || template === undefined || !parameter.isWritten) return parameter
+    unlisted.delete(canonical)
+    const isComplement = manifest?.params.properties[canonical]?.['x-complement-name'] === name
+    const value = isComplement ? complementOf(found) : found
+    const isSame = JSON.stringify(value) === JSON.stringify(template)
+    return { ...parameter, value, isUnresolved: hasReference(value), ...(!isSame && { template }) }
+  })
+  return [
+    ...(resolved.args ?? []).map((value, index) => asParameter(`args[${index}]`, value)),
+    ...[...unlisted].map(([name, value]) => asParameter(name, value)),
+    ...listed.filter(({ name }) => !unlisted.has(name)),
+  ]
 }
 
 /** Lists of names are read more easily without their quotes. */

@@ -1,4 +1,4 @@
-import type { OperatorTaskView, RunEventView } from '@celeriac/contracts/http'
+import type { OperatorTaskView, RunEventView, RunView } from '@celeriac/contracts/http'
 import { engineExecutor } from '@celeriac/core'
 
 export type OperatorState = OperatorTaskView['state']
@@ -31,6 +31,12 @@ export const saysMoreNow = (events: readonly RunEventView[]): boolean =>
       event === 'operator' &&
       (isFinalOperator(data.state) || data.state === 'retry_wait' || data.attempt > 1),
   )
+
+/** The failure that came first. Later ones are often its consequences. */
+export const findFirstFailure = ({ operators }: RunView): OperatorTaskView | undefined =>
+  operators
+    .filter(({ state, allow_failure: isAllowed }) => state === 'failed' && isAllowed !== true)
+    .toSorted((a, b) => (a.finished_at ?? '').localeCompare(b.finished_at ?? ''))[0]
 
 export type StateCounts = Partial<Readonly<Record<OperatorState, number>>>
 

@@ -3,15 +3,17 @@ import { Link } from '@tanstack/react-router'
 import { Ban, RotateCw } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useMay } from '../api/session.ts'
+import { useWhyNot } from '../api/session.ts'
 import { IconButton } from '../ui/button.tsx'
 import { Fault } from '../ui/fault.tsx'
-import { Checkbox } from '../ui/fields.tsx'
-import { Took, When } from '../ui/format.tsx'
+import { Took, useFormats, When } from '../ui/format.tsx'
 import { State } from '../ui/state.tsx'
-import { Table, type Column } from '../ui/table.tsx'
+import { Table, type Column, type Selection } from '../ui/table.tsx'
+import { TagLinks } from './annotations/tag-links.tsx'
 import { isFinalRun } from './run-changes.ts'
 import { useCancelRun, useRerun } from './run-commands.ts'
+import { RunMarks } from './run-marks.tsx'
+import { runKeyOf } from './run-selection.ts'
 import styles from './run-table.module.css'
 import { StartedBy } from './started-by.tsx'
 import { StateCounts } from './state-counts.tsx'
@@ -20,103 +22,70 @@ export interface RunTableProps {
   readonly label: string
   readonly runs: readonly RunSummaryView[]
   readonly empty: ReactNode
-  /** Runs can be chosen. */
-  readonly chosen?: ReadonlySet<string>
-  readonly choose?: (id: string, isChosen: boolean) => void
+  /** Given by the list of runs, whose filters the tags then change. */
+  readonly selection?: Omit<Selection<RunSummaryView>, 'nameOf'>
   /** Only which and when: for half a page. */
   readonly isShort?: boolean
 }
 
 /** Runs with what they came to, and what can be done about them at once. */
-export function RunTable({ label, runs, empty, chosen, choose, isShort = false }: RunTableProps) {
+export function RunTable({ label, runs, empty, selection, isShort = false }: RunTableProps) {
   const { t } = useTranslation(['runs', 'common'])
-  const mayRun = useMay('editor')
+  const { instant } = useFormats()
+  const whyNot = useWhyNot('editor')
   const [cancel, rerun] = [useCancelRun(), useRerun()]
-  const choice: Column<RunSummaryView>[] =
-    chosen === undefined || choose === undefined
-      ? []
-      : [
-          {
-            title: <span className="unseen">{t('list.choose')}</span>,
-            width: '36px',
-            cell: ({ id, dag_name: name }) => (
-              <Checkbox
-                label={<span className="unseen">{t('list.chooseRun', { name, id })}</span>}
-                isSelected={chosen.has(id)}
-                onChange={(isChosen) => choose(id, isChosen)}
-              />
-            ),
-          },
-        ]
-  const operators: Column<RunSummaryView> = {
-    title: t('column.operators'),
-    width: '210px',
-    cell: ({ operator_counts: counts }) => counts !== undefined && <StateCounts counts={counts} />,
-  }
-  const by: Column<RunSummaryView> = {
-    title: t('common:column.by'),
-    cell: ({ submitted_by: name, parent }) =>
-      parent === undefined ? (
-        <StartedBy by={name} />
-      ) : (
-        <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
-          {t('origin.parent', { operator: parent.operator_id })}
-        </Link>
-      ),
-  }
-  const took: Column<RunSummaryView> = {
-    title: t('common:column.took'),
-    align: 'end',
-    width: '100px',
-    cell: ({ started_at: from, finished_at: to }) => (
-      <span className={styles['line']}>
-        <Took from={from} to={to} />
-      </span>
-    ),
-  }
+  const wide = (column: Column<RunSummaryView>, isShown = true): Column<RunSummaryView>[] =>
+    isShown && !isShort ? [{ ...column, isOptional: true }] : []
+  const nameOf = (run: RunSummaryView): string => `${run.dag_name}, ${instant(run.due_at ?? run.created_at)}`
   return (
-    <>
+    <div className={styles['runs']}>
       <Fault error={cancel.error ?? rerun.error} />
-      <Table
+      <Table<RunSummaryView>
         label={label}
         rows={runs}
-        keyOf={({ id }) => id}
+        keyOf={runKeyOf}
         empty={empty}
-        isSelected={({ id }) => chosen?.has(id) === true}
+        {...(selection && { selection: { ...selection, nameOf } })}
         columns={[
-          ...choice,
           {
             title: t('column.state'),
-            width: isShort ? '60px' : '120px',
+            width: isShort ? '60px' : '110px',
             cell: ({ state }) => <State state={state} isShort={isShort} />,
           },
-          {
-            title: t('column.run'),
-            cell: ({ id, dag_name: name, dag_version: version, timed_out: isTimedOut }) => (
-              <>
-                <Link to="/runs/$run" params={{ run: id }} className={styles['name'] ?? ''}>
-                  {name}
-                </Link>
-                <span className={styles['sub']} title={id}>
-                  {t('list.version', { version })} · {id.slice(0, 13)}
-                  {isTimedOut === true && ` · ${t('list.timedOut')}`}
-                </span>
-              </>
-            ),
-          },
-          ...(isShort ? [] : [operators, by]),
+          { title: t('column.run'), cell: (run) => <RunName run={run} isInList={selection !== undefined} /> },
+          ...wide(
+            { title: t('column.due'), cell: ({ due_at: at }) => <When at={at} /> },
+            runs.some(({ due_at: at }) => at !== undefined),
+          ),
+          ...wide({
+            title: t('column.operators'),
+            width: '190px',
+            cell: ({ operator_counts: counts }) => counts !== undefined && <StateCounts counts={counts} />,
+          }),
+          ...wide({ title: t('common:column.by'), cell: (run) => <Origin run={run} /> }),
           { title: t('common:column.created'), cell: ({ created_at: at }) => <When at={at} /> },
-          ...(isShort ? [] : [took]),
+          ...wide({
+            title: t('common:column.took'),
+            align: 'end',
+            width: '90px',
+            cell: ({ started_at: from, finished_at: to }) => (
+              <span className={styles['line']}>
+                <Took from={from} to={to} />
+              </span>
+            ),
+          }),
           {
-            title: '',
+            title: <span className="unseen">{t('column.actions')}</span>,
             width: '48px',
-            cell: ({ id, state, dag_name: name }) =>
+            isOptional: true,
+            cell: ({ id, state, dag_name: name, dag_version: version }) =>
               isFinalRun(state)
                 ? state !== 'succeeded' && (
                     <IconButton
                       icon={RotateCw}
-                      label={t('list.rerun', { name })}
-                      isDisabled={!mayRun || rerun.isPending}
+                      label={t('list.rerun', { name, version })}
+                      whyNot={whyNot}
+                      isDisabled={rerun.isPending}
                       onPress={() => rerun.mutate({ id, from: 'failed' })}
                     />
                   )
@@ -124,13 +93,43 @@ export function RunTable({ label, runs, empty, chosen, choose, isShort = false }
                     <IconButton
                       icon={Ban}
                       label={t('list.cancel', { name })}
-                      isDisabled={!mayRun || cancel.isPending}
+                      whyNot={whyNot}
+                      isDisabled={cancel.isPending}
                       onPress={() => cancel.mutate(id)}
                     />
                   ),
           },
         ]}
       />
+    </div>
+  )
+}
+
+function RunName({ run, isInList }: { readonly run: RunSummaryView; readonly isInList: boolean }) {
+  const { t } = useTranslation('runs')
+  return (
+    <>
+      <div className={styles['title']}>
+        <Link to="/runs/$run" params={{ run: run.id }} className={styles['name'] ?? ''}>
+          {run.dag_name}
+        </Link>
+        <RunMarks run={run} />
+        <TagLinks tags={run.tags} {...(!isInList && { to: '/experiments' })} />
+      </div>
+      <span className={styles['sub']} title={run.id}>
+        {t('list.version', { version: run.dag_version })} · {run.id.slice(0, 13)}
+        {run.timed_out === true && ` · ${t('list.timedOut')}`}
+      </span>
     </>
+  )
+}
+
+function Origin({ run: { submitted_by: by, parent } }: { readonly run: RunSummaryView }) {
+  const { t } = useTranslation('runs')
+  if (parent === undefined) return <StartedBy by={by} />
+  return (
+    <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
+      {t('origin.parent', { operator: parent.operator_id })}
+    </Link>
   )
 }

@@ -25,7 +25,7 @@ const value = new RegExp(
 )
 const longestValue = 40
 
-const isChanged = (text: string): boolean =>
+export const isChangedBySpreadsheets = (text: string): boolean =>
   formula.test(text) || (text.length <= longestValue && value.test(text))
 
 /** @param content CSV as Arrow writes it: quotes around each text, and around nothing else */
@@ -55,7 +55,7 @@ function markTexts(csv: string): { readonly done: string; readonly open: string 
     const end = closingQuote(csv, start + 1)
     if (end < 0) return { done: done.join(''), open: csv.slice(start) }
     const text = csv.slice(start + 1, end)
-    done.push(isChanged(text) ? `"'${text}"` : `"${text}"`)
+    done.push(isChangedBySpreadsheets(text) ? `"'${text}"` : `"${text}"`)
     at = end + 1
   }
 }

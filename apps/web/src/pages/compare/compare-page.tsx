@@ -1,3 +1,4 @@
+import { metricRank } from '@celeriac/core'
 import { Link } from '@tanstack/react-router'
 import { X } from 'lucide-react'
 import { useMemo, useState, type ReactNode } from 'react'
@@ -10,11 +11,13 @@ import {
   metricRows,
   type Step,
 } from '../../run/compare/align.ts'
+import { mostCompared } from '../../run/compare/compare-button.tsx'
 import { curvesOver, type ComparedCurves } from '../../run/compare/curves.ts'
 import { useComparedRuns, type ComparedRun } from '../../run/compare/use-compared-runs.ts'
 import { curveOption } from '../../report/chart-option.ts'
 import { useChartWords } from '../../report/chart-words.ts'
 import { valueText } from '../../run/parameters.ts'
+import { RunMarks } from '../../run/run-marks.tsx'
 import { IconButton } from '../../ui/button.tsx'
 import { Chart } from '../../ui/chart.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
@@ -28,7 +31,7 @@ import styles from './compare.module.css'
 export function ComparePage() {
   const { t } = useTranslation(['runs', 'common'])
   const [given, setGiven] = useSearchState<string>('runs', '')
-  const ids = [...new Set(given.split('.').filter((id) => id !== ''))].slice(0, 10)
+  const ids = [...new Set(given.split('.').filter((id) => id !== ''))].slice(0, mostCompared)
   const { compared, error, isLoading } = useComparedRuns(ids)
   return (
     <Page title={t('compare.title')}>
@@ -100,7 +103,15 @@ function Measures({
   const { number } = useFormats()
   const [showsAll, setShowsAll] = useState(false)
   const metrics = metricRows(steps)
-  const shown = showsAll ? metrics : metrics.filter(({ isBest }) => isBest.includes(true))
+  const scores = metrics.filter(({ name }) => metricRank(name) === 0)
+  // A run without scores would have an empty column, as if it had no metrics at all.
+  const lacksScores = (run: number): boolean => scores.every(({ values }) => values[run] === undefined)
+  const shown = metrics.filter(
+    (row) =>
+      showsAll ||
+      scores.includes(row) ||
+      row.values.some((value, run) => value !== undefined && lacksScores(run)),
+  )
   return (
     <Card
       title={t('compare.metrics')}
@@ -110,7 +121,7 @@ function Measures({
         label={t('compare.metrics')}
         heads={heads}
         empty={t('compare.noMetrics')}
-        rows={(shown.length === 0 ? metrics : shown).map(({ step, name, values, isBest }) => ({
+        rows={shown.map(({ step, name, values, isBest }) => ({
           step,
           name,
           cells: values.map((value) => (value === undefined ? '–' : number(value))),
@@ -133,6 +144,9 @@ function Head({ run, label, leaveOut }: ComparedRun & Pick<ComparisonProps, 'lea
       <Link to="/runs/$run" params={{ run: run.id }}>
         {run.dag_name}
       </Link>
+      <small>
+        <RunMarks run={run} />
+      </small>
       <small>
         <When at={run.created_at} /> · <Took from={run.started_at} to={run.finished_at} />
       </small>

@@ -1,4 +1,5 @@
 import type { ReactNode } from 'react'
+import { useTranslation } from 'react-i18next'
 import styles from './compare.module.css'
 
 export interface SideBySideProps {
@@ -16,6 +17,7 @@ export interface SideBySideProps {
 
 /** A column per run; what a row is of stays in view while the runs are scrolled. */
 export function SideBySide({ label, heads, rows, empty }: SideBySideProps) {
+  const { t } = useTranslation('experiments')
   if (rows.length === 0) return <p>{empty}</p>
   return (
     <div className={styles['frame']} role="region" aria-label={label} tabIndex={0}>
@@ -39,7 +41,11 @@ export function SideBySide({ label, heads, rows, empty }: SideBySideProps) {
               </th>
               {cells.map((cell, index) => (
                 <td key={index} data-best={isBest?.[index] || undefined}>
-                  {isBest?.[index] === true && <span aria-hidden>★ </span>}
+                  {isBest?.[index] === true && (
+                    <span role="img" aria-label={t('best')}>
+                      ★{' '}
+                    </span>
+                  )}
                   {cell}
                 </td>
               ))}

@@ -1,11 +1,11 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useSearchState } from '../../app/search.ts'
+import { useSearchChange, useSearchState } from '../../app/search.ts'
 import { endOf } from '../../run/run-changes.ts'
 import { Button } from '../../ui/button.tsx'
 import { TextField } from '../../ui/fields.tsx'
-import { Took, When } from '../../ui/format.tsx'
+import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
 import { StatusLine } from './operator-wait.tsx'
@@ -36,6 +36,8 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
   const { t } = useTranslation(['runs', 'common'])
   const [wanted, setWanted] = useSearchState<string>('find', '')
   const [most, setMost] = useState(atOnce)
+  const changeSearch = useSearchChange()
+  const { number } = useFormats()
   const words = wanted.toLowerCase().split(' ')
   const found = run.operators
     .filter(({ id, state, algo_name: algo }) => {
@@ -64,11 +66,29 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
               </>
             ),
           },
-          { title: t('column.state'), width: '130px', cell: ({ state }) => <State state={state} /> },
-          { title: t('common:column.attempt'), align: 'end', width: '70px', cell: ({ attempt }) => attempt },
+          {
+            title: t('column.state'),
+            width: '130px',
+            cell: ({ state, reuse }) => (
+              <>
+                <State state={state} />
+                {(reuse?.kind === 'hit' || reuse?.kind === 'taken') && (
+                  <span className={styles['sub']}>{t(`marks.${reuse.kind}`)}</span>
+                )}
+              </>
+            ),
+          },
+          {
+            title: t('common:column.attempt'),
+            isOptional: true,
+            align: 'end',
+            width: '70px',
+            cell: ({ attempt }) => attempt,
+          },
           {
             title: t('common:column.started'),
             width: '120px',
+            isOptional: true,
             cell: ({ started_at: at }) => <When at={at} />,
           },
           {
@@ -76,6 +96,22 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
             align: 'end',
             width: '90px',
             cell: (operator) => <Took from={operator.started_at} to={endOf(operator)} />,
+          },
+          {
+            title: t('panel.outputs'),
+            isOptional: true,
+            cell: ({ id, outputs }) =>
+              Object.keys(outputs).length > 0 && (
+                <button
+                  type="button"
+                  className={styles['link']}
+                  onClick={() => changeSearch({ operator: id, view: 'outputs' })}
+                >
+                  {Object.values(outputs)
+                    .map(({ type, rows }) => (rows === null ? type : t('model.rows', { rows: number(rows) })))
+                    .join(', ')}
+                </button>
+              ),
           },
           {
             title: t('column.says'),

@@ -16,11 +16,13 @@ import { MenuButton } from '../../ui/menu.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { OperatorOutputs } from '../../run/output/operator-outputs.tsx'
+import { NewRunDialog } from './new-run-dialog.tsx'
+import { runParts, type RunPart } from './new-run-plan.ts'
+import { useNewerVersion } from './newer-version.ts'
 import { OperatorCode } from './operator-code.tsx'
 import { OperatorItems, type OperatorItemsProps } from './operator-items.tsx'
 import { OperatorOverview } from './operator-overview.tsx'
 import { OperatorParameters } from './operator-parameters.tsx'
-import { PartialRunDialog, runParts, type RunPart } from './partial-run-dialog.tsx'
 import styles from './run.module.css'
 
 export interface OperatorPanelProps extends Pick<OperatorItemsProps, 'page' | 'onPage' | 'choose'> {
@@ -40,6 +42,9 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
   const rerun = useRerun()
   const [part, setPart] = useState<RunPart | null>(null)
   const mayRun = useMay('editor')
+  const newer = useNewerVersion(run)
+  const inPlace = (action: string): string =>
+    typeof newer === 'number' ? t('act.ofVersion', { action, version: run.dag_version }) : action
   const canRun = mayRun && isFinalRun(run.state)
   const onClose = (): void => choose('')
   const written = item?.of ?? id
@@ -97,13 +102,13 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
           items={[
             {
               id: 'from',
-              label: t('act.fromHere'),
+              label: inPlace(t('act.fromHere')),
               isDisabled: !canRun,
               act: () => rerun.mutate({ id: run.id, from: id }),
             },
             {
               id: 'only',
-              label: t('act.onlyThis'),
+              label: inPlace(t('act.onlyThis')),
               isDisabled: !canRun,
               act: () => rerun.mutate({ id: run.id, from: id, only: true }),
             },
@@ -115,16 +120,22 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
             })),
           ]}
         />
-        <IconButton
-          icon={isWide ? Minimize2 : Maximize2}
-          label={isWide ? t('panel.narrow') : t('panel.wide')}
-          onPress={() => setWide(!isWide)}
-        />
+        <span className={styles['widen']}>
+          <IconButton
+            icon={isWide ? Minimize2 : Maximize2}
+            label={isWide ? t('panel.narrow') : t('panel.wide')}
+            onPress={() => setWide(!isWide)}
+          />
+        </span>
         <IconButton icon={X} label={t('common:action.close')} onPress={onClose} />
       </header>
       <Fault error={rerun.error} />
-      {part !== null && (
-        <PartialRunDialog run={run} operatorId={id} part={part} onClose={() => setPart(null)} />
+      {part !== null && newer !== undefined && (
+        <NewRunDialog
+          {...{ run, newer }}
+          scope={{ kind: part, operators: [id] }}
+          onClose={() => setPart(null)}
+        />
       )}
       <div className={styles['panelBody']}>
         <Tabs<View>
@@ -166,6 +177,7 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
               title: t('panel.parameters'),
               content: () => (
                 <OperatorParameters
+                  run={run}
                   operator={operator}
                   document={graph.documentOf(written)}
                   manifest={graph.manifestOf(written)}

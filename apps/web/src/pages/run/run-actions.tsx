@@ -1,19 +1,24 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { Ban, Play, RotateCw } from 'lucide-react'
+import { Ban, Play, RotateCw, SlidersHorizontal, StepForward, Wrench } from 'lucide-react'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { ActButton } from '../../learn/act-button.tsx'
-import { isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
+import { LinkButton } from '../../learn/link-button.tsx'
+import { findFirstFailure, isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
 import { useCancelRun, useRerun } from '../../run/run-commands.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
+import { NewRunDialog } from './new-run-dialog.tsx'
+import type { Scope } from './new-run-plan.ts'
+import { useNewerVersion } from './newer-version.ts'
 
 export function RunActions({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
   const whyNot = useWhyNot('editor')
-  const [cancel, rerun, anew] = [useCancelRun(), useRerun(), useStartRun()]
+  const cancel = useCancelRun()
   const cleanup = run.operators.filter(
     (operator) => operator.is_finally === true && !isFinalOperator(operator.state),
   )
@@ -45,22 +50,59 @@ export function RunActions({ run }: { readonly run: RunView }) {
         </Button>
       </>
     )
+  return <EndedRunActions run={run} />
+}
+
+function EndedRunActions({ run }: { readonly run: RunView }) {
+  const { t } = useTranslation('runs')
+  const whyNot = useWhyNot('editor')
+  const [rerun, anew] = [useRerun(), useStartRun()]
+  const newer = useNewerVersion(run)
+  const [scope, setScope] = useState<Scope | null>(null)
+  // Until the newest version is known, a button could rerun an old one without saying so.
+  if (newer === undefined) return null
   const hasFailed = run.state !== 'succeeded'
+  const ofVersion = (action: string): string =>
+    newer === null ? action : t('act.ofVersion', { action, version: run.dag_version })
+  const failed = findFirstFailure(run)
   return (
     <>
       <Fault error={rerun.error ?? anew.error} />
       {anew.dialog}
+      {scope !== null && <NewRunDialog {...{ run, scope, newer }} onClose={() => setScope(null)} />}
+      {hasFailed && newer !== null && (
+        <Button icon={StepForward} look="main" whyNot={whyNot} onPress={() => setScope({ kind: 'rest' })}>
+          {t('part.rest')}
+        </Button>
+      )}
       {hasFailed && (
         <Button
           icon={RotateCw}
-          look="main"
+          look={newer === null ? 'main' : 'plain'}
           whyNot={whyNot}
           isDisabled={rerun.isPending}
           onPress={() => rerun.mutate({ id: run.id, from: 'failed' })}
         >
-          {t('act.fromFailed')}
+          {ofVersion(t('act.fromFailed'))}
         </Button>
       )}
+      {failed !== undefined && (
+        <LinkButton
+          to="/dags/$dag"
+          params={{ dag: run.dag_name }}
+          search={{
+            operator: failed.id.replace(/\.when$/, ''),
+            run: run.id,
+            ...(run.is_draft === true && { version: String(run.dag_version) }),
+          }}
+          icon={Wrench}
+        >
+          {t('act.fix')}
+        </LinkButton>
+      )}
+      <Button icon={SlidersHorizontal} whyNot={whyNot} onPress={() => setScope({ kind: 'all' })}>
+        {t('part.all')}
+      </Button>
       <Button
         icon={Play}
         whyNot={whyNot}
@@ -74,7 +116,7 @@ export function RunActions({ run }: { readonly run: RunView }) {
           })
         }
       >
-        {t('act.anew')}
+        {ofVersion(t('act.anew'))}
       </Button>
     </>
   )

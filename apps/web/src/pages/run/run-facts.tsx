@@ -12,13 +12,14 @@ import {
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../../run/parameters.ts'
-import { countStates, isFinalRun } from '../../run/run-changes.ts'
+import { countStates, findFirstFailure, isFinalRun } from '../../run/run-changes.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
 import { warningText } from '../../text/server-text.ts'
 import { CopyButton } from '../../ui/copy-button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
+import { RunAnnotations } from './run-annotations.tsx'
 import styles from './run.module.css'
 
 export interface RunFactsProps {
@@ -30,6 +31,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
   const { duration } = useFormats()
   const { parent, timeout_s: timeout } = run
+  const source = run.operators.findLast(({ reuse }) => reuse?.kind === 'taken')?.reuse?.run
   const limit = timeout === undefined ? '' : duration(timeout * 1_000)
   return (
     <div className={styles['facts']}>
@@ -54,7 +56,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       </span>
       <span title={t('fact.id')}>
         <Hash size={14} aria-hidden />
-        <code>{run.id}</code>
+        <code title={run.id}>{run.id}</code>
         <CopyButton text={run.id} label={t('fact.copyId')} />
       </span>
       {run.trace_id !== undefined && (
@@ -76,6 +78,14 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       )}
       {run.trigger === 'event' && <span>{t('origin.event')}</span>}
       {run.is_draft === true && <span>{t('origin.draft')}</span>}
+      {run.pool !== undefined && <span>{t('fact.pool', { pool: run.pool })}</span>}
+      {run.priority !== undefined && <span>{t('fact.priority', { seconds: run.priority })}</span>}
+      {run.ignores_cache === true && <span>{t('fact.noCache')}</span>}
+      {source !== undefined && (
+        <Link to="/runs/$run" params={{ run: source }}>
+          {t('origin.source')}
+        </Link>
+      )}
       {run.trigger === 'backfill' && <span>{t('origin.backfill')}</span>}
       {run.held_versions?.map(({ model, version, reason }) => (
         <span key={`${model}/${version}`}>
@@ -86,6 +96,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       {run.models?.map(({ reference, version }) => (
         <code key={reference}>{`${reference} = v${version}`}</code>
       ))}
+      <RunAnnotations runId={run.id} />
       {!isFinalRun(run.state) && run.state !== 'running' && <WhyRun run={run.id} />}
       {run.timed_out === true && (
         <strong className={styles['badText']}>{t('fact.timedOut', { limit })}</strong>
@@ -173,9 +184,7 @@ function AllowedFailures({ run, choose }: RunFactsProps) {
 /** What began it, one click away: the others often failed because of it. */
 function FirstFailure({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
-  const [first] = run.operators
-    .filter(({ state, allow_failure: isAllowed }) => state === 'failed' && isAllowed !== true)
-    .toSorted((a, b) => (a.finished_at ?? '').localeCompare(b.finished_at ?? ''))
+  const first = findFirstFailure(run)
   if (first === undefined) return null
   const message = first.error?.message.split('\n')[0] ?? ''
   return (

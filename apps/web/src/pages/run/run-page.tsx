@@ -9,6 +9,7 @@ import { OperatorStatesContext } from '../../graph/operator-states.ts'
 import { Gantt } from '../../run/gantt/gantt.tsx'
 import { useLiveRun, useOperatorStates } from '../../run/live-run.ts'
 import { useRunGraph, type RunGraph } from '../../run/run-graph.ts'
+import { RunMarks } from '../../run/run-marks.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
@@ -54,8 +55,22 @@ function RunView({ run }: { readonly run: RunView }) {
       beside={
         <>
           <State state={run.state} />
-          <Link to="/dags/$dag" params={{ dag: run.dag_name }} className={styles['version'] ?? ''}>
+          <RunMarks
+            run={{
+              ...run,
+              cached_operators: run.operators.filter(({ reuse }) => reuse?.kind === 'hit').length,
+            }}
+          />
+          <Link
+            to="/dags/$dag"
+            params={{ dag: run.dag_name }}
+            search={{ version: String(run.dag_version) }}
+            className={styles['version'] ?? ''}
+          >
             {t('openDag', { version: run.dag_version })}
+          </Link>
+          <Link to="/dags/$dag/runs" params={{ dag: run.dag_name }} className={styles['version'] ?? ''}>
+            {t('allRuns')}
           </Link>
         </>
       }

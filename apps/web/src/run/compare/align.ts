@@ -1,4 +1,5 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
+import { isMoreBetter, metricRank } from '@celeriac/core'
 
 export interface ComparedOperator extends Pick<OperatorTaskView, 'id' | 'algo_name' | 'metrics'> {
   /** As run, defaults included. */
@@ -11,35 +12,39 @@ export interface Step {
   readonly operators: readonly (ComparedOperator | null)[]
 }
 
-/**
- * Which operators of the runs are the same step: those of one id; of runs of different DAGs, whose ids differ, the first of
- * one algorithm, the second, and so on.
- */
+const qualityMetricsOf = ({ metrics }: ComparedOperator): string[] =>
+  Object.keys(metrics).filter((name) => isMoreBetter(name) !== null && !name.endsWith('seconds'))
+
+/** The ways in which operators of two runs can be the same step, best first. */
+const matchers: readonly ((one: ComparedOperator, other: ComparedOperator) => boolean)[] = [
+  (one, other) => one.id === other.id,
+  (one, other) => one.algo_name !== '' && one.algo_name === other.algo_name,
+  (one, other) => qualityMetricsOf(one).some((name) => Object.hasOwn(other.metrics, name)),
+]
+
+/** Finds the operators that are the same step in several runs, which may be runs of different DAGs. */
 export function alignOperators(runs: readonly (readonly ComparedOperator[])[]): readonly Step[] {
-  const uses = new Map<string, number>()
-  for (const { id } of runs.flat()) uses.set(id, (uses.get(id) ?? 0) + 1)
-  const steps = new Map<string, (ComparedOperator | null)[]>()
+  const steps: (ComparedOperator | null)[][] = []
   runs.forEach((operators, run) => {
-    const seen = new Map<string, number>()
-    for (const operator of operators) {
-      const { id, algo_name: algorithm } = operator
-      const count = (seen.get(algorithm) ?? 0) + 1
-      seen.set(algorithm, count)
-      const key = (uses.get(id) ?? 0) > 1 ? id : count === 1 ? algorithm : `${algorithm} ${count}`
-      const step = steps.get(key) ?? runs.map(() => null)
-      step[run] ??= operator
-      steps.set(key, step)
-    }
+    const free = new Set(steps)
+    let unplaced = operators
+    for (const isSame of matchers)
+      unplaced = unplaced.filter((operator) => {
+        for (const step of free) {
+          if (!step.some((other) => other !== null && isSame(operator, other))) continue
+          step[run] = operator
+          free.delete(step)
+          return false
+        }
+        return true
+      })
+    steps.push(...unplaced.map((operator) => runs.map((_, index) => (index === run ? operator : null))))
   })
-  return [...steps].map(([key, operators]) => ({ key, operators }))
+  return steps.map((operators) => ({
+    key: [...new Set(operators.flatMap((operator) => operator?.id ?? []))].join(' / '),
+    operators,
+  }))
 }
-
-const better = /(^|_)(accuracy|auc|ks|ap|f1|precision|recall|r2|silhouette|purity|explained_variance)$/
-const worse = /(^|_)(loss|brier|mae|mse|rmse|mape|error|inertia|seconds|davies_bouldin)$/
-
-/** Whether more of a measure is better; null where it says nothing of quality, such as numbers of rows. */
-export const isMoreBetter = (metric: string): boolean | null =>
-  better.test(metric) ? true : worse.test(metric) ? false : null
 
 export interface Row<Value> {
   readonly step: string
@@ -50,10 +55,6 @@ export interface MetricRow extends Row<number> {
   readonly isBest: readonly boolean[]
 }
 
-/** On rows that the model has not seen, on those that it learned from, times, and what says nothing of quality. */
-const placeOf = (metric: string): number =>
-  isMoreBetter(metric) === null ? 3 : metric.endsWith('seconds') ? 2 : metric.startsWith('train_') ? 1 : 0
-
 /** Measures side by side: those that tell how good a run is come first. */
 export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
   const rows = steps.flatMap(({ key, operators }) => {
@@ -63,7 +64,7 @@ export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
       return { step: key, name, values, isBest: bestOf(name, values) }
     })
   })
-  return rows.toSorted((a, b) => placeOf(a.name) - placeOf(b.name))
+  return rows.toSorted((a, b) => metricRank(a.name) - metricRank(b.name))
 }
 
 /** None is best where all are the same, or where only one run has the measure. */

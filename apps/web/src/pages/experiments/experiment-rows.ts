@@ -1,0 +1,125 @@
+/** Columns, search and order of the table of experiments. They work on the runs that the page has loaded. */
+import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts/http'
+import { metricRank } from '@celeriac/core'
+import type { Sort } from '../../ui/table.tsx'
+
+export type Cell = string | number | boolean | null | undefined
+
+export interface ValueColumn {
+  /** `metrics.KEY` or `parameters.KEY`, as in the address and in the exported file. */
+  readonly id: string
+  readonly kind: 'metrics' | 'parameters'
+  readonly key: string
+  readonly name: string
+  readonly operator: string | null
+  readonly better: 'higher' | 'lower' | null
+  readonly isTelling: boolean
+}
+
+export const listColumns = ({ metrics, parameters }: ExperimentPageView): ValueColumn[] => [
+  ...metrics.map((column) => ({
+    ...column,
+    id: `metrics.${column.key}`,
+    kind: 'metrics' as const,
+    isTelling: metricRank(column.name) === 0,
+  })),
+  ...parameters.map(({ differs, ...column }) => ({
+    ...column,
+    id: `parameters.${column.key}`,
+    kind: 'parameters' as const,
+    better: null,
+    isTelling: differs,
+  })),
+]
+
+export const readCell = (run: ExperimentView, { kind, key }: ValueColumn): Cell =>
+  Object.hasOwn(run[kind], key) ? run[kind][key] : undefined
+
+/** The metrics of quality and the differing parameters that most runs have. */
+export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readonly ExperimentView[]) {
+  const choose = (candidates: readonly ValueColumn[], most: number): ValueColumn[] =>
+    candidates
+      .map((column) => ({ column, count: runs.filter((run) => readCell(run, column) !== undefined).length }))
+      .toSorted((a, b) => b.count - a.count)
+      .slice(0, most)
+      .map(({ column }) => column)
+  const metrics = columns.filter(({ kind }) => kind === 'metrics')
+  const telling = metrics.filter(({ isTelling }) => isTelling)
+  const parameters = columns.filter(({ kind, isTelling }) => kind === 'parameters' && isTelling)
+  const chosen = new Set([...choose(telling.length > 0 ? telling : metrics, 4), ...choose(parameters, 3)])
+  return columns.filter((column) => chosen.has(column))
+}
+
+const comparisons: Readonly<Record<string, (order: number) => boolean>> = {
+  '<': (order) => order < 0,
+  '<=': (order) => order <= 0,
+  '>': (order) => order > 0,
+  '>=': (order) => order >= 0,
+  '=': (order) => order === 0,
+  '!=': (order) => order !== 0,
+}
+
+const collator = new Intl.Collator('en', { numeric: true })
+const compareCells = (a: Cell, b: Cell): number =>
+  typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b))
+
+const textOf = (run: ExperimentView): string =>
+  [
+    run.id,
+    run.dag_name,
+    run.submitted_by,
+    run.note,
+    ...(run.tags ?? []),
+    ...run.models.map(({ name }) => name),
+    ...Object.values(run.parameters),
+  ]
+    .join('\n')
+    .toLowerCase()
+
+/** Keeps the runs that match every word, and every comparison such as `auc > 0.8`. Also names the unknown columns. */
+export function searchRuns(runs: readonly ExperimentView[], columns: readonly ValueColumn[], search: string) {
+  const unknown: string[] = []
+  const terms = search.replaceAll(/\s*([<>!]?=|[<>])\s*/g, '$1').split(/\s+/)
+  const tests = terms.map((term): ((run: ExperimentView) => boolean) => {
+    const [, name, sign = '', text = ''] = /^(.+?)([<>!]?=|[<>])(.*)$/.exec(term) ?? []
+    if (name === undefined) return (run) => term === '' || textOf(run).includes(term.toLowerCase())
+    const named = columns.filter(({ id, key }) => id === name || key === name)
+    const meant = named.length > 0 ? named : columns.filter((column) => column.name === name)
+    if (meant.length === 0) unknown.push(name)
+    const wanted = Number.isNaN(Number(text)) ? text : Number(text)
+    const holds = (cell: Cell): boolean =>
+      cell !== undefined &&
+      comparisons[sign]?.(compareCells(cell, typeof cell === 'number' ? wanted : text)) === true
+    return (run) => text === '' || meant.some((column) => holds(readCell(run, column)))
+  })
+  return { found: runs.filter((run) => tests.every((test) => test(run))), unknown }
+}
+
+export const durationOf = ({ started_at: from, finished_at: to }: ExperimentView): number | undefined =>
+  from === null || to === null ? undefined : Date.parse(to) - Date.parse(from)
+
+const fixedCells = new Map<string, (run: ExperimentView) => Cell>([
+  ['run', (run) => `${run.dag_name} ${run.dag_version}`],
+  ['created', (run) => Date.parse(run.created_at)],
+  ['took', durationOf],
+  ['model', ({ models: [first] }) => first && `${first.name} ${first.version}`],
+])
+
+/** Runs without a value come last in both directions. */
+export function sortRuns(runs: readonly ExperimentView[], columns: readonly ValueColumn[], sort: Sort) {
+  const column = columns.find(({ id }) => id === sort.key)
+  const read =
+    column === undefined ? fixedCells.get(sort.key) : (run: ExperimentView) => readCell(run, column)
+  return runs.toSorted((one, other) => {
+    const [a, b] = [read?.(one), read?.(other)]
+    if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined)
+    return compareCells(a, b) * (sort.isDescending ? -1 : 1)
+  })
+}
+
+/** Returns undefined if the column does not measure quality, or all runs have the same value. */
+export function findBest(runs: readonly ExperimentView[], column: ValueColumn): number | undefined {
+  const values = runs.map((run) => readCell(run, column)).filter((cell) => typeof cell === 'number')
+  if (column.better === null || new Set(values).size < 2) return undefined
+  return column.better === 'higher' ? Math.max(...values) : Math.min(...values)
+}

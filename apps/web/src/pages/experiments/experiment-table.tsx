@@ -1,0 +1,145 @@
+import type { ExperimentView } from '@celeriac/contracts/http'
+import { Link } from '@tanstack/react-router'
+import { Pencil, Star } from 'lucide-react'
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useWhyNot } from '../../api/session.ts'
+import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
+import { TagLinks } from '../../run/annotations/tag-links.tsx'
+import { RunMarks } from '../../run/run-marks.tsx'
+import { runKeyOf } from '../../run/run-selection.ts'
+import { IconButton } from '../../ui/button.tsx'
+import { Took, useFormats, When } from '../../ui/format.tsx'
+import { State } from '../../ui/state.tsx'
+import { Table, type Column, type Selection, type Sort } from '../../ui/table.tsx'
+import { findBest, readCell, type ValueColumn } from './experiment-rows.ts'
+import styles from './experiments.module.css'
+
+export interface ExperimentTableProps {
+  /** All that match. The best values are found among them, although only the first `most` are drawn. */
+  readonly runs: readonly ExperimentView[]
+  readonly most: number
+  readonly columns: readonly ValueColumn[]
+  readonly empty: string
+  readonly sort: Sort
+  readonly onSort: (sort: Sort) => void
+  readonly selection: Omit<Selection<ExperimentView>, 'nameOf'>
+}
+
+export function ExperimentTable({ runs, most, columns, selection, ...rest }: ExperimentTableProps) {
+  const { t } = useTranslation(['experiments', 'runs', 'common'])
+  const { instant, number } = useFormats()
+  const whyNot = useWhyNot('editor')
+  const [edited, setEdited] = useState<string | null>(null)
+  const nameOf = (run: ExperimentView): string => `${run.dag_name}, ${instant(run.created_at)}`
+  const valueColumn = (column: ValueColumn): Column<ExperimentView> => {
+    const best = findBest(runs, column)
+    return {
+      title: (
+        <span className={styles['heading']} data-kind={column.kind} title={column.id}>
+          <small>{column.operator ?? t(`kind.${column.kind}`)}</small> {column.name}
+        </span>
+      ),
+      sortKey: column.id,
+      ...(column.kind === 'metrics' && { align: 'end' }),
+      cell(run) {
+        const cell = readCell(run, column)
+        if (cell === undefined) return <span className="muted">–</span>
+        const isMetric = column.kind === 'metrics' && typeof cell === 'number'
+        return (
+          <span className={styles[column.kind]} data-best={cell === best || undefined} title={String(cell)}>
+            {cell === best && <Star size={12} role="img" aria-label={t('best')} />}
+            {isMetric ? formatMetric(cell, number) : String(cell)}
+          </span>
+        )
+      },
+    }
+  }
+  const model: Column<ExperimentView> = {
+    title: t('column.model'),
+    sortKey: 'model',
+    cell: (run) => <Models run={run} />,
+  }
+  return (
+    <div className={styles['table']}>
+      <Table<ExperimentView>
+        {...rest}
+        label={t('title')}
+        rows={runs.slice(0, most)}
+        keyOf={runKeyOf}
+        selection={{ ...selection, nameOf }}
+        columns={[
+          { title: t('runs:column.run'), sortKey: 'run', cell: (run) => <RunName run={run} /> },
+          ...columns.map(valueColumn),
+          ...(runs.some(({ models }) => models.length > 0) ? [model] : []),
+          {
+            title: t('column.notes'),
+            cell: (run) => (
+              <div className={styles['notes']}>
+                <div>
+                  <TagLinks tags={run.tags} />
+                  {run.note !== null && <p title={run.note}>{run.note}</p>}
+                </div>
+                <IconButton
+                  icon={Pencil}
+                  label={t('edit', { name: nameOf(run) })}
+                  whyNot={whyNot}
+                  onPress={() => setEdited(run.id)}
+                />
+              </div>
+            ),
+          },
+          {
+            title: t('common:column.created'),
+            sortKey: 'created',
+            cell: ({ created_at: at }) => <When at={at} />,
+          },
+          {
+            title: t('common:column.took'),
+            sortKey: 'took',
+            align: 'end',
+            cell: ({ started_at: from, finished_at: to }) => <Took from={from} to={to} />,
+          },
+        ]}
+      />
+      {edited !== null && <AnnotationsDialog runId={edited} onClose={() => setEdited(null)} />}
+    </div>
+  )
+}
+
+/** Scores get the same number of decimals, so that they line up in their column. */
+const formatMetric = (value: number, number: (value: number) => string): string =>
+  Math.abs(value) >= 0.01 && Math.abs(value) < 1 ? value.toFixed(4) : number(value)
+
+function RunName({ run }: { readonly run: ExperimentView }) {
+  return (
+    <div className={styles['run']}>
+      <State state={run.state} isShort />
+      <Link to="/runs/$run" params={{ run: run.id }} title={`${run.dag_name}\n${run.id}`}>
+        {run.dag_name}
+      </Link>
+      <small>v{run.dag_version}</small>
+      <RunMarks run={run} />
+    </div>
+  )
+}
+
+const mostModels = 3
+
+function Models({ run: { models } }: { readonly run: ExperimentView }) {
+  return (
+    <div className={styles['models']}>
+      {models.slice(0, mostModels).map(({ name, version }) => (
+        <Link
+          key={`${name}/${version}`}
+          to="/models/$model"
+          params={{ model: name }}
+          search={{ version: String(version) }}
+        >
+          {name} v{version}
+        </Link>
+      ))}
+      {models.length > mostModels && <small>+{models.length - mostModels}</small>}
+    </div>
+  )
+}

@@ -1,0 +1,20 @@
+import type { ExperimentView, RunSummaryView } from '@celeriac/contracts/http'
+import { useTranslation } from 'react-i18next'
+import { Tag } from '../learn/tag.tsx'
+
+type MarkedRun = Pick<RunSummaryView, 'is_draft' | 'is_partial' | 'cached_operators'> &
+  Pick<ExperimentView, 'is_training'>
+
+/** Says how a run differs from an ordinary run of the whole DAG. */
+export function RunMarks({ run }: { readonly run: MarkedRun }) {
+  const { t } = useTranslation('runs')
+  const { cached_operators: cached = 0 } = run
+  return (
+    <>
+      {run.is_draft === true && <Tag tone="wait">{t('marks.trial')}</Tag>}
+      {run.is_training === true && <Tag>{t('marks.training')}</Tag>}
+      {run.is_partial === true && <Tag tone="warn">{t('marks.partial')}</Tag>}
+      {cached > 0 && <Tag tone="busy">{t('marks.cached', { count: cached })}</Tag>}
+    </>
+  )
+}
