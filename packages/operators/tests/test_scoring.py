@@ -162,6 +162,12 @@ class TestBinaryEvaluation:
         ]
         assert result.json("report.json")["metrics"] == result.metrics
 
+    @pytest.mark.parametrize(("third", "sides"), [("stays", ["stays", "leaves"]), ("pauses", [None, "leaves"])])
+    def test_the_confusion_matrix_names_the_labels(self, workspace: Workspace, third: str, sides: list) -> None:
+        table = workspace.table({"y": ["leaves", "stays", third], "p": ["leaves", "leaves", "stays"]})
+        params = {"y_col": "y", "pre_col": "p", "pre_value": "leaves"}
+        assert workspace.run("algo_local_model_2c_eval", params, table).chart("confusion")["labels"] == sides
+
     def test_the_score_column_comes_from_the_table(self, workspace: Workspace, model: Result) -> None:
         scored = predict(workspace, model, score_col="mine")
         result = workspace.run("algo_local_model_2c_eval", {"y_col": "y"}, scored.out())

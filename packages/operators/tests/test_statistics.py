@@ -35,6 +35,15 @@ def described(column: pa.Array) -> dict:
     return json.loads(statistics.fit(sidecar))["columns"][0]
 
 
+def test_the_range_of_long_ids_keeps_its_digits():
+    ids = pa.array([3544790567247868102, 7, None, 3544790567247868101])
+    assert [described(ids)[end] for end in ("min", "max")] == [7, "3544790567247868102"]
+    in_parts = table_writer._Statistics(pa.field("a", pa.int64()))
+    for part in (ids[:2], ids[2:3], ids[3:]):
+        in_parts.add(pa.chunked_array([part]))
+    assert [in_parts.describe()[end] for end in ("min", "max")] == [7, "3544790567247868102"]
+
+
 def test_numbers_a_rounding_error_apart_are_counted():
     found = described(pa.array([0.3, 0.30000000000000004, 0.30000000000000004]))
     assert found["histogram"]["counts"] == [1, *[0] * 18, 2]

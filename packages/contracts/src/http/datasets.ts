@@ -66,6 +66,10 @@ export const datasetPreviewSchema = named(
             max: z.number(),
             std: z.number(),
             histogram: binsField,
+            exact_range: z
+              .object({ min: z.string(), max: z.string() })
+              .exactOptional()
+              .describe('Present for whole numbers beyond 2^53, which `min` and `max` round.'),
           })
           .nullable()
           .describe('Only for numeric columns that have values.'),

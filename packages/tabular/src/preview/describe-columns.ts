@@ -16,15 +16,24 @@ export const describeColumns = (columns: readonly DatasetColumn[], rows: Sample)
     for (const cell of cells) counts.set(cell, (counts.get(cell) ?? 0) + 1)
     const top = [...counts].toSorted(([, a], [, b]) => b - a).slice(0, mostTop)
     const isNumeric = type === 'integer' || type === 'number'
+    const numbers = isNumeric ? describeNumbers(cells.map(Number).filter(Number.isFinite)) : null
     return {
       name,
       type,
       nulls: rows.length - cells.length,
       distinct: counts.size,
       top: top.map(([value, count]) => ({ value, count })),
-      numbers: isNumeric ? describeNumbers(cells.map(Number).filter(Number.isFinite)) : null,
+      numbers: numbers && { ...numbers, ...findExactRange(cells, numbers) },
     }
   })
+
+/** JSON numbers would round long ids, so their bounds are also given as text. */
+function findExactRange(cells: readonly string[], { min, max }: { min: number; max: number }) {
+  if (Math.max(-min, max) <= Number.MAX_SAFE_INTEGER) return null
+  if (!cells.every((cell) => /^\s*[+-]?\d+\s*$/.test(cell))) return null
+  const sorted = cells.map((cell) => BigInt(cell)).toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0))
+  return { exact_range: { min: String(sorted[0]), max: String(sorted.at(-1)) } }
+}
 
 function describeNumbers(values: readonly number[]): PreviewColumn['numbers'] {
   const sorted = values.toSorted((a, b) => a - b)

@@ -13,7 +13,14 @@ from ..spark.ml.binary_report import binary_report
 from ..spark.ml.checked_columns import distinct_labels, number, require_scores
 from ..spark.ml.evaluated_rows import WHOLE, group_charts, keyed_rows, read_evaluated, write_report
 from ..training import label_text
-from .algo_local_model_2c_eval import GROUP_MEASURES, positive_label, score_column, threshold_fact, used_threshold
+from .algo_local_model_2c_eval import (
+    GROUP_MEASURES,
+    name_sides,
+    positive_label,
+    score_column,
+    threshold_fact,
+    used_threshold,
+)
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -39,6 +46,7 @@ def run(ctx: Context) -> None:
     measured, charts = binary_report(
         scored, source.rows, params["bins"], has_scores=has_scores, has_weights=params["weight_col"] is not None
     )
+    name_sides(charts[0], labels, positive)
     with_shares = {key: each | {"positive_share": each["positives"] / each["rows"]} for key, each in measured.items()}
     charts += group_charts(ctx, groups, with_shares, ["positive_share", *GROUP_MEASURES])
     metrics = measured[WHOLE] | ({} if threshold is None else {"threshold": threshold})

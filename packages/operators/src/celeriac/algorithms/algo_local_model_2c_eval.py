@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -39,6 +40,7 @@ def run(ctx: Context) -> None:
     scored, positive, threshold = read_scored(ctx, table, source.sidecar)
     metrics = measure(scored.truth, scored.score, scored.predicted, scored.weights)
     shown = charts(scored.truth, scored.score, scored.predicted, scored.weights, ctx.params["bins"])
+    name_sides(shown[0], distinct_labels(labels(table, ctx.params["y_col"])), positive)
     if ctx.params["group_by"] is not None:
         columns = ("positive_share", *GROUP_MEASURES)
         shown.append(group_table(table, ctx.params["group_by"], columns, partial(measure_group, scored)))
@@ -55,6 +57,12 @@ def run(ctx: Context) -> None:
         **threshold_fact(source.sidecar),
     }
     ctx.write_report(0, metrics, shown, **facts)
+
+
+def name_sides(confusion: dict[str, Any], found: Iterable[Any], positive: Any) -> None:
+    """Adds the labels that the matrix's negative and positive side stand for. None stands for all other labels."""
+    others = {label_text(label) for label in found} - {label_text(positive)}
+    confusion["labels"] = [others.pop() if len(others) == 1 else None, label_text(positive)]
 
 
 def read_scored(ctx: Context, table: pa.Table, sidecar: dict[str, Any]) -> tuple[Scored, Any, float | None]:

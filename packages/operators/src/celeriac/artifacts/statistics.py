@@ -124,12 +124,20 @@ def _numeric(column: pa.ChunkedArray) -> dict[str, Any]:
     if len(values) == 0:
         return out | {"min": None, "max": None, "mean": None, "std": None}
     low, high = float(values[0]), float(values[-1])
-    whole = pa.types.is_integer(column.type) and abs(low) < 2**53 and abs(high) < 2**53
-    out["min"], out["max"] = (int(low), int(high)) if whole else (low, high)
+    exact = find_integer_range(column)
+    out["min"], out["max"] = (low, high) if exact is None else (cell(exact[0]), cell(exact[1]))
     out["mean"], out["std"] = moments(values)
     if high > low:
         out["histogram"] = {"min": low, "max": high, "counts": sorted_counts(values, HISTOGRAM_BINS).tolist()}
     return out
+
+
+def find_integer_range(column: pa.ChunkedArray) -> tuple[int, int] | None:
+    """The exact bounds of a column of whole numbers that has values. Floats would round long ids."""
+    if not (pa.types.is_integer(column.type) or (pa.types.is_decimal(column.type) and column.type.scale == 0)):
+        return None
+    bounds = pc.min_max(column)
+    return int(bounds["min"].as_py()), int(bounds["max"].as_py())
 
 
 def _distinct_numbers(column: pa.ChunkedArray, ordered: np.ndarray) -> int:

@@ -94,7 +94,8 @@ class _Statistics:
         # A product: a power of Python's that overflows is an exception. What became infinite is null in JSON.
         self._squares += squares + step * step * self._count * len(values) / count
         self._mean += step * len(values) / count
-        self._low, self._high = min(self._low, float(values.min())), max(self._high, float(values.max()))
+        low, high = statistics.find_integer_range(column) or (float(values.min()), float(values.max()))
+        self._low, self._high = min(self._low, low), max(self._high, high)
         self._count = count
 
     def describe(self) -> dict[str, Any]:
@@ -105,4 +106,9 @@ class _Statistics:
         if self._count == 0:
             return out | {"min": None, "max": None, "mean": None, "std": None}
         std = math.sqrt(self._squares / (self._count - 1)) if self._count > 1 else None
-        return out | {"min": self._low, "max": self._high, "mean": self._mean, "std": std}
+        return out | {
+            "min": statistics.cell(self._low),
+            "max": statistics.cell(self._high),
+            "mean": self._mean,
+            "std": std,
+        }
