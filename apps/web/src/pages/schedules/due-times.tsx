@@ -6,17 +6,23 @@ import { api, requests, type ApiError } from '../../api/client.ts'
 import { usePreferences } from '../../app/preferences.ts'
 import { errorText } from '../../text/server-text.ts'
 import { useFormats } from '../../ui/format.tsx'
-import { zoneOf } from './schedule-times.ts'
+import { alignDueTimes, zoneOf } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
-/** The next five due times, in the zone of the schedule and in that of the page: where they differ, both matter. */
-export function DueTimes({ when }: { readonly when: ScheduleView['when'] }) {
+interface DueTimesProps {
+  readonly when: ScheduleView['when']
+  /** The stored schedule that has these times, if there is one. */
+  readonly stored?: ScheduleView | undefined
+}
+
+/** The next five due times in the zone of the page, like all other times. The schedule's own clock is added if it differs. */
+export function DueTimes({ when, stored }: DueTimesProps) {
   const { t } = useTranslation('schedules')
   const { instant, zone } = useFormats()
   const { language } = usePreferences()
   const request = requests.previewSchedule({ when } as BodyOf<'previewSchedule'>)
   const { data, error } = useQuery<SchedulePreviewView, ApiError>({
-    queryKey: [request.path, when],
+    queryKey: [request.path, when, stored?.next_due_at],
     queryFn: () => api.send(request),
     retry: false,
   })
@@ -28,18 +34,23 @@ export function DueTimes({ when }: { readonly when: ScheduleView['when'] }) {
       </p>
     )
   if (data === undefined) return <p>…</p>
-  if (data.due_at.length === 0) return <p>{t('never')}</p>
+  const times = stored === undefined ? data.due_at : alignDueTimes(data.due_at, stored)
+  if (times.length === 0) return <p>{t('never')}</p>
   const inZone = new Intl.DateTimeFormat(language, {
-    dateStyle: 'full',
-    timeStyle: 'short',
+    weekday: 'short',
+    hour: '2-digit',
+    minute: '2-digit',
+    hourCycle: 'h23',
     ...(own === null ? {} : { timeZone: own }),
   })
   return (
     <ol className={styles['times']} aria-label={t('next')}>
-      {data.due_at.map((due) => (
+      {times.map((due) => (
         <li key={due}>
-          {own === null ? instant(due) : inZone.format(new Date(due))}
-          {own !== null && own !== zone && <small>{instant(due)}</small>}
+          <time dateTime={due}>{instant(due)}</time>
+          {own !== null && own !== zone && (
+            <small>{t('inZone', { time: inZone.format(new Date(due)), zone: own })}</small>
+          )}
         </li>
       ))}
     </ol>

@@ -1,59 +1,127 @@
-import type { ScheduleView } from '@celeriac/contracts/http'
+import type { FiringView, ScheduleView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
+import type { ComponentProps } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
+import { Note } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
-import { Card, Grid } from '../../ui/page.tsx'
+import { Loaded, More } from '../../ui/loaded.tsx'
+import { Card, Facts, Grid, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
-import { Causes, WaitsFor } from './schedule-events.tsx'
-import { sourcesOf } from './schedule-times.ts'
+import { Causes, ScheduleWhen, WaitsFor } from './schedule-events.tsx'
+import { sourcesOf, targetText } from './schedule-times.ts'
 
-/** When it comes next, and what became of the last times. */
+/** Links to the history of the DAG or of the task that a schedule starts. */
+export function ScheduleTarget({ schedule }: { readonly schedule: ScheduleView }) {
+  const { t } = useTranslation('schedules')
+  const name = targetText(schedule)
+  const { version } = schedule.target
+  return 'dag' in schedule.target ? (
+    <>
+      <Link to="/dags/$dag/runs" params={{ dag: name }}>
+        {name}
+      </Link>{' '}
+      {typeof version === 'number' && <span className="hint">v{version}</span>}
+    </>
+  ) : (
+    <>
+      <Link to="/tasks" search={{ name }}>
+        {name}
+      </Link>{' '}
+      <span className="hint">{t('task')}</span>
+    </>
+  )
+}
+
+/** The settings of a schedule, its next times, and what became of the last ones. */
 export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView }) {
   const { t } = useTranslation('schedules')
-  const { t: common } = useTranslation()
-  const { items } = usePages(requests.listFirings(schedule.name, { limit: 20 }), { everyMs: 5_000 })
+  const { name, when, target, catch_up: catchUp, end_at: end } = schedule
+  const isTimed = sourcesOf(when) === null
+  const given = (['parameters', 'args', 'kwargs'] as const).filter(
+    (key) => Object.keys(target[key] ?? {}).length > 0,
+  )
+  const facts: ComponentProps<typeof Facts>['facts'] = [
+    [t('starts'), <ScheduleTarget key="target" schedule={schedule} />],
+    [t('when'), <ScheduleWhen key="when" when={when} />],
+    [t('overlap'), t(`overlaps.${schedule.overlap}`)],
+    ...(isTimed ? [[t('catchUp'), t(`catchUps.${catchUp}`)] as const] : []),
+    ...(catchUp === 'all' ? [[t('catchUpLimit'), schedule.catch_up_limit] as const] : []),
+    ...(end === null ? [] : [[t('endAt'), <When key="end" at={end} />] as const]),
+    ...(typeof target['queue'] === 'string' ? [[t('queue'), target['queue']] as const] : []),
+    ...(typeof target['expires_s'] === 'number' ? [[t('expires'), target['expires_s']] as const] : []),
+    ...given.map((key) => [t(key), <code key={key}>{JSON.stringify(target[key])}</code>] as const),
+  ]
   return (
-    <Grid>
-      <WaitsFor schedule={schedule} />
-      {sourcesOf(schedule.when) === null && (
-        <Card title={t('nextOf', { name: schedule.name })}>
-          <DueTimes when={schedule.when} />
-        </Card>
-      )}
-      <Card title={t('firings')}>
-        <Table
-          label={t('firings')}
-          rows={items}
-          keyOf={({ id }) => id}
-          empty={t('noFirings')}
-          columns={[
-            { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
-            {
-              title: common('column.state'),
-              cell: ({ state, cause, causes = [] }) => (
-                <>
-                  {`${t(`states.${state}`)} (${t(`causes.${cause}`)})`}
-                  <Causes causes={causes} />
-                </>
-              ),
-            },
-            {
-              title: t('became'),
-              cell: ({ run_id: run, task_id: task, reason, message }) =>
-                run === null ? (
-                  (message ?? reason ?? task ?? '–')
-                ) : (
-                  <Link to="/runs/$run" params={{ run }}>
-                    {run.slice(0, 13)}
-                  </Link>
+    <Stack>
+      {schedule.warnings?.map((warning) => (
+        <Note key={warning} tone="warn">
+          {warning}
+        </Note>
+      ))}
+      <Facts facts={facts} />
+      <Grid>
+        <WaitsFor schedule={schedule} />
+        {isTimed && (
+          <Card title={t('next')}>
+            {schedule.enabled ? <DueTimes when={when} stored={schedule} /> : <p>{t('isPaused')}</p>}
+          </Card>
+        )}
+        <Firings name={name} />
+      </Grid>
+    </Stack>
+  )
+}
+
+const skipReasons = ['missed', 'overlap', 'queue_full', 'superseded', 'disabled', 'open_runs'] as const
+
+function Firings({ name }: { readonly name: string }) {
+  const { t } = useTranslation(['schedules', 'common'])
+  const firings = usePages(requests.listFirings(name, { limit: 10 }), { everyMs: 5_000 })
+  const outcomeOf = ({ run_id: run, task_id: task, reason, message }: FiringView) => {
+    if (run !== null)
+      return (
+        <Link to="/runs/$run" params={{ run }}>
+          {t('openRun')}
+        </Link>
+      )
+    if (task !== null)
+      return (
+        <Link to="/tasks/$task" params={{ task }}>
+          {t('openTask')}
+        </Link>
+      )
+    const known = skipReasons.find((each) => each === reason)
+    return message ?? (known === undefined ? (reason ?? '–') : t(`reasons.${known}`))
+  }
+  return (
+    <Card title={t('firings')}>
+      <Loaded from={firings}>
+        {() => (
+          <Table
+            label={t('firings')}
+            rows={firings.items}
+            keyOf={({ id }) => id}
+            empty={t('noFirings')}
+            columns={[
+              { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
+              {
+                title: t('common:column.state'),
+                cell: ({ state, cause, causes = [] }) => (
+                  <>
+                    {`${t(`states.${state}`)} (${t(`causes.${cause}`)})`}
+                    <Causes causes={causes} />
+                  </>
                 ),
-            },
-          ]}
-        />
-      </Card>
-    </Grid>
+              },
+              { title: t('became'), cell: outcomeOf },
+            ]}
+          />
+        )}
+      </Loaded>
+      <More of={firings} />
+    </Card>
   )
 }

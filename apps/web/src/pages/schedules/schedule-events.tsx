@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
+import { useNow } from '../../ui/now.ts'
 import { Card, Facts, Row, Stack } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
@@ -17,7 +18,7 @@ function Source({ source }: { readonly source: ScheduleEventView['source'] }) {
   const [dag = '', dataset = '', model = ''] = ['dag', 'dataset', 'drift'].map((kind) => textOf(source[kind]))
   if (dag !== '')
     return (
-      <Link to="/dags/$dag" params={{ dag }}>
+      <Link to="/dags/$dag/runs" params={{ dag }}>
         {t('sources.dag', { name: dag })}
       </Link>
     )
@@ -70,10 +71,25 @@ export function ScheduleWhen({ when }: Pick<ScheduleView, 'when'>) {
       </p>
     )) ?? (
       <>
-        <code>{whenText(when)}</code>
+        <code>{'every' in when ? t('everyValue', { interval: whenText(when) }) : whenText(when)}</code>
         {when['after'] === 'previous' && <p className="hint">{t('afterPrevious')}</p>}
       </>
     )
+  )
+}
+
+/** The next due time, or why there is none. */
+export function NextDue({ schedule }: { readonly schedule: ScheduleView }) {
+  const { t } = useTranslation('schedules')
+  const now = useNow(false)
+  const { enabled, next_due_at: due, when, end_at: end, waits_for: waits } = schedule
+  if (!enabled) return <span className="muted">{t('disabled')}</span>
+  const isListening = sourcesOf(when) !== null && (end === null || Date.parse(end) > now)
+  return (
+    <>
+      <When at={due} otherwise={t(isListening ? 'onEvents' : 'ended')} />
+      {(waits?.previous?.held ?? 0) > 0 && <p className="hint">{t('isHeld')}</p>}
+    </>
   )
 }
 

@@ -1,84 +1,149 @@
 import type { PutScheduleBody, ScheduleView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
+import { readJson, Unreadable } from '../../forms/read-typed.ts'
 import { valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
-import { sourcesOf, textOf } from './schedule-times.ts'
+import { sourcesOf, targetText, textOf } from './schedule-times.ts'
+
+const emptyTexts = {
+  name: '',
+  cron: '0 2 * * *',
+  timezone: 'UTC',
+  every: '1h',
+  event: 'sunrise',
+  latitude: '',
+  longitude: '',
+  dag: '',
+  version: '',
+  task: '',
+  args: '[]',
+  kwargs: '{}',
+  queue: '',
+  expires: '',
+  catchUpLimit: '100',
+  endAt: '',
+}
+export type TextName = keyof typeof emptyTexts
 
 /** What the form holds: texts, as people type them. */
-export interface ScheduleForm {
-  readonly name: string
-  readonly kind: 'cron' | 'every' | 'after'
-  readonly cron: string
-  readonly timezone: string
-  readonly every: string
+export interface ScheduleForm extends Readonly<Record<TextName, string>> {
+  readonly kind: 'cron' | 'every' | 'solar' | 'after'
   readonly sources: readonly JsonValue[]
   readonly followsPrevious: boolean
-  readonly dag: string
-  /** The form has no field for it, and keeps it for as long as the DAG stays. */
-  readonly version: number | null
+  readonly starts: 'dag' | 'task'
   readonly values: RunValues
+  /** The options of a task that have no field, such as its time limits. They are sent back as they are. */
+  readonly taskOptions: ScheduleView['target']
   readonly overlap: ScheduleView['overlap']
   readonly catchUp: ScheduleView['catch_up']
+  readonly isEnabled: boolean
 }
 
-export const newForm = (timezone: string): ScheduleForm => ({
-  name: '',
-  kind: 'cron',
-  cron: '0 2 * * *',
+export const newForm = (timezone: string, dag = ''): ScheduleForm => ({
+  ...emptyTexts,
   timezone,
-  every: '1h',
+  dag,
+  kind: 'cron',
   sources: [{ dag: '' }],
   followsPrevious: false,
-  dag: '',
-  version: null,
+  starts: 'dag',
   values: {},
+  taskOptions: {},
   overlap: 'allow',
   catchUp: 'last',
+  isEnabled: true,
 })
 
-export function formOf(schedule: ScheduleView, timezone: string): ScheduleForm {
-  const { name, when, target, overlap, catch_up: catchUp } = schedule
+export const formOf = (schedule: ScheduleView, timezone: string): ScheduleForm => ({
+  ...newForm(timezone),
+  name: schedule.name,
+  overlap: schedule.overlap,
+  catchUp: schedule.catch_up,
+  catchUpLimit: String(schedule.catch_up_limit),
+  endAt: schedule.end_at ?? '',
+  isEnabled: schedule.enabled,
+  followsPrevious: schedule.when['after'] === 'previous',
+  ...whenFieldsOf(schedule.when),
+  ...targetFieldsOf(schedule),
+})
+
+function whenFieldsOf(when: ScheduleView['when']): Partial<ScheduleForm> {
   const sources = sourcesOf(when)
+  if (sources !== null) return { kind: 'after', sources }
+  if ('every' in when) return { kind: 'every', every: textOf(when['every']) }
+  if ('cron' in when) return { cron: textOf(when['cron']), timezone: textOf(when['timezone'], 'UTC') }
+  const { event, latitude, longitude } = when['solar'] as Readonly<Record<string, unknown>>
+  return { kind: 'solar', event: textOf(event), latitude: textOf(latitude), longitude: textOf(longitude) }
+}
+
+function targetFieldsOf(schedule: ScheduleView): Partial<ScheduleForm> {
+  const { target } = schedule
+  if ('dag' in target)
+    return {
+      dag: targetText(schedule),
+      version: textOf(target['version']),
+      values: (target['parameters'] ?? {}) as RunValues,
+    }
   return {
-    ...newForm(timezone),
-    name,
-    overlap,
-    catchUp,
-    dag: textOf(target['dag']),
-    version: typeof target['version'] === 'number' ? target['version'] : null,
-    values: (target['parameters'] ?? {}) as RunValues,
-    followsPrevious: when['after'] === 'previous',
-    ...(sources !== null
-      ? { kind: 'after', sources }
-      : 'every' in when
-        ? { kind: 'every', every: textOf(when['every']) }
-        : { cron: textOf(when['cron']), timezone: textOf(when['timezone'], 'UTC') }),
+    starts: 'task',
+    task: textOf(target['task']),
+    args: JSON.stringify(target['args']),
+    kwargs: JSON.stringify(target['kwargs']),
+    queue: textOf(target['queue']),
+    expires: textOf(target['expires_s']),
+    taskOptions: target,
   }
 }
 
+export const numberOrNull = (text: string): number | null => (text.trim() === '' ? null : Number(text))
+
 export function whenOf(form: ScheduleForm): ScheduleView['when'] {
-  const { kind, cron, timezone, every, sources, followsPrevious } = form
+  const { kind, cron, timezone, every, event, sources } = form
   if (kind === 'after') return { after: sources }
+  const solar = { event, latitude: numberOrNull(form.latitude), longitude: numberOrNull(form.longitude) }
   return {
-    ...(kind === 'cron' ? { cron, timezone } : { every }),
-    ...(followsPrevious && { after: 'previous' }),
+    ...{ cron: { cron, timezone }, every: { every }, solar: { solar } }[kind],
+    ...(form.followsPrevious && form.starts === 'dag' && { after: 'previous' }),
   }
+}
+
+/** Why the text of `args` or `kwargs` cannot be sent, or null. */
+export function argumentFaultOf(
+  form: ScheduleForm,
+  name: 'args' | 'kwargs',
+): 'args' | 'kwargs' | 'digits' | null {
+  if (form.starts !== 'task') return null
+  const value = readJson(form[name])
+  if (value instanceof Unreadable) return value.reason === 'json' ? name : 'digits'
+  return typeof value === 'object' && value !== null && Array.isArray(value) === (name === 'args')
+    ? null
+    : name
 }
 
 /** Without the declarations, as for a DAG that is not registered yet, the values stay as they are. */
-export function bodyOf(
-  form: ScheduleForm,
-  declared: readonly Declaration[] | undefined,
-): Pick<PutScheduleBody, 'when' | 'target' | 'overlap' | 'catch_up'> {
-  const { dag, version, values } = form
+function targetOf(form: ScheduleForm, declared: readonly Declaration[] | undefined): object {
+  const { dag, task, values } = form
+  if (form.starts === 'task')
+    return {
+      ...form.taskOptions,
+      task,
+      args: readJson(form.args),
+      kwargs: readJson(form.kwargs),
+      queue: form.queue.trim() || null,
+      expires_s: numberOrNull(form.expires),
+    }
   const parameters = declared === undefined ? values : valuesToSend(declared, values)
   return {
-    when: whenOf(form) as PutScheduleBody['when'],
-    target: {
-      dag,
-      version,
-      ...(Object.keys(parameters).length > 0 && { parameters }),
-    } as PutScheduleBody['target'],
-    overlap: form.overlap,
-    catch_up: form.kind === 'after' ? 'last' : form.catchUp,
+    dag,
+    version: numberOrNull(form.version),
+    ...(Object.keys(parameters).length > 0 && { parameters }),
   }
 }
+
+export const bodyOf = (form: ScheduleForm, declared: readonly Declaration[] | undefined) => ({
+  when: whenOf(form) as PutScheduleBody['when'],
+  target: targetOf(form, declared) as PutScheduleBody['target'],
+  overlap: form.overlap,
+  catch_up: form.kind === 'after' ? ('last' as const) : form.catchUp,
+  catch_up_limit: form.catchUp === 'all' ? Number(form.catchUpLimit) : undefined,
+  end_at: form.endAt.trim() || null,
+})

@@ -23,6 +23,27 @@ export function whenText(when: When): string {
 export const zoneOf = (when: When): string | null =>
   typeof when['cron'] === 'string' ? textOf(when['timezone'], 'UTC') : null
 
-/** A document's schedule refers to its DAG by id, and has the DAG's name. */
-export const targetText = ({ name, origin, target }: ScheduleView): string =>
-  origin === 'document' ? name : textOf(target['dag'] ?? target['task'])
+/** A target may refer to its DAG by id. The server then adds the name. */
+export const targetText = ({ dag_name: name, target }: ScheduleView): string =>
+  name ?? textOf(target['dag'] ?? target['task'])
+
+/** The choices of a time zone, with the present one even if the browser does not list it. */
+export const listZones = (present: string) =>
+  [...new Set([present, 'UTC', ...Intl.supportedValuesOf('timeZone')])].map((value) => ({
+    value,
+    label: value,
+  }))
+
+/**
+ * The due times of a stored schedule. A preview counts intervals from now, while the schedule counts them from its own
+ * start, so the times are aligned with the one that the server will fire next.
+ */
+export function alignDueTimes(
+  preview: readonly string[],
+  { when, next_due_at: next, end_at: end }: Pick<ScheduleView, 'when' | 'next_due_at' | 'end_at'>,
+): string[] {
+  if (next === null) return []
+  const shift = 'every' in when ? Date.parse(next) - Date.parse(preview[0] ?? next) : 0
+  const later = preview.map((at) => new Date(Date.parse(at) + shift).toISOString()).filter((at) => at > next)
+  return [next, ...later].filter((at) => end === null || at <= end).slice(0, Math.max(1, preview.length))
+}

@@ -1,36 +1,75 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
-import { CalendarPlus, Pause, Pencil, Play, Trash2, Zap } from 'lucide-react'
-import { useState } from 'react'
+import { Link } from '@tanstack/react-router'
+import { CalendarPlus, CirclePause, CirclePlay, Pencil, Trash2, Zap } from 'lucide-react'
+import { useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
-import { useChange, usePages } from '../../api/queries.ts'
-import { useMay } from '../../api/session.ts'
+import { useChange, usePages, useRead } from '../../api/queries.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Button, IconButton } from '../../ui/button.tsx'
+import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
-import { When } from '../../ui/format.tsx'
-import { Page, Row } from '../../ui/page.tsx'
-import { Table } from '../../ui/table.tsx'
-import { ScheduleDetails } from './schedule-details.tsx'
+import { TextField } from '../../ui/fields.tsx'
+import { useFormats, When } from '../../ui/format.tsx'
+import { Loaded, More } from '../../ui/loaded.tsx'
+import { Page } from '../../ui/page.tsx'
+import { Table, type Column } from '../../ui/table.tsx'
+import { ScheduleDetails, ScheduleTarget } from './schedule-details.tsx'
 import { ScheduleDialog } from './schedule-dialog.tsx'
-import { ScheduleWhen } from './schedule-events.tsx'
-import { sourcesOf, targetText } from './schedule-times.ts'
+import { NextDue, ScheduleWhen } from './schedule-events.tsx'
+import { targetText } from './schedule-times.ts'
 import styles from './schedules.module.css'
 
 export function SchedulesPage() {
-  const { t } = useTranslation('schedules')
-  const { t: common } = useTranslation()
-  const schedules = usePages(requests.listSchedules({ limit: 100 }), { everyMs: 10_000 })
+  const { t } = useTranslation(['schedules', 'common'])
+  const { zone } = useFormats()
+  const whyNot = useWhyNot('editor')
+  const schedules = usePages(requests.listSchedules({ limit: 200 }), { everyMs: 10_000 })
   const [chosen, choose] = useSearchState<string>('schedule', '')
+  const [search, setSearch] = useSearchState<string>('search', '')
+  // The page of a DAG links here to give it a schedule.
+  const [forDag, setForDag] = useSearchState<string>('new', '')
   const [edited, edit] = useState<ScheduleView | 'new' | null>(null)
-  const mayEdit = useMay('editor')
-  const whyNot = mayEdit ? null : common('needsRole', { role: 'editor' })
   const enable = useChange(
     ({ name, enabled }: ScheduleView) => api.patchSchedule(name, { enabled: !enabled }),
     'schedules',
   )
-  const shown = schedules.items.find(({ name }) => name === chosen)
+  const wanted = search.trim().toLowerCase()
+  const { items, hasNextPage, fetchNextPage } = schedules
+  // The search is done here, so it needs all pages.
+  useEffect(() => {
+    if (wanted !== '' && hasNextPage) void fetchNextPage()
+  }, [wanted, hasNextPage, fetchNextPage, items.length])
+  const columns: readonly Column<ScheduleView>[] = [
+    {
+      title: t('common:column.name'),
+      cell: ({ name, failure }) => (
+        <>
+          <Link
+            to="."
+            replace
+            search={{ schedule: name, search: search || undefined }}
+            className={styles['name'] ?? ''}
+          >
+            {name}
+          </Link>
+          {failure && <p className={styles['fault']}>{t('lastFailed', { message: failure.message })}</p>}
+        </>
+      ),
+    },
+    { title: t('starts'), isOptional: true, cell: (schedule) => <ScheduleTarget schedule={schedule} /> },
+    { title: t('when'), isOptional: true, cell: ({ when }) => <ScheduleWhen when={when} /> },
+    { title: t('nextDue'), cell: (schedule) => <NextDue schedule={schedule} /> },
+    { title: t('lastDue'), isOptional: true, cell: ({ last_due_at: due }) => <When at={due} /> },
+    {
+      title: t('common:column.actions'),
+      cell: (schedule) => (
+        <Actions schedule={schedule} onEdit={edit} onSwitch={enable.isPending ? undefined : enable.mutate} />
+      ),
+    },
+  ]
   return (
     <Page
       title={t('title')}
@@ -40,107 +79,94 @@ export function SchedulesPage() {
         </Button>
       }
     >
-      <Fault error={schedules.error ?? enable.error} />
-      <Table
-        label={t('title')}
-        rows={schedules.items}
-        keyOf={({ name }) => name}
-        isSelected={({ name }) => name === chosen}
-        empty={schedules.isPending ? common('loading') : t('empty')}
-        columns={[
-          {
-            title: common('column.name'),
-            cell: ({ name }) => (
-              <Button
-                look="quiet"
-                aria-expanded={name === chosen}
-                onPress={() => choose(name === chosen ? '' : name)}
-              >
-                {name}
-              </Button>
-            ),
-          },
-          { title: t('when'), cell: ({ when }) => <ScheduleWhen when={when} /> },
-          { title: t('starts'), cell: targetText },
-          {
-            title: t('nextDue'),
-            cell: ({ enabled, next_due_at: due, when, end_at: end, waits_for: waits }) =>
-              enabled ? (
-                <>
-                  <When
-                    at={due}
-                    otherwise={t(
-                      sourcesOf(when) !== null && (end === null || Date.parse(end) > schedules.dataUpdatedAt)
-                        ? 'onEvents'
-                        : 'ended',
-                    )}
-                  />
-                  {(waits?.previous?.held ?? 0) > 0 && <p className="hint">{t('isHeld')}</p>}
-                </>
-              ) : (
-                <span className="muted">{t('disabled')}</span>
-              ),
-          },
-          {
-            title: t('lastDue'),
-            cell: ({ last_due_at: due, failure }) => (
-              <>
-                <When at={due} />
-                {failure && (
-                  <p className={styles['fault']}>{t('lastFailed', { message: failure.message })}</p>
-                )}
-              </>
-            ),
-          },
-          {
-            title: common('column.actions'),
-            cell: (schedule) => (
-              <Row>
-                <ActButton
-                  isShort
-                  icon={Zap}
-                  label={t('fire')}
-                  title={t('fireName', { name: schedule.name })}
-                  meaning={t('fireMeaning', { target: targetText(schedule) })}
-                  act={() => api.triggerSchedule(schedule.name)}
-                  changes="schedules"
-                />
-                <IconButton
-                  icon={schedule.enabled ? Pause : Play}
-                  label={t(schedule.enabled ? 'disable' : 'enable', { name: schedule.name })}
-                  isDisabled={!mayEdit}
-                  onPress={() => enable.mutate(schedule)}
-                />
-                <IconButton
-                  icon={Pencil}
-                  label={
-                    schedule.origin === 'document'
-                      ? t('ofDocument')
-                      : `${common('action.edit')}: ${schedule.name}`
-                  }
-                  isDisabled={!mayEdit || schedule.origin === 'document' || 'task' in schedule.target}
-                  onPress={() => edit(schedule)}
-                />
-                <ActButton
-                  isShort
-                  isDangerous
-                  icon={Trash2}
-                  label={common('action.delete')}
-                  title={t('remove', { name: schedule.name })}
-                  meaning={t('removeMeaning')}
-                  whyNot={schedule.origin === 'document' ? t('ofDocument') : null}
-                  act={() => api.deleteSchedule(schedule.name)}
-                  changes="schedules"
-                />
-              </Row>
-            ),
-          },
-        ]}
-      />
-      {shown !== undefined && <ScheduleDetails schedule={shown} />}
-      {edited !== null && (
-        <ScheduleDialog schedule={edited === 'new' ? null : edited} onClose={() => edit(null)} />
+      <div className={styles['search']}>
+        <TextField label={t('search')} type="search" value={search} onChange={setSearch} />
+      </div>
+      <Fault error={enable.error} />
+      <Loaded from={schedules}>
+        {() => (
+          <Table
+            label={t('title')}
+            rows={items.filter((each) => `${each.name}\n${targetText(each)}`.toLowerCase().includes(wanted))}
+            keyOf={({ name }) => name}
+            isSelected={({ name }) => name === chosen}
+            empty={schedules.error === null ? t(wanted === '' ? 'empty' : 'nothing') : undefined}
+            columns={columns}
+          />
+        )}
+      </Loaded>
+      <More of={schedules} />
+      {items.length > 0 && <p className="hint">{t('common:times', { zone })}</p>}
+      {chosen !== '' && <Details key={chosen} name={chosen} onClose={() => choose('')} />}
+      {(edited !== null || (forDag !== '' && whyNot === null)) && (
+        <ScheduleDialog
+          schedule={edited === 'new' ? null : edited}
+          dag={forDag}
+          onClose={() => {
+            edit(null)
+            setForDag('')
+          }}
+        />
       )}
     </Page>
+  )
+}
+
+function Details({ name, onClose }: { readonly name: string; readonly onClose: () => void }) {
+  const schedule = useRead(requests.getSchedule(name), { everyMs: 5_000 })
+  return (
+    <Dialog size="large" title={name} onClose={onClose}>
+      <Loaded from={schedule}>{(data) => <ScheduleDetails schedule={data} />}</Loaded>
+    </Dialog>
+  )
+}
+
+interface ActionsProps {
+  readonly schedule: ScheduleView
+  readonly onEdit: (schedule: ScheduleView) => void
+  readonly onSwitch: ((schedule: ScheduleView) => void) | undefined
+}
+
+function Actions({ schedule, onEdit, onSwitch }: ActionsProps) {
+  const { t } = useTranslation(['schedules', 'common'])
+  const whyNot = useWhyNot('editor')
+  const { name, enabled, origin } = schedule
+  const isOwned = origin === 'document' ? t('ofDocument') : null
+  return (
+    <div className={styles['actions']}>
+      <ActButton
+        isShort
+        icon={Zap}
+        label={t('fire')}
+        title={t('fireName', { name })}
+        meaning={t('fireMeaning', { target: targetText(schedule) })}
+        act={() => api.triggerSchedule(name)}
+        changes="schedules"
+      />
+      <IconButton
+        icon={enabled ? CirclePause : CirclePlay}
+        label={t(enabled ? 'disable' : 'enable', { name })}
+        whyNot={whyNot}
+        // The second click of a double click would undo the first.
+        onClick={({ detail }) => detail < 2 && whyNot === null && onSwitch?.(schedule)}
+      />
+      <IconButton
+        icon={Pencil}
+        label={t('edit', { name })}
+        whyNot={whyNot ?? isOwned}
+        onPress={() => onEdit(schedule)}
+      />
+      <ActButton
+        isShort
+        isDangerous
+        icon={Trash2}
+        label={t('common:action.delete')}
+        title={t('remove', { name })}
+        meaning={t('removeMeaning')}
+        whyNot={isOwned}
+        act={() => api.deleteSchedule(name)}
+        changes="schedules"
+      />
+    </div>
   )
 }

@@ -1,0 +1,176 @@
+import type { ChangedRunsView, ChangedRunView } from '@celeriac/contracts/http'
+import { useMutation, useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { api } from '../api/client.ts'
+import { refresh } from '../api/queries.ts'
+import { Progress } from '../learn/progress.tsx'
+import { Tag } from '../learn/tag.tsx'
+import { errorText } from '../text/server-text.ts'
+import { Button } from '../ui/button.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { Fault, Note } from '../ui/fault.tsx'
+import { Checkbox } from '../ui/fields.tsx'
+import { When } from '../ui/format.tsx'
+import { Loaded } from '../ui/loaded.tsx'
+import { Stack } from '../ui/page.tsx'
+import { Table } from '../ui/table.tsx'
+import styles from './bulk.module.css'
+
+export interface BulkDialogProps {
+  readonly action: ChangedRunsView['action']
+  readonly ids: readonly string[]
+  readonly onClose: (hasChanged: boolean) => void
+}
+
+/** Small requests keep the progress bar moving. */
+const runsPerRequest = 10
+
+const isChanged = ({ outcome }: ChangedRunView): boolean => outcome !== 'skipped' && outcome !== 'refused'
+
+/** Shows what will happen to each run, does it in the order of that plan, and shows what happened. */
+export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
+  const { t } = useTranslation(['dags', 'common'])
+  const [options, setOptions] = useState({ newest: false, superseded: false })
+  const [done, setDone] = useState<ReadonlyMap<string, ChangedRunView>>(new Map())
+  const plan = useQuery({
+    queryKey: ['run-changes', action, ids, options],
+    queryFn: () => api.changeRuns({ action, runs: ids, ...options, dry_run: true }),
+    placeholderData: (previous) => previous,
+    staleTime: Infinity,
+    gcTime: 0,
+  })
+  const planned = plan.data?.items ?? []
+  const wanted = planned.filter(isChanged)
+  const work = useMutation({
+    async mutationFn() {
+      // After a lost connection, only the runs without an outcome are sent again.
+      const left = wanted.map(({ run_id: id }) => id).filter((id) => !done.has(id))
+      for (let at = 0; at < left.length; at += runsPerRequest) {
+        const { items } = await api.changeRuns({
+          action,
+          runs: left.slice(at, at + runsPerRequest),
+          ...options,
+        })
+        setDone((before) => new Map([...before, ...items.map((item) => [item.run_id, item] as const)]))
+      }
+    },
+    onSettled: () => void refresh('runs', 'dags', 'schedules'),
+    // Without this, a change would wait for the network and start at a time that nobody chose.
+    networkMode: 'always',
+  })
+  const close = (): void => {
+    if (!work.isPending) onClose(done.size > 0)
+  }
+  const changed = [...done.values()].filter(isChanged).length
+  const outdated = planned.filter((item) => item.is_outdated).length
+  const hasSuperseded = options.superseded || planned.some(({ reason }) => reason === 'superseded')
+  const confirm = {
+    children: t(`bulk.${action}.confirm`, { count: wanted.length - done.size }),
+    look: action === 'cancel' ? ('danger' as const) : ('main' as const),
+    isDisabled: work.isPending || plan.isPlaceholderData || wanted.length === 0,
+    onPress: () => work.mutate(),
+  }
+  return (
+    <Dialog
+      title={t(`bulk.${action}.title`)}
+      onClose={close}
+      actions={
+        <>
+          <Button isDisabled={work.isPending} onPress={close}>
+            {t(work.isSuccess ? 'bulk.done' : 'bulk.back')}
+          </Button>
+          {!work.isSuccess && <Button {...confirm} />}
+        </>
+      }
+    >
+      <Stack>
+        {work.isIdle && <p>{t(`bulk.${action}.meaning`)}</p>}
+        {work.isIdle && action === 'rerun' && outdated > 0 && (
+          <div>
+            <Checkbox
+              label={t('bulk.newest')}
+              isSelected={options.newest}
+              onChange={(newest) => setOptions({ ...options, newest })}
+            />
+            <p className="hint">
+              {t(options.newest ? 'bulk.newestOn' : 'bulk.newestOff', { count: outdated })}
+            </p>
+          </div>
+        )}
+        {work.isIdle && hasSuperseded && (
+          <Checkbox
+            label={t('bulk.superseded')}
+            isSelected={options.superseded}
+            onChange={(superseded) => setOptions({ ...options, superseded })}
+          />
+        )}
+        {work.isPending && (
+          <Progress
+            label={t('bulk.progress', { done: done.size, total: wanted.length })}
+            share={done.size / wanted.length}
+          />
+        )}
+        {work.isSuccess && (
+          <Note tone={changed === planned.length ? 'good' : 'warn'}>
+            {t(`bulk.${action}.result`, { count: changed })}{' '}
+            {changed < planned.length && t('bulk.unchanged', { count: planned.length - changed })}
+          </Note>
+        )}
+        <Fault error={work.error} />
+        <Loaded from={plan}>{() => <Outcomes planned={planned} done={done} />}</Loaded>
+      </Stack>
+    </Dialog>
+  )
+}
+
+interface OutcomesProps {
+  readonly planned: readonly ChangedRunView[]
+  readonly done: ReadonlyMap<string, ChangedRunView>
+}
+
+/** Runs that are not changed come first, so that a long list cannot hide them. */
+function Outcomes({ planned, done }: OutcomesProps) {
+  const { t } = useTranslation('dags')
+  const items = planned.map((item) => done.get(item.run_id) ?? item)
+  const hasSeveralDags = new Set(items.map((item) => item.dag_name)).size > 1
+  const outcomeOf = ({ run_id: id, outcome, reason, error, other_run_id: other }: ChangedRunView) => (
+    <>
+      <Tag
+        tone={outcome === 'refused' ? 'bad' : outcome === 'skipped' ? 'warn' : done.has(id) ? 'good' : 'idle'}
+      >
+        {t(done.has(id) ? `bulk.did.${outcome}` : `bulk.will.${outcome}`)}
+      </Tag>{' '}
+      {error !== undefined && errorText(error)}
+      {reason !== undefined && t(`bulk.reason.${reason}`)}{' '}
+      {other !== undefined && (
+        <Link to="/runs/$run" params={{ run: other }}>
+          {t('bulk.otherRun')}
+        </Link>
+      )}
+    </>
+  )
+  return (
+    <div className={styles['outcomes']}>
+      <Table
+        label={t('bulk.runs')}
+        rows={items.toSorted((a, b) => Number(isChanged(a)) - Number(isChanged(b)))}
+        keyOf={({ run_id: id }) => id}
+        columns={[
+          {
+            title: t('due'),
+            width: '45%',
+            cell: ({ run_id: run, at, dag_name: dag }) => (
+              <Link to="/runs/$run" params={{ run }}>
+                {hasSeveralDags && `${dag ?? ''} · `}
+                <When at={at} otherwise={run} />
+              </Link>
+            ),
+          },
+          { title: t('bulk.outcome'), cell: outcomeOf },
+        ]}
+      />
+    </div>
+  )
+}

@@ -1,0 +1,161 @@
+import type { BodyOf } from '@celeriac/client'
+import type { BackfillView, DagGridView, ScheduleView } from '@celeriac/contracts/http'
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { api } from '../../api/client.ts'
+import { useChange, useRead } from '../../api/queries.ts'
+import { Progress } from '../../learn/progress.tsx'
+import { Tag } from '../../learn/tag.tsx'
+import { dagRequest } from '../../run/start/run-values.ts'
+import { ValueFields } from '../../run/start/value-fields.tsx'
+import { Button } from '../../ui/button.tsx'
+import { Dialog } from '../../ui/dialog.tsx'
+import { Fault, Note } from '../../ui/fault.tsx'
+import { useFormats, When } from '../../ui/format.tsx'
+import { Stack } from '../../ui/page.tsx'
+import { State } from '../../ui/state.tsx'
+import { Table } from '../../ui/table.tsx'
+import { sourcesOf } from '../schedules/schedule-times.ts'
+import { BackfillFields } from './backfill-fields.tsx'
+import { backfillBodyOf, newBackfillForm, scheduleNameOf, type BackfillForm } from './backfill-form.ts'
+import styles from './dag.module.css'
+
+interface BackfillDialogProps {
+  readonly dag: DagGridView['dag']
+  readonly schedules: readonly ScheduleView[]
+  readonly onClose: () => void
+}
+
+const countOf = (view: BackfillView | undefined, wanted: BackfillView['items'][number]['action']): number =>
+  view?.items.filter(({ action }) => action === wanted).length ?? 0
+
+/** A backfill starts only from its plan. Any edit of the form discards the plan. */
+export function BackfillDialog({ dag, schedules, onClose }: BackfillDialogProps) {
+  const { t } = useTranslation('dags')
+  const { zone } = useFormats()
+  const timed = schedules.filter(({ when }) => sourcesOf(when) === null)
+  const [form, setForm] = useState(() => newBackfillForm(timed, zone, Date.now()))
+  const schedule = timed.find(({ name }) => name === scheduleNameOf(form.times))
+  const version = Number(form.version || schedule?.target['version'] || dag.version)
+  const target = useRead(dagRequest(dag.id, version), { isOff: !Number.isInteger(version) || version < 1 })
+  const declared = target.data?.parameters ?? []
+  const plan = useChange((body: BodyOf<'backfillDag'>) => api.backfillDag(dag.id, { ...body, dry_run: true }))
+  const start = useChange((body: BodyOf<'backfillDag'>) => api.backfillDag(dag.id, body), 'dags', 'runs')
+  const set = (change: Partial<BackfillForm>): void => {
+    if (start.isPending) return
+    setForm({ ...form, ...change })
+    plan.reset()
+    start.reset()
+  }
+  const body = backfillBodyOf(form, declared)
+  const count = countOf(plan.data, 'run')
+  const showPlan = (): void => {
+    start.reset()
+    plan.mutate(body)
+  }
+  // The version is fixed, so that a save in the meantime cannot change what the plan has shown.
+  const begin = (): void =>
+    start.mutate(
+      { ...body, version: plan.data?.dag_version },
+      { onSuccess: (view) => countOf(view, 'leave') === 0 && onClose() },
+    )
+  const shown = start.data ?? plan.data
+  return (
+    <Dialog
+      size="large"
+      title={t('backfill.title', { name: dag.name })}
+      onClose={onClose}
+      confirm={
+        plan.data === undefined || start.isSuccess
+          ? {
+              children: t('backfill.showPlan'),
+              isDisabled: plan.isPending || !form.from || !form.to,
+              onPress: showPlan,
+            }
+          : {
+              children: t('backfill.start', { count }),
+              isDisabled: start.isPending || count === 0,
+              onPress: begin,
+            }
+      }
+    >
+      <div className={styles['split']}>
+        <Stack>
+          <BackfillFields form={form} schedules={timed} onChange={set} />
+          {declared.length > 0 && <h3>{t('backfill.values')}</h3>}
+          {declared.length > 0 && <p className="hint">{t('backfill.valuesHint')}</p>}
+          <ValueFields
+            // The defaults of the document would hide that the schedule may give other values.
+            declared={declared.map(({ default: _default, ...rest }) =>
+              Object.assign(rest, { required: false }),
+            )}
+            values={form.values}
+            error={plan.error}
+            onChange={(values) => set({ values })}
+          />
+        </Stack>
+        <Stack>
+          <h3>{t('backfill.plan')}</h3>
+          {(plan.isPending || start.isPending) && (
+            <Progress label={t(start.isPending ? 'backfill.starting' : 'backfill.planning')} share={null} />
+          )}
+          <Fault error={start.error} />
+          {shown === undefined ? (
+            <p className={styles['empty']}>{t('backfill.noPlan')}</p>
+          ) : (
+            <Plan view={shown} />
+          )}
+        </Stack>
+      </div>
+    </Dialog>
+  )
+}
+
+const rowsAtOnce = 200
+
+function Plan({ view }: { readonly view: BackfillView }) {
+  const { t } = useTranslation(['dags', 'common'])
+  const [limit, setLimit] = useState(rowsAtOnce)
+  const { items, dag_version: version, pool, max_active: active } = view
+  const [run, keep, leave] = [countOf(view, 'run'), countOf(view, 'keep'), countOf(view, 'leave')]
+  const unknown = items.filter((item) => item.is_unknown).length
+  return (
+    <>
+      <p role="status">
+        <strong>
+          {t(view.dry_run ? 'backfill.summary' : 'backfill.started', { total: items.length, run, keep })}
+        </strong>{' '}
+        {t('backfill.how', { version, pool, active })}
+      </p>
+      {leave > 0 && <Note tone="warn">{t('backfill.left', { count: leave })}</Note>}
+      {unknown > 0 && <Note tone="warn">{t('backfill.unknown', { count: unknown })}</Note>}
+      {view.holds_aliases === true && <Note>{t('backfill.holdsAliases')}</Note>}
+      <div className={styles['plan']}>
+        <Table
+          label={t('backfill.plan')}
+          rows={items.slice(0, limit)}
+          keyOf={({ due_at: due }) => due}
+          empty={t('backfill.noTimes')}
+          columns={[
+            { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
+            {
+              title: t('backfill.existing'),
+              cell: ({ state }) => (state === null ? '–' : <State state={state} />),
+            },
+            {
+              title: t('backfill.plan'),
+              cell: ({ action }) => (
+                <Tag tone={({ run: 'busy', keep: 'idle', leave: 'warn' } as const)[action]}>
+                  {t(`backfill.action.${action}`)}
+                </Tag>
+              ),
+            },
+          ]}
+        />
+      </div>
+      {items.length > limit && (
+        <Button onPress={() => setLimit(limit + 1_000)}>{t('common:action.more')}</Button>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,116 @@
+import { runStates } from '@celeriac/core'
+import { Link, useParams, useSearch } from '@tanstack/react-router'
+import { FlaskConical, History, Pencil, Play } from 'lucide-react'
+import { useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useWhyNot } from '../../api/session.ts'
+import { useSearchState, type Search } from '../../app/search.ts'
+import { LinkButton } from '../../learn/link-button.tsx'
+import { Tag } from '../../learn/tag.tsx'
+import { useStartRun } from '../../run/start/use-start-run.tsx'
+import { Button } from '../../ui/button.tsx'
+import { Fault, Note } from '../../ui/fault.tsx'
+import { useFormats } from '../../ui/format.tsx'
+import { Page } from '../../ui/page.tsx'
+import { Tabs } from '../../ui/tabs.tsx'
+import { BackfillDialog } from './backfill-dialog.tsx'
+import { BackfillProgress } from './backfill-progress.tsx'
+import { isPaused, PauseButton, ScheduleSummary } from './dag-schedules.tsx'
+import styles from './dag.module.css'
+import { startOfDay } from './day-field.tsx'
+import { RunsTab } from './runs-tab.tsx'
+import { useGrid } from './use-grid.ts'
+import { VersionsTab } from './versions-tab.tsx'
+
+export function DagPage() {
+  const { dag } = useParams({ from: '/dags/$dag/runs' })
+  // Selections and open dialogs belong to one DAG.
+  return <DagHistory key={dag} idOrName={dag} />
+}
+
+function DagHistory({ idOrName }: { readonly idOrName: string }) {
+  const { t } = useTranslation(['dags', 'common'])
+  const { zone, short } = useFormats()
+  const whyNot = useWhyNot('editor')
+  const { state, from = '', to = '', trials } = useSearch({ strict: false }) as Search
+  const [tab, setTab] = useSearchState<'runs' | 'versions'>('tab', 'runs')
+  const [isBackfilling, setBackfilling] = useState(false)
+  const run = useStartRun()
+  const grid = useGrid(idOrName, {
+    state: runStates.find((each) => each === state),
+    from: startOfDay(from, zone),
+    until: startOfDay(to, zone, 1),
+    drafts: trials === 'true',
+  })
+  const pages = grid.data?.pages ?? []
+  const [first] = pages
+  const fault = <Fault error={grid.error ?? run.error} onRetry={() => void grid.refetch()} />
+  if (first === undefined)
+    return (
+      <Page title={idOrName}>
+        {grid.error === null ? <p role="status">{t('common:loading')}</p> : fault}
+        <Link to="/dags">{t('all')}</Link>
+      </Page>
+    )
+  const { dag, schedules, backfill } = first
+  return (
+    <Page
+      isFull
+      title={dag.name}
+      beside={
+        <>
+          <Tag>v{dag.version}</Tag>
+          {isPaused(schedules) && <Tag tone="warn">{t('paused')}</Tag>}
+        </>
+      }
+      actions={
+        <>
+          <LinkButton to="/experiments" search={{ dag: dag.name }} icon={FlaskConical}>
+            {t('metrics')}
+          </LinkButton>
+          <PauseButton name={dag.name} schedules={schedules} />
+          <Button icon={History} whyNot={whyNot} onPress={() => setBackfilling(true)}>
+            {t('backfill.button')}
+          </Button>
+          <LinkButton to="/dags/$dag" params={{ dag: dag.id }} icon={Pencil}>
+            {t('common:action.edit')}
+          </LinkButton>
+          <Button
+            look="main"
+            icon={Play}
+            whyNot={whyNot}
+            isDisabled={run.isPending}
+            onPress={() => run.start({ dag: dag.id, version: null })}
+          >
+            {t('common:action.run')}
+          </Button>
+        </>
+      }
+    >
+      <div className={styles['page']}>
+        <ScheduleSummary name={dag.name} schedules={schedules} />
+        {fault}
+        {grid.error !== null && <Note tone="warn">{t('stale', { time: short(first.read_at) })}</Note>}
+        {backfill !== null && <BackfillProgress dag={dag.id} backfill={backfill} />}
+        <Tabs
+          isFull
+          label={dag.name}
+          value={tab === 'versions' ? tab : 'runs'}
+          onChange={setTab}
+          tabs={[
+            {
+              id: 'runs',
+              title: t('common:nav.runs'),
+              content: () => <RunsTab pages={pages} query={grid} />,
+            },
+            { id: 'versions', title: t('versions.title'), content: () => <VersionsTab dag={dag} /> },
+          ]}
+        />
+      </div>
+      {isBackfilling && (
+        <BackfillDialog dag={dag} schedules={schedules} onClose={() => setBackfilling(false)} />
+      )}
+      {run.dialog}
+    </Page>
+  )
+}
