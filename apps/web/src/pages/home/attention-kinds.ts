@@ -1,0 +1,94 @@
+import type { AttentionItem } from '@celeriac/contracts/http'
+import {
+  Activity,
+  BellOff,
+  CalendarClock,
+  CalendarX,
+  Inbox,
+  Layers,
+  ListX,
+  PauseCircle,
+  ServerOff,
+  UserCheck,
+  XCircle,
+  type LucideIcon,
+} from 'lucide-react'
+import type { LinkButtonProps } from '../../learn/link-button.tsx'
+import type { Tone } from '../../ui/state.tsx'
+
+type Place = Pick<LinkButtonProps, 'to' | 'params' | 'search'>
+
+interface Kind {
+  readonly icon: LucideIcon
+  readonly tone: Tone
+  /** The page on which the cause is dealt with. */
+  readonly next: (item: AttentionItem) => Place
+  /** One run or call that shows the cause. */
+  readonly example?: (item: AttentionItem) => Place | undefined
+}
+
+const run = ({ run_id: id, operator_id: operator }: AttentionItem): Place | undefined =>
+  id === undefined ? undefined : { to: '/runs/$run', params: { run: id }, search: { operator } }
+
+const schedule = ({ subject }: AttentionItem): Place => ({
+  to: '/schedules',
+  search: { schedule: subject ?? undefined },
+})
+
+export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
+  no_worker: { icon: ServerOff, tone: 'bad', next: () => ({ to: '/workers' }) },
+  worker_paused: {
+    icon: ServerOff,
+    tone: 'warn',
+    next: ({ subject }) => ({ to: '/workers/$worker', params: { worker: subject ?? '' } }),
+  },
+  queue_without_consumer: {
+    icon: Layers,
+    tone: 'bad',
+    next: ({ subject }) => ({ to: '/queues', search: { search: subject ?? undefined } }),
+  },
+  parked_messages: { icon: Inbox, tone: 'warn', next: () => ({ to: '/queues', search: { tab: 'parked' } }) },
+  failed_runs: {
+    icon: XCircle,
+    tone: 'bad',
+    next: ({ subject }) => ({
+      to: '/dags/$dag/runs',
+      params: { dag: subject ?? '' },
+      search: { state: 'failed' },
+    }),
+    example: run,
+  },
+  failed_tasks: {
+    icon: ListX,
+    tone: 'bad',
+    next: ({ subject, since }) => ({
+      to: '/tasks',
+      search: {
+        name: subject ?? undefined,
+        state: 'failed,rejected',
+        retried: 'false',
+        since: since ?? undefined,
+      },
+    }),
+    example: ({ task_id: task }) =>
+      task === undefined ? undefined : { to: '/tasks/$task', params: { task } },
+  },
+  failed_firings: { icon: CalendarX, tone: 'bad', next: schedule },
+  held_schedule: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
+  undelivered_notifications: {
+    icon: BellOff,
+    tone: 'warn',
+    next: ({ code }) => ({ to: '/notifications', search: { state: code } }),
+  },
+  paused_pool: { icon: PauseCircle, tone: 'warn', next: () => ({ to: '/pools' }) },
+  drifted_model: {
+    icon: Activity,
+    tone: 'warn',
+    next: ({ subject, version }) => ({
+      to: '/models/$model',
+      params: { model: subject ?? '' },
+      search: { version: String(version), view: 'drift' },
+    }),
+  },
+  pending_approvals: { icon: UserCheck, tone: 'wait', next: () => ({ to: '/approvals' }) },
+}
