@@ -81,7 +81,7 @@ test('the console registers a folder', async () => {
   onTestFinished(() => browser.close())
   const console = await Console.open(browser, { server: platform.api.url, token: platform.api.token })
   const page = await console.goto('/models')
-  await page.getByRole('button', { name: 'Register a model' }).click()
+  await page.getByRole('button', { name: 'Upload a model' }).click()
   const dialog = page.getByRole('dialog')
   const chooser = dialog.locator('input[webkitdirectory]')
   await chooser.setInputFiles(join(folder, 'source'))

@@ -4,7 +4,16 @@ import type { AlgorithmManifest } from '@celeriac/dag'
 import { paramValues, type ParamTexts } from './params.ts'
 
 export type Column = DatasetView['columns'][number]
-export const preparations = ['fill_missing', 'label_encode', 'standardize'] as const
+/** In the order in which they are applied. */
+export const preparations = [
+  'date_parts',
+  'fill_missing',
+  'tfidf',
+  'one_hot',
+  'label_encode',
+  'binning',
+  'standardize',
+] as const
 export type Preparation = (typeof preparations)[number]
 
 export interface TrainingChoice {
@@ -16,8 +25,15 @@ export interface TrainingChoice {
   readonly prepare: 'auto' | Readonly<Partial<Record<Preparation, boolean>>>
   /** Percent of the rows that are held out, as it was typed. */
   readonly test: string
-  /** Holds out whole groups or the latest rows by this column. Absent or null: rows are drawn at random. */
-  readonly holdOut?: { readonly by: 'group_col' | 'time_col'; readonly column: string } | null
+  /** Holds out whole groups, the latest rows, or the multiples of `modulus`, by this column. Absent or null: rows are drawn at random. */
+  readonly holdOut?: { readonly by: 'group_col' | 'time_col' | 'remainder'; readonly column: string } | null
+  /** As it was typed. Default: 5. */
+  readonly modulus?: string
+  /** Absent: evaluate if rows are held out. */
+  readonly evaluate?: boolean | undefined
+  /** The alias of a version that does not serve at once, and the name of the DAG. Absent or empty: the defaults. */
+  readonly alias?: string
+  readonly dagName?: string
   /** Name to ask it by; empty: none. Null: that of the data set, so that whoever just presses Train has a model to ask. */
   readonly model: string | null
   readonly serves: boolean
@@ -55,7 +71,7 @@ export function usualPreparations(
   columns: readonly Column[],
   features: readonly string[],
   algorithm: string,
-): Readonly<Record<Preparation, boolean>> {
+): Readonly<Partial<Record<Preparation, boolean>>> {
   const used = columns.filter(({ name }) => features.includes(name))
   return {
     fill_missing: used.some(({ nulls }) => nulls !== 0),
@@ -90,9 +106,11 @@ export function trainBody(
   const test = Number(choice.test) / 100
   const model = (choice.model ?? dataset.name).trim()
   const threshold = supervised ? (choice.threshold ?? '').trim() : ''
+  const alias = choice.serves ? 'champion' : (choice.alias ?? '').trim()
+  const name = (choice.dagName ?? '').trim()
   const deploy = {
     name: model,
-    ...(choice.serves && { alias: 'champion' }),
+    ...(alias !== '' && { alias }),
     ...(threshold !== '' && { threshold: Number(threshold) }),
   }
   return {
@@ -104,7 +122,11 @@ export function trainBody(
     transforms: prepare === 'auto' ? prepare : preparations.filter((each) => prepare[each] ?? usual[each]),
     // Rare labels are in both parts, or the measures say nothing about them.
     ...(test !== 0 && { split: { test, seed: 0, ...(isLabel && target !== null && { stratify: target }) } }),
-    ...(holdOut !== null && { [holdOut.by]: holdOut.column }),
+    ...(holdOut?.by === 'remainder'
+      ? { split: { column: holdOut.column, modulus: Number(choice.modulus ?? 5), remainder: 0 } }
+      : holdOut !== null && { [holdOut.by]: holdOut.column }),
+    ...(choice.evaluate !== undefined && { evaluate: choice.evaluate }),
+    ...(name !== '' && { name }),
     ...(model !== '' && { deploy }),
   }
 }

@@ -10,6 +10,8 @@ export interface Upload {
   readonly options?: OptionTexts
   /** Of the data set whose place the file takes. */
   readonly replaces?: number | undefined
+  /** The id that a new data set gets. Default: the next free one. */
+  readonly id?: number | undefined
 }
 
 export interface UploadOptions {
@@ -19,13 +21,14 @@ export interface UploadOptions {
 }
 
 export const uploadDataset = (
-  { file, name, rename, options = {}, replaces }: Upload,
+  { file, name, rename, options = {}, replaces, id }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
   api.uploadDataset(
     file,
     {
       name: name === '' ? undefined : name,
+      id,
       ...queryOf(options),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),

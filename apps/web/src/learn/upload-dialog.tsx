@@ -44,6 +44,8 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   const { replaces } = opened
   const [file, setFile] = useState(opened.file)
   const [name, setName] = useState(replaces?.name ?? (opened.file ? nameOfFile(opened.file) : ''))
+  const [id, setId] = useState('')
+  const isId = /^([1-9]\d*)?$/.test(id.trim())
   const [header, setHeader] = useState<readonly string[]>([])
   const [names, setNames] = useState<Readonly<Record<string, string>>>(replaces?.rename ?? {})
   const [options, setOptions] = useState(opened.options ?? textsOf(replaces?.reading?.options ?? []))
@@ -80,6 +82,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           rename: renamed(names, header),
           options,
           replaces: replaces?.id,
+          id: Number(id) || undefined,
         },
         { onProgress: setShare, signal: controller.signal },
       )
@@ -103,7 +106,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           <Button onPress={() => (isSending ? sending.current?.abort() : onClose())}>
             {common('action.cancel')}
           </Button>
-          <Button look="main" isDisabled={file === null || isSending} onPress={() => void send()}>
+          <Button look="main" isDisabled={file === null || !isId || isSending} onPress={() => void send()}>
             {t('upload.button')}
           </Button>
         </>
@@ -124,6 +127,15 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           </FileTrigger>
         </DropZone>
         {file !== null && <TextField label={common('column.name')} value={name} onChange={setName} />}
+        {file !== null && replaces === undefined && (
+          <TextField
+            label={common('column.id')}
+            hint={t('upload.idHint')}
+            value={id}
+            fault={isId ? null : t('upload.noId')}
+            onChange={setId}
+          />
+        )}
         {header.length > 0 && <RenameColumns columns={header} names={names} onChange={setNames} />}
         <ReadingFields options={options} onChange={setOptions} />
         {isSending && (

@@ -18,7 +18,7 @@ export function AuditTab() {
         label={t('audit.title')}
         rows={entries.items}
         keyOf={({ id }) => id}
-        empty={entries.isPending ? common('loading') : common('empty')}
+        empty={entries.isError ? common('unknown') : entries.isPending ? common('loading') : common('empty')}
         columns={[
           { title: t('audit.at'), cell: ({ at }) => <When at={at} /> },
           { title: common('column.by'), cell: ({ actor }) => actor.name },

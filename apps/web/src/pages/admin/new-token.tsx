@@ -2,22 +2,37 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
+import { useSession } from '../../api/session.ts'
 import { CodeBlock } from '../../learn/code-block.tsx'
+import { fieldFaults } from '../../learn/field-faults.ts'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
-import { Select, TextField } from '../../ui/fields.tsx'
+import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Stack } from '../../ui/page.tsx'
+import { roles } from './user-actions.tsx'
 
-const days = ['7', '30', '90', '365'] as const
+const scopes = ['read', 'run', 'admin'] as const
 
 /** Shows the token once: nobody can be told it again. */
 export function NewToken({ onClose }: { readonly onClose: () => void }) {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
   const [name, setName] = useState('')
-  const [lifetime, setLifetime] = useState<(typeof days)[number]>('90')
-  const make = useChange(() => api.createToken({ name, expires_in_days: Number(lifetime) }), 'tokens')
+  const ownRole = useSession().data?.caller?.role ?? 'viewer'
+  const [role, setRole] = useState(ownRole)
+  const [wanted, setWanted] = useState<readonly string[]>(['read', 'run'])
+  const [days, setDays] = useState('90')
+  const [isEndless, setEndless] = useState(false)
+  // Each role adds one scope to those of the role below it.
+  const offered = scopes.slice(0, roles.indexOf(role) + 1)
+  const chosen = offered.filter((scope) => wanted.includes(scope))
+  const isLifetime = isEndless || /^[1-9]\d*$/.test(days.trim())
+  const make = useChange(
+    () => api.createToken({ name, role, scopes: chosen, expires_in_days: isEndless ? null : Number(days) }),
+    'tokens',
+  )
+  const faults = fieldFaults(make.error, ['name', 'expires_in_days'])
   const secret = make.data?.secret
   return (
     <Dialog
@@ -27,7 +42,11 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
         secret === undefined ? (
           <>
             <Button onPress={onClose}>{common('action.cancel')}</Button>
-            <Button look="main" isDisabled={name === '' || make.isPending} onPress={() => make.mutate()}>
+            <Button
+              look="main"
+              isDisabled={name === '' || chosen.length === 0 || !isLifetime || make.isPending}
+              onPress={() => make.mutate()}
+            >
               {t('tokens.make')}
             </Button>
           </>
@@ -44,15 +63,40 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
             label={common('column.name')}
             hint={t('tokens.nameHint')}
             value={name}
+            fault={faults.at('name')}
             onChange={setName}
           />
           <Select
-            label={t('tokens.lifetime')}
-            value={lifetime}
-            choices={days.map((value) => ({ value, label: t('tokens.days', { count: Number(value) }) }))}
-            onChange={setLifetime}
+            label={t('users.role')}
+            value={role}
+            choices={roles
+              .slice(0, roles.indexOf(ownRole) + 1)
+              .map((value) => ({ value, label: t(`roles.${value}`) }))}
+            onChange={setRole}
           />
-          <Fault error={make.error} />
+          <div role="group" aria-label={t('tokens.may')}>
+            <Stack>
+              {offered.map((scope) => (
+                <Checkbox
+                  key={scope}
+                  label={t(`tokens.scope.${scope}`)}
+                  isSelected={chosen.includes(scope)}
+                  onChange={(isOn) =>
+                    setWanted(isOn ? [...wanted, scope] : wanted.filter((each) => each !== scope))
+                  }
+                />
+              ))}
+            </Stack>
+          </div>
+          <TextField
+            label={t('tokens.lifetime')}
+            value={days}
+            isDisabled={isEndless}
+            fault={isLifetime ? faults.at('expires_in_days') : t('tokens.noDays')}
+            onChange={setDays}
+          />
+          <Checkbox label={t('tokens.untilRevoked')} isSelected={isEndless} onChange={setEndless} />
+          <Fault error={faults.rest} />
         </Stack>
       ) : (
         <Stack>

@@ -3,19 +3,28 @@ import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { ActButton } from '../../learn/act-button.tsx'
+import { Note } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Facts, Stack } from '../../ui/page.tsx'
 
-const kinds = ['runs', 'logs', 'artifacts', 'audit', 'model_versions'] as const
+const kinds = [
+  'runs',
+  'logs',
+  'artifacts',
+  'audit',
+  'model_versions',
+  'task_successes',
+  'task_failures',
+] as const
 const dayS = 86_400
 
 /** What is kept for how long, and what would go now. */
 export function RetentionTab() {
   const { t } = useTranslation('admin')
-  const { bytes } = useFormats()
+  const { bytes, duration } = useFormats()
   const retention = useRead(requests.getRetention(), { everyMs: 5_000 })
-  const preview = useRead(requests.previewRetention())
+  const preview = useRead(requests.previewRetention(), { isOff: retention.data?.is_running === true })
   return (
     <Stack>
       <Card title={t('retention.policy')}>
@@ -24,9 +33,13 @@ export function RetentionTab() {
             <Facts
               facts={[
                 ...kinds.map((kind) => {
-                  const seconds = policy[`${kind}_s`]
+                  const seconds = policy[`${kind}_s`] ?? null
                   const kept =
-                    seconds === null ? t('retention.forever') : t('tokens.days', { count: seconds / dayS })
+                    seconds === null
+                      ? t('retention.forever')
+                      : seconds < dayS
+                        ? duration(seconds * 1_000)
+                        : t('tokens.days', { count: Number((seconds / dayS).toFixed(1)) })
                   return [t(`retention.kinds.${kind}`), kept] as const
                 }),
                 [t('retention.last'), <When key="last" at={done} />],
@@ -50,6 +63,7 @@ export function RetentionTab() {
           />
         }
       >
+        {retention.data?.is_running === true && <Note>{t('retention.running')}</Note>}
         <Loaded from={preview}>
           {(found) => (
             <Facts
@@ -59,6 +73,9 @@ export function RetentionTab() {
                 [t('retention.kinds.artifacts'), found.artifacts],
                 [t('retention.kinds.audit'), found.audit_entries],
                 [t('retention.kinds.model_versions'), found.model_versions],
+                [t('retention.kinds.task_results'), found.task_results],
+                [t('retention.kinds.task_calls'), found.task_calls ?? 0],
+                [t('retention.kinds.dag_versions'), found.dag_versions ?? 0],
                 [t('retention.freed'), bytes(found.bytes)],
               ]}
             />

@@ -30,7 +30,7 @@ export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
         label={t('tokens.title')}
         rows={tokens.items}
         keyOf={({ id }) => id}
-        empty={tokens.isPending ? common('loading') : t('tokens.none')}
+        empty={tokens.isError ? common('unknown') : tokens.isPending ? common('loading') : t('tokens.none')}
         columns={[
           { title: common('column.name'), cell: ({ name }) => name },
           { title: t('tokens.begins'), cell: ({ prefix }) => <code>{prefix}…</code> },

@@ -1,16 +1,20 @@
 import { useParams } from '@tanstack/react-router'
-import { Sparkles, Undo2 } from 'lucide-react'
+import { Sparkles, Upload } from 'lucide-react'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { api, requests } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
+import { useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
-import { ActButton } from '../../learn/act-button.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
+import { Button } from '../../ui/button.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
 import { Page, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
+import { RegisterDialog } from '../models/register-dialog.tsx'
 import { Changes } from './changes.tsx'
+import { RollBack } from './roll-back.tsx'
 import { Traffic } from './traffic.tsx'
 import { VersionDetails } from './version-details.tsx'
 import { VersionsTable } from './versions-table.tsx'
@@ -22,6 +26,8 @@ export function ModelPage() {
   const versions = usePages(requests.listModels({ name, limit: 50 }))
   const [version, setVersion] = useSearchState<string>('version', '')
   const [tab, setTab] = useSearchState<'versions' | 'changes'>('tab', 'versions')
+  const whyNot = useWhyNot('editor')
+  const [isUploading, setUploading] = useState(false)
   const serving = route.data?.primary?.version
   const chosen =
     versions.items.find((each) => String(each.version) === version) ??
@@ -33,14 +39,10 @@ export function ModelPage() {
       beside={serving !== undefined && <Tag tone="good">{t('serves', { version: serving })}</Tag>}
       actions={
         <>
-          <ActButton
-            label={t('rollback.button')}
-            icon={Undo2}
-            title={t('rollback.title', { name })}
-            meaning={t('rollback.meaning')}
-            act={() => api.rollBackModel(name)}
-            changes="models"
-          />
+          {route.data !== undefined && <RollBack route={route.data} />}
+          <Button icon={Upload} whyNot={whyNot} onPress={() => setUploading(true)}>
+            {t('register.version')}
+          </Button>
           <LinkButton to="/predict" search={{ model: name }} icon={Sparkles} look="main">
             {t('train.ask')}
           </LinkButton>
@@ -77,6 +79,7 @@ export function ModelPage() {
           ]}
         />
       )}
+      {isUploading && <RegisterDialog model={name} onClose={() => setUploading(false)} />}
     </Page>
   )
 }

@@ -8,6 +8,7 @@ import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 import styles from './model.module.css'
+import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
 /** Who answers requests that name no version. */
 export function Traffic({ route, versions }: TrafficProps) {
@@ -60,6 +61,8 @@ function SetTraffic({ route, versions }: TrafficProps) {
   const { t: common } = useTranslation()
   const [canary, setCanary] = useState(() => shareOf(route.canary))
   const [shadow, setShadow] = useState(() => shareOf(route.shadow))
+  const move = { name: route.name, from: route.primary?.version, to: wantedOf(canary)?.version }
+  const isComparing = useIsComparing(move)
   const choices = [
     { value: '', label: common('none') },
     ...versions
@@ -96,7 +99,7 @@ function SetTraffic({ route, versions }: TrafficProps) {
       title={t('traffic.setTitle', { name: route.name })}
       meaning={t('traffic.meaning')}
       changes="models"
-      isIncomplete={!isShare(canary) || !isShare(shadow)}
+      isIncomplete={!isShare(canary) || !isShare(shadow) || isComparing}
       onOpen={() => {
         setCanary(shareOf(route.canary))
         setShadow(shareOf(route.shadow))
@@ -105,6 +108,7 @@ function SetTraffic({ route, versions }: TrafficProps) {
     >
       {fields('canary', canary, setCanary)}
       {fields('shadow', shadow, setShadow)}
+      <VersionDiff {...move} />
     </ActButton>
   )
 }

@@ -1,12 +1,15 @@
 import type { ModelView } from '@celeriac/contracts/http'
+import { championAlias } from '@celeriac/core'
 import { Archive, ArchiveRestore, Crown, Tag as TagIcon, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
+import { useRead } from '../../api/queries.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { DownloadLink } from '../../learn/link-button.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { ServingFindings } from './serving-findings.tsx'
+import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
 /** What can be done to a version. What cannot says why, or is answered by the server with the reason. */
 export function VersionActions({ model }: { readonly model: ModelView }) {
@@ -14,6 +17,12 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
   const { t: common } = useTranslation()
   const { name, version, aliases, archived_at: archived } = model
   const [alias, setAlias] = useState('')
+  const route = useRead(requests.getModelRoute(name)).data
+  const promotion = { name, from: route?.primary?.version, to: version }
+  // A new alias has no callers yet, so it is compared with the serving version too.
+  const holder = Object.entries(route?.aliases ?? {}).find(([each]) => each === alias.trim())?.[1]
+  const aliasMove = { ...promotion, from: holder ?? promotion.from }
+  const [isComparingPromotion, isComparingAlias] = [useIsComparing(promotion), useIsComparing(aliasMove)]
   const what = { name, version }
   const textsOf = (action: 'promote' | 'alias' | 'archive' | 'restore') => ({
     label: t(`${action}.button`),
@@ -26,17 +35,19 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
       <ActButton
         {...textsOf('promote')}
         icon={Crown}
-        whyNot={aliases.includes('champion') ? t('promote.isChampion') : whenArchived}
+        whyNot={aliases.includes(championAlias) ? t('promote.isChampion') : whenArchived}
+        isIncomplete={isComparingPromotion}
         act={() => api.promoteModel(name, { version })}
         changes="models"
       >
         <ServingFindings model={model} />
+        <VersionDiff {...promotion} />
       </ActButton>
       <ActButton
         {...textsOf('alias')}
         icon={TagIcon}
         whyNot={whenArchived}
-        isIncomplete={!/\D/.test(alias.trim())}
+        isIncomplete={!/\D/.test(alias.trim()) || isComparingAlias}
         act={() => api.setModelAlias(name, alias.trim(), { version })}
         changes="models"
         onOpen={() => setAlias('')}
@@ -49,6 +60,8 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
           onChange={setAlias}
           autoFocus
         />
+        {holder !== undefined && holder !== version && <p>{t('alias.moves', { version: holder })}</p>}
+        <VersionDiff {...aliasMove} />
       </ActButton>
       {aliases.map((each) => (
         <ActButton

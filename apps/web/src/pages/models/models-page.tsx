@@ -58,6 +58,7 @@ export function ModelsPage() {
       }
     >
       {pages.error !== null && <Fault error={pages.error} onRetry={() => void pages.refetch()} />}
+      {pages.isPending && <p role="status">{common('loading')}</p>}
       {pages.data !== undefined && (
         <Table
           label={t('title')}

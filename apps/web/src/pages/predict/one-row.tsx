@@ -1,5 +1,5 @@
 import type { ModelView } from '@celeriac/contracts/http'
-import { Dices, Sparkles } from 'lucide-react'
+import { Dices, Lightbulb, Sparkles } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useChange } from '../../api/queries.ts'
@@ -100,9 +100,22 @@ export function OneRow({ model, version }: WayProps) {
       <Stack>
         <Card title={t('predict.answer')}>
           {ask.data === undefined ? (
-            <p className={styles['hint']}>{t('predict.nothing')}</p>
+            <p className={styles['hint']}>{t(ask.isPending ? 'predict.asking' : 'predict.nothing')}</p>
           ) : (
             <AnswerView answer={ask.data} />
+          )}
+          {ask.data !== undefined && ask.variables.explain !== true && (
+            <Row>
+              <Button
+                icon={Lightbulb}
+                // The version that answered, because a canary might take the next request.
+                onPress={() =>
+                  ask.mutate({ ...ask.variables, version: ask.data.model.version, explain: true })
+                }
+              >
+                {t('predict.why')}
+              </Button>
+            </Row>
           )}
         </Card>
         <CodeCard model={model.name} version={version} rows={[row]} explain={explain} />

@@ -13,8 +13,9 @@ import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
-import { explanationOf, MainReasons } from './explanation-view.tsx'
+import { explanationOf, ExplanationView, MainReasons } from './explanation-view.tsx'
 import type { WayProps } from './one-row.tsx'
+import styles from './predict.module.css'
 
 /** As many as one request may have. */
 const mostRows = 1_000
@@ -144,7 +145,12 @@ function Answers({ answer: { predictions }, rows, inputs }: AnswersProps) {
               {
                 title: t('predict.reasons'),
                 cell: ({ index }: { readonly index: number }) => (
-                  <MainReasons prediction={predictions[index]} />
+                  <details className={styles['reasons']}>
+                    <summary>
+                      <MainReasons prediction={predictions[index]} />
+                    </summary>
+                    <ExplanationView prediction={predictions[index]} />
+                  </details>
                 ),
               },
             ]),

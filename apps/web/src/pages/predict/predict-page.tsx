@@ -1,9 +1,10 @@
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages, useRead } from '../../api/queries.ts'
-import { useSearchState } from '../../app/search.ts'
+import { useSearchChange, useSearchState } from '../../app/search.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { modelLines } from '../../learn/model-lines.ts'
+import { Fault } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
@@ -18,7 +19,8 @@ export function PredictPage() {
   const { t: common } = useTranslation()
   const versions = usePages(requests.listModels({ limit: 200 }))
   const lines = modelLines(versions.items)
-  const [given, setName] = useSearchState<string>('model', '')
+  const changeSearch = useSearchChange()
+  const [given] = useSearchState<string>('model', '')
   const [version, setVersion] = useSearchState<string>('version', '')
   const [way, setWay] = useSearchState<'row' | 'rows' | 'data'>('way', 'row')
   const name = given === '' ? lines[0]?.name : given
@@ -45,10 +47,7 @@ export function PredictPage() {
               label={t('predict.model')}
               value={name ?? null}
               choices={lines.map((each) => ({ value: each.name, label: each.name }))}
-              onChange={(next) => {
-                setName(next)
-                setVersion('')
-              }}
+              onChange={(next) => changeSearch({ model: next, version: undefined, task: undefined })}
             />
             <Select
               label={common('column.version')}
@@ -64,6 +63,7 @@ export function PredictPage() {
               onChange={setVersion}
             />
           </div>
+          <Fault error={versions.error} onRetry={() => void versions.refetch()} />
           <Loaded from={model}>
             {(loaded) => (
               <Tabs

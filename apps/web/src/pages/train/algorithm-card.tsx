@@ -45,7 +45,7 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
             <Checkbox
               key={each}
               label={t(`train.${each}`)}
-              isSelected={prepare[each] ?? usual[each]}
+              isSelected={prepare[each] ?? usual[each] ?? false}
               onChange={(isOn) => change({ prepare: { ...prepare, [each]: isOn } })}
             />
           ))}

@@ -16,13 +16,23 @@ export function ModelCard({ choice, change, faults, dataset }: PartProps) {
   return (
     <Card title={t('train.then')}>
       <div className={styles['two']}>
-        <TextField
-          label={t('train.test')}
-          hint={t('train.testHint')}
-          value={choice.test}
-          fault={isShare ? faults.at('split') : t('train.testFault')}
-          onChange={(test) => change({ test })}
-        />
+        {choice.holdOut?.by === 'remainder' ? (
+          <TextField
+            label={t('train.modulus')}
+            hint={t('train.modulusHint')}
+            value={choice.modulus ?? '5'}
+            fault={faults.at('split')}
+            onChange={(modulus) => change({ modulus })}
+          />
+        ) : (
+          <TextField
+            label={t('train.test')}
+            hint={t('train.testHint')}
+            value={choice.test}
+            fault={isShare ? faults.at('split') : t('train.testFault')}
+            onChange={(test) => change({ test })}
+          />
+        )}
         <TextField
           label={t('train.model')}
           hint={t('train.modelHint')}
@@ -43,6 +53,33 @@ export function ModelCard({ choice, change, faults, dataset }: PartProps) {
           />
         </div>
       )}
+      <div className={styles['two']}>
+        <Select
+          label={t('train.evaluate')}
+          value={choice.evaluate === undefined ? 'auto' : choice.evaluate ? 'always' : 'never'}
+          fault={faults.at('evaluate')}
+          choices={(['auto', 'always', 'never'] as const).map((value) => ({
+            value,
+            label: t(`train.evaluateWhen.${value}`),
+          }))}
+          onChange={(when) => change({ evaluate: when === 'auto' ? undefined : when === 'always' })}
+        />
+        <TextField
+          label={t('train.dagName')}
+          hint={t('train.dagNameHint')}
+          value={choice.dagName ?? ''}
+          fault={faults.at('name')}
+          onChange={(dagName) => change({ dagName })}
+        />
+        <TextField
+          label={t('alias.name')}
+          placeholder="candidate"
+          value={choice.serves ? 'champion' : (choice.alias ?? '')}
+          isDisabled={choice.serves || model.trim() === ''}
+          fault={faults.at('deploy.alias')}
+          onChange={(alias) => change({ alias })}
+        />
+      </div>
       <Checkbox
         label={t('train.serves')}
         isSelected={choice.serves}
@@ -60,8 +97,9 @@ function HoldOutChoice({ choice, change, faults, dataset }: PartProps) {
   const candidates = {
     group_col: others,
     time_col: others.filter(({ type }) => type !== 'string' && type !== 'boolean'),
+    remainder: others.filter(({ type }) => type.startsWith('int')),
   }
-  const ways = (['group_col', 'time_col'] as const).filter((by) => candidates[by].length > 0)
+  const ways = (['group_col', 'time_col', 'remainder'] as const).filter((by) => candidates[by].length > 0)
   const choose = (by: (typeof ways)[number] | 'random'): void => {
     if (by === 'random') return change({ holdOut: null })
     const date = candidates[by].find(({ type }) => by === 'time_col' && type.startsWith('date'))

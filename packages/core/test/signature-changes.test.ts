@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest'
+import { compareSignatures } from '../src/signature-changes.ts'
+
+const column = (name: string, more = {}) => ({ name, type: 'number', nullable: false, ...more })
+const [a, b] = [column('a'), column('b')]
+const optional = column('b', { nullable: true })
+
+test.each([
+  ['the same inputs', [a, b], [a, b], []],
+  ['a new required input', [a], [a, b], ['added b 422']],
+  ['a new optional input', [a], [a, optional], ['added b']],
+  ['an optional input in place of another', [a], [optional], ['added b 422', 'removed a']],
+  ['a removed input', [a, b], [b], ['removed a']],
+  ['a number that becomes text', [a], [column('a', { type: 'string' })], ['retyped a 422']],
+  ['a number that must be whole', [a], [column('a', { integer: true })], ['retyped a 422']],
+  ['a whole number that may have a fraction', [column('a', { integer: true })], [a], ['retyped a']],
+  ['an input that may no longer be missing', [optional], [b], ['required b 422']],
+  ['an input that may now be missing', [b], [optional], []],
+  ['inputs in another order', [a, b], [b, a], ['reordered ']],
+])('comparing signatures with %s', (_what, before, after, expected) => {
+  const changes = compareSignatures({ inputs: before }, { inputs: after })
+  expect(changes.map((each) => `${each.kind} ${each.column}${each.isRefused ? ' 422' : ''}`)).toEqual(
+    expected,
+  )
+})
+
+test('outputs that disappear or change their type are reported, and new ones are not', () => {
+  const outputs = [column('a', { type: 'string' }), column('c')]
+  expect(compareSignatures({ inputs: [], outputs: [a, b] }, { inputs: [], outputs })).toMatchObject([
+    { kind: 'output_retyped', column: 'a', from: 'number', to: 'string' },
+    { kind: 'output_removed', column: 'b' },
+  ])
+})
+
+test('a signature that is not known is not taken for an unchanged one', () => {
+  expect(compareSignatures(null, { inputs: [a] })).toBeNull()
+})
