@@ -38,6 +38,7 @@ export const taskCalls = pgTable(
     /** Null if the call is its own root. */
     rootId: text('root_id'),
     parentId: text('parent_id'),
+    groupId: text('group_id'),
     retryId: text('retry_id'),
     /** JSON text, not jsonb, which refuses NUL and lone surrogates. */
     reports: text('reports').notNull(),
@@ -79,6 +80,9 @@ export const taskCalls = pgTable(
     index('task_calls_parent')
       .on(table.parentId)
       .where(sql`${table.parentId} is not null`),
+    index('task_calls_group')
+      .on(table.groupId)
+      .where(sql`${table.groupId} is not null`),
   ],
 )
 
