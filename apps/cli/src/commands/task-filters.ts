@@ -2,7 +2,8 @@ import type { TaskCallFilter } from '@celeriac/contracts/http'
 import { callStates, type CallState } from '@celeriac/core'
 import { InvalidArgumentError, type Command } from 'commander'
 
-export interface FilterFlags extends Omit<TaskCallFilter, 'root_id' | 'parent_id'> {
+export interface FilterFlags extends Omit<TaskCallFilter, 'root_id' | 'parent_id' | 'group_id'> {
+  readonly group?: string
   readonly root?: string
 }
 
@@ -43,7 +44,12 @@ export const withFilters = (command: Command): Command =>
       collectStates,
     )
     .option('--error <text>', 'only calls whose error type or message contains this text')
+    .option(
+      '--search <text>',
+      'only calls whose task name or error contains this text, or whose id begins with it',
+    )
     .option('--root <id>', 'only calls of the workflow that began with this call')
+    .option('--group <id>', 'only the members of this group, and the workflows that began with them')
 
 export const toFilter = ({
   name,
@@ -53,7 +59,9 @@ export const toFilter = ({
   until,
   state,
   error,
+  search,
   root,
+  group,
 }: FilterFlags): TaskCallFilter => ({
   name,
   queue,
@@ -62,7 +70,9 @@ export const toFilter = ({
   until,
   state,
   error,
+  search,
   root_id: root,
+  group_id: group,
 })
 
 export const hasFilter = (flags: FilterFlags): boolean =>

@@ -33,6 +33,8 @@ export const taskHistoryCommands: AddCommands = (task, { io }) => {
       const page = await client.listTaskCalls({ ...toFilter(flags), state: state?.join(','), limit, cursor })
       const text = callTable(page.items, io) || (await explainNothing(client))
       printResult(io, flags, page, () => text)
+      if (page.is_sampled === true && flags.json !== true)
+        io.err('some successes were sampled out; celeriac task stats counts them all')
       if (page.next_cursor !== null && flags.json !== true) io.err(`more: add --cursor ${page.next_cursor}`)
     })
 

@@ -1,8 +1,10 @@
 import {
+  callTaskBodySchema,
   maxCallsPerChange,
   retryTaskCallBodySchema,
   retryTaskCallsBodySchema,
   revokeTaskCallsBodySchema,
+  sentTaskCallSchema,
   taskCallChangesSchema,
   taskCallOutcomeSchema,
   taskCallPageSchema,
@@ -15,6 +17,7 @@ import {
 import { mayUse } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
+  callTask,
   listCalls,
   measureCalls,
   readCall,
@@ -69,6 +72,24 @@ export const callRoutes: readonly Route<CallDeps>[] = [
       status: 200,
       body: await listCalls(query, toReader(caller), deps),
     }),
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/task-calls',
+    operationId: 'callTask',
+    tag: 'history',
+    summary: 'Calls a plain task by name. Each request sends a new call, as unsigned JSON.',
+    // Editors can already schedule any task.
+    access: 'editor',
+    audit: {
+      action: 'task.call',
+      target: (_params, { id }) => id,
+      details: ({ name, queue }) => ({ task: String(name), queue: String(queue) }),
+    },
+    body: jsonBody(callTaskBodySchema, { isSecret: true }),
+    answers: { 202: { description: 'The broker has the call', schema: sentTaskCallSchema } },
+    errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
+    handle: async ({ body }, deps) => ({ status: 202, body: await callTask(body, deps) }),
   }),
   defineRoute({
     method: 'get',

@@ -102,6 +102,14 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
   cancelTask: { good: () => ({ path: '/api/v1/tasks/new/cancel', status: 202 }) },
   listTaskCalls: { good: () => ({ path: '/api/v1/task-calls?state=failed,rejected', status: 200 }) },
   getTaskCall: { before: recordFailure, good: () => ({ path: '/api/v1/task-calls/failed', status: 200 }) },
+  callTask: {
+    good: () => ({ path: '/api/v1/task-calls', status: 202, options: json('{"name":"a","args":[1]}') }),
+    bad: [
+      ...notJson,
+      ['a task of the platform', 400, json('{"name":"celeriac.run_operator"}')],
+      ['half of the arguments', 400, json('{"name":"a","args_json":"[1,"}')],
+    ],
+  },
   retryTaskCall: {
     before: recordFailure,
     good: () => ({ path: '/api/v1/task-calls/failed/retry', status: 200, options: json('{"args":[1]}') }),

@@ -5,14 +5,16 @@ import { startApi, type Harness } from '../api/api-harness.ts'
 
 let api: Harness
 const codec = await createMessageCodec()
-const sent: { id: string; of: string }[] = []
+const sent: { id: string; of?: string; argsrepr: string; body: string }[] = []
 const commands: unknown[] = []
 
 beforeAll(async () => {
   api = await startApi()
   const { broker, deps } = api
   const consume = (queue, onDelivery) => broker.consume({ queue, prefetch: 0, noAck: true, onDelivery })
-  await consume('celery', ({ headers }) => sent.push({ id: headers.id, of: headers.celeriac_retry_of }))
+  await consume('celery', ({ headers: { id, celeriac_retry_of: of, argsrepr }, body }) =>
+    sent.push({ id, of, argsrepr, body: Buffer.from(body).toString() }),
+  )
   await broker.declarePrivateQueue({
     name: 'control',
     bindings: [{ exchange: deps.topology.controlExchange, routingKey: '' }],
@@ -166,7 +168,7 @@ test('a filter is counted by a dry run, and continued by cursor past the calls t
     items: { length: 3 },
     next_cursor: null,
   })
-  await expect.poll(() => sent.filter(({ of }) => of.startsWith('many-')).length).toBe(3)
+  await expect.poll(() => sent.filter(({ of }) => of?.startsWith('many-')).length).toBe(3)
   expect((await post('task-retries', { filter, dry_run: true })).matched).toBe(500)
   expect((await audited('task.retry'))[0].details.calls).toBe(3)
 })
@@ -246,4 +248,69 @@ test('an empty name is not said to hold control characters', async () => {
   const answer = await post('task-revocations', { filter: { name: '' } })
   expect(answer.code).toBe('VALIDATION_BODY_INVALID')
   expect(JSON.stringify(answer)).not.toContain('control characters')
+})
+
+test('a task is called with every digit of its numbers, and audited without its arguments', async () => {
+  const [args, kwargs] = ['[3544790567247868102, 1.0]', '{"card": "4111"}']
+  const { id } = await post('task-calls', {
+    name: 'new',
+    args_json: args,
+    kwargs_json: kwargs,
+    countdown_s: 60,
+  })
+  await expect
+    .poll(() => sent.find((each) => each.id === id))
+    .toMatchObject({
+      body: expect.stringContaining('[[3544790567247868102,1.0],{"card":"4111"},'),
+      argsrepr: '(3544790567247868102, 1.0)',
+    })
+  const call = await get(`task-calls/${id}`)
+  expect(call).toMatchObject({ name: 'new', state: 'waiting', queue: 'celery', args: null })
+  expect(Date.parse(call.eta) - Date.parse(call.sent_at)).toBe(60_000)
+  const entries = await audited('task.call')
+  expect(entries).toMatchObject([{ target: id, details: { task: 'new', queue: 'celery' } }])
+  expect(JSON.stringify(entries)).not.toContain('card')
+})
+
+test.each([
+  [{ name: 'celeriac.run_operator' }, 'task_reserved'],
+  [{ name: 'celery.chain' }, 'task_reserved'],
+  [{ name: 'refused', queue: 'celeriac.local' }, 'queue_reserved'],
+  [{ name: 'refused', queue: 'other-prefix.celeriac.history' }, 'queue_reserved'],
+  [{ name: 'refused', queue: 'unacked' }, 'queue_reserved'],
+  [{ name: 'refused', queue: 'misspelt' }, 'queue_missing'],
+])('the call %j is refused as %s, and is not recorded', async (request, reason) => {
+  expect(await post('task-calls', request)).toMatchObject({ status: 400, details: { reason } })
+  expect((await get(`task-calls?name=${request.name}`)).items).toEqual([])
+})
+
+test('recorded arguments are offered as JSON text to editors, and a retry keeps their digits', async () => {
+  await record(
+    failure('big', 'big', { args: '(3544790567247868102,)', kwargs: "{'a': None}" }),
+    failure('masked', 'big'),
+  )
+  const { args_json, kwargs_json } = await get('task-calls/big')
+  expect([args_json, kwargs_json]).toEqual(['[3544790567247868102]', '{"a":null}'])
+  expect((await get('task-calls/masked')).args_json).toBeNull()
+  const token = await tokenOf(api.store, 'viewer', { kind: 'session', role: 'viewer', scopes: ['read'] })
+  expect(await get('task-calls/big', { token })).toMatchObject({ args_json: null, kwargs_json: null })
+  const { retried_as: id } = await post('task-calls/big/retry', { args_json, kwargs_json })
+  await expect
+    .poll(() => sent.find((each) => each.id === id)?.body)
+    .toContain('[[3544790567247868102],{"a":null},')
+})
+
+test('a chord that begins a workflow is found from its body, and a list says if it is sampled', async () => {
+  await record(
+    failure('first', 'member', { rootId: 'first', groupId: 'header' }),
+    failure('last', 'member', { rootId: 'last', groupId: 'header' }),
+    failure('body', 'body', { rootId: 'last', parentId: 'last' }),
+  )
+  expect((await get('task-calls/body')).root_group_id).toBe('header')
+  expect((await get('task-calls?group_id=header')).items).toHaveLength(3)
+  await api.deps.history.addUnrecordedCalls([
+    { batchId: 'b', at: Date.now(), name: 'member', queue: 'celery', worker: 'w@1', count: 9 },
+  ])
+  expect((await get('task-calls?search=MEMB')).is_sampled).toBe(true)
+  expect((await get('task-calls?search=MEMB&state=failed')).is_sampled).toBe(false)
 })

@@ -6,7 +6,6 @@ import {
   instantSchema,
   jsonObjectSchema,
   pageQuerySchema,
-  pageSchema,
   textSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
@@ -55,11 +54,40 @@ export const taskCallSummarySchema = named(
   }),
 )
 export type TaskCallSummaryView = z.output<typeof taskCallSummarySchema>
-export const taskCallPageSchema = pageSchema('TaskCallPage', taskCallSummarySchema)
+export const taskCallPageSchema = named(
+  'TaskCallPage',
+  z.object({
+    items: z.array(taskCallSummarySchema),
+    next_cursor: z.string().nullable(),
+    is_sampled: z
+      .boolean()
+      .optional()
+      .describe('On the first page: whether sampling left out successes that match.'),
+  }),
+)
+export type TaskCallPageView = z.output<typeof taskCallPageSchema>
 
 export const taskCallSchema = named(
   'TaskCall',
   taskCallSummarySchema.extend({
+    args_json: z
+      .string()
+      .nullable()
+      .optional()
+      .describe('`args` as JSON text. Null unless all arguments are complete, plain values.'),
+    kwargs_json: z.string().nullable().optional().describe('Like `args_json`.'),
+    root_group_id: z
+      .string()
+      .nullable()
+      .optional()
+      .describe('The group that the workflow began with. List by `group_id` for all its calls.'),
+    run: z
+      .object({ id: z.string(), dag_name: z.string(), operator_id: z.string().nullable() })
+      .nullable()
+      .optional()
+      .describe(
+        "The DAG run that the call belongs to. `operator_id` is set for an operator's latest attempt.",
+      ),
     attempts: z
       .array(
         z.object({
@@ -83,7 +111,11 @@ const filterFields = {
   until: time.optional().describe('Only calls that last changed before this time.'),
   root_id: name.optional().describe('Only the calls of this workflow.'),
   parent_id: name.optional().describe('Only the calls that this one made.'),
+  group_id: name
+    .optional()
+    .describe('Only the members of this group, and the workflows that began with them.'),
   error: textSchema(300).optional().describe('A part of `type: message` of the error, in any case.'),
+  search: name.optional().describe('A part of the task name or of the error, or the beginning of the id.'),
 }
 
 const statePattern = `(?:${callStates.join('|')})`
@@ -163,21 +195,68 @@ const hasExactNumbers = (value: unknown): boolean =>
   typeof value === 'number'
     ? Math.abs(value) <= Number.MAX_SAFE_INTEGER
     : typeof value !== 'object' || value === null || Object.values(value).every(hasExactNumbers)
-const inexactNumber = `a number beyond ±${Number.MAX_SAFE_INTEGER} would lose digits; pass it as a string, or call the task from your application`
+const inexactNumber = `a number beyond ±${Number.MAX_SAFE_INTEGER} would lose digits; pass it as a string or in args_json or kwargs_json, or call the task from your application`
+
+const jsonText = (schema: z.ZodType, expected: string) =>
+  z.string().refine((text) => {
+    try {
+      return schema.safeParse(JSON.parse(text)).success
+    } catch {
+      return false
+    }
+  }, `expected ${expected} as JSON text`)
+
+const argumentsSchema = z.object({
+  args: z.array(z.unknown()).refine(hasExactNumbers, inexactNumber).optional(),
+  kwargs: jsonObjectSchema.refine(hasExactNumbers, inexactNumber).optional(),
+  args_json: jsonText(z.array(z.unknown()), 'an array')
+    .optional()
+    .describe('`args` as JSON text, in which numbers keep all their digits.'),
+  kwargs_json: jsonText(jsonObjectSchema, 'an object').optional().describe('Like `args_json`.'),
+})
+export type GivenArguments = z.output<typeof argumentsSchema>
+
+const hasOneForm = ({ args, kwargs, args_json, kwargs_json }: GivenArguments): boolean =>
+  (args ?? kwargs) === undefined || (args_json ?? kwargs_json) === undefined
+const oneForm = { message: 'give either args and kwargs, or args_json and kwargs_json', path: ['args'] }
 
 export const retryTaskCallBodySchema = named(
   'RetryTaskCall',
-  z.strictObject({
-    ...retryFields,
-    args: z
-      .array(z.unknown())
-      .refine(hasExactNumbers, inexactNumber)
-      .optional()
-      .describe('With `args` or `kwargs`, all original arguments are dropped.'),
-    kwargs: jsonObjectSchema.refine(hasExactNumbers, inexactNumber).optional(),
-  }),
+  z
+    .strictObject({
+      ...retryFields,
+      ...argumentsSchema.shape,
+      args: argumentsSchema.shape.args.describe('If you give any arguments, all original ones are dropped.'),
+    })
+    .refine(hasOneForm, oneForm),
 )
 export type RetryTaskCallBody = z.output<typeof retryTaskCallBodySchema>
+
+const seconds = z
+  .number()
+  .min(0)
+  .max(365 * 86_400)
+
+export const callTaskBodySchema = named(
+  'CallTask',
+  z
+    .strictObject({
+      name: name.describe('Name of the task.'),
+      ...argumentsSchema.shape,
+      queue: name.optional().describe('Including any prefix. Default: the queue for plain tasks, `celery`.'),
+      priority: z.int().min(0).max(255).optional().describe('Higher first. On Redis 0 to 9, lower first.'),
+      countdown_s: seconds.optional().describe('Run the task after this delay.'),
+      expires_s: seconds.optional().describe('Discard the task if it has not started within this time.'),
+    })
+    .refine(hasOneForm, oneForm),
+)
+export type CallTaskBody = z.output<typeof callTaskBodySchema>
+
+export const sentTaskCallSchema = named(
+  'SentTaskCall',
+  z.object({ id: z.string(), name: z.string(), queue: z.string() }),
+)
+export type SentTaskCallView = z.output<typeof sentTaskCallSchema>
 
 export const retryTaskCallsBodySchema = named(
   'RetryTaskCalls',

@@ -120,9 +120,13 @@ export interface CallFilter {
   /** Matches the root itself too. */
   readonly rootId?: string | undefined
   readonly parentId?: string | undefined
+  /** Matches the members, and the workflows that began with them. */
+  readonly groupId?: string | undefined
   readonly errorType?: string | undefined
   /** A part of `type: message`, in any case. The first 300 bytes are searched. */
   readonly errorText?: string | undefined
+  /** A part of the name or of the error, in any case, or the beginning of the id. */
+  readonly searchText?: string | undefined
   /** False: only calls that no operator has retried. */
   readonly isRetried?: boolean | undefined
 }
@@ -189,6 +193,8 @@ export interface TaskHistoryStore {
     query: CallFilter & { readonly limit: number; readonly cursor?: string },
   ): Promise<Page<RecordedCall>>
   countCalls(filter: CallFilter): Promise<number>
+  /** Whether sampling left out successes that match the filter. */
+  hasUnrecordedCalls(filter: CallFilter): Promise<boolean>
   /** Returns those that exist, in any order. */
   findCalls(taskIds: readonly string[]): Promise<readonly RecordedCallDetails[]>
   /** Intervals start at `since`. Ordered by name and time; empty intervals are left out. */

@@ -186,7 +186,7 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
 
   test('each filter selects its calls, latest first, and pages neither repeat nor skip', async () => {
     await history.recordCalls([
-      record('root', 'succeeded', 1, { rootId: 'root' }),
+      record('root', 'succeeded', 1, { rootId: 'root', groupId: 'g' }),
       record('b', 'failed', 2, { rootId: 'root', parentId: 'root', error: boom, queue: 'mail' }),
       record('c', 'failed', 2, {
         rootId: 'root',
@@ -205,10 +205,16 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
       [{ since: t0 + 2, until: t0 + 3 }, 'c b'],
       [{ rootId: 'root' }, 'c b root'],
       [{ parentId: 'b' }, 'c'],
+      [{ groupId: 'g' }, 'c b root'],
+      [{ groupId: 'other' }, ''],
       [{ errorType: 'TypeError' }, 'b'],
       [{ errorText: 'READ 100%' }, 'b'],
       [{ errorText: 'GRÖ' }, 'c'],
       [{ errorText: 'c_nnot' }, ''],
+      [{ searchText: 'UL' }, 'd'],
+      [{ searchText: 'roo' }, 'root'],
+      [{ searchText: 'oot' }, ''],
+      [{ searchText: 'GRÖ' }, 'c'],
     ])
       expect((await ids(filter)).join(' '), JSON.stringify(filter)).toBe(expected)
     const first = await history.listCalls({ limit: 2 })
@@ -253,6 +259,10 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
       { name: 'mul', from: t0, counts: { waiting: 1 }, runtimeMs: null, meanWaitMs: null },
     ])
     expect(await history.measureCalls({ ...query, worker: 'w2' })).toEqual([])
+    for (const filter of [{}, { searchText: 'AD', since: t0 }])
+      expect(await history.hasUnrecordedCalls(filter)).toBe(true)
+    for (const filter of [{ name: 'mul' }, { states: ['failed'] }, { since: t0 + 60_000 }])
+      expect(await history.hasUnrecordedCalls(filter)).toBe(false)
     expect(await history.deleteUnrecordedCalls({ before: t0, limit: 10 })).toBe(0)
     expect(await history.deleteUnrecordedCalls({ before: t0 + 60_000, limit: 10 })).toBe(1)
   })

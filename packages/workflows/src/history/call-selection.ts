@@ -12,18 +12,21 @@ import {
   type CallFilter,
   type CallState,
   type Clock,
+  type Store,
   type TaskHistoryStore,
   type TaskResultStore,
 } from '@celeriac/core'
-import { isoOf } from '@celeriac/runtime'
+import { isoOf, type Logger } from '@celeriac/runtime'
 
 export interface CallDeps {
   /** Null if the history is turned off. */
   readonly history: TaskHistoryStore | null
-  readonly store: Pick<TaskResultStore, 'findTaskResults'>
+  readonly store: Pick<TaskResultStore, 'findTaskResults'> & Pick<Store, 'findRunOutline'>
   /** The broker of plain tasks. It may be unreachable while the engine's is not. */
   readonly taskBroker: Broker
-  readonly topology: Pick<Topology, 'prefix' | 'controlExchange'>
+  readonly isTaskBrokerRedis?: boolean
+  readonly topology: Pick<Topology, 'prefix' | 'controlExchange' | 'celeryQueue'>
+  readonly logger: Logger
   readonly clock: Clock
   readonly newId: () => string
 }
@@ -70,7 +73,9 @@ export const toCallFilter = (given: TaskCallFilter): CallFilter => ({
   until: parseTime(given.until),
   rootId: given.root_id,
   parentId: given.parent_id,
+  groupId: given.group_id,
   errorText: given.error,
+  searchText: given.search,
 })
 
 /** Returns the given ids, or one page of those that match the filter. `defaults` apply where the filter is silent. */

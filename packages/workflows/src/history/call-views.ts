@@ -1,5 +1,6 @@
 /** Reads the history for the HTTP API. No view holds the stored message. */
 import type {
+  TaskCallPageView,
   TaskCallsQuery,
   TaskCallSummaryView,
   TaskCallView,
@@ -15,6 +16,7 @@ import {
   type CallState,
   type RecordedCall,
   type RecordedCallDetails,
+  type TaskHistoryStore,
 } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import {
@@ -24,6 +26,8 @@ import {
   unfinishedStates,
   type CallDeps,
 } from './call-selection.ts'
+import { stringifyExactJson } from './exact-json.ts'
+import { parseReprArguments } from './repr-arguments.ts'
 
 interface Reader {
   readonly maySeeArguments: boolean
@@ -37,15 +41,19 @@ export async function listCalls(
   { limit, cursor, state, retried, ...given }: TaskCallsQuery,
   reader: Reader,
   deps: CallDeps,
-): Promise<{ items: TaskCallSummaryView[]; next_cursor: string | null }> {
+): Promise<TaskCallPageView> {
   const states = state?.split(',') as CallState[] | undefined
   const filter = { ...toCallFilter(given), states, isRetried: retried }
-  const page = await requireHistory(deps).listCalls({
-    ...filter,
-    limit,
-    ...(cursor !== undefined && { cursor }),
-  })
-  return { items: page.items.map((call) => summaryView(call, reader)), next_cursor: page.cursor }
+  const history = requireHistory(deps)
+  const [page, isSampled] = await Promise.all([
+    history.listCalls({ ...filter, limit, ...(cursor !== undefined && { cursor }) }),
+    cursor === undefined ? history.hasUnrecordedCalls(filter) : undefined,
+  ])
+  return {
+    items: page.items.map((call) => summaryView(call, reader)),
+    next_cursor: page.cursor,
+    is_sampled: isSampled,
+  }
 }
 
 /** @throws AppError NOT_FOUND_TASK */
@@ -60,8 +68,14 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
     .filter(({ taskId }) => taskId !== id)
     .slice(0, maxRelatives)
     .toReversed()
+  const summary = summaryView(call, reader)
+  const values = parseReprArguments(summary.args ?? '', summary.kwargs ?? '')
   return {
-    ...summaryView(call, reader),
+    ...summary,
+    args_json: values && stringifyExactJson(values.args),
+    kwargs_json: values && stringifyExactJson(values.kwargs),
+    run: await findRun(call, deps),
+    root_group_id: await findRootGroup(call, history),
     attempts: call.attempts.map((attempt) => ({ ...attemptView(attempt), error: attempt.error })),
     relatives: relatives.map(({ taskId, name, state, parentId }) => ({
       id: taskId,
@@ -70,6 +84,24 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
       parent_id: parentId,
     })),
   }
+}
+
+async function findRootGroup(call: RecordedCall, history: TaskHistoryStore): Promise<string | null> {
+  const rootId = call.rootId ?? call.taskId
+  const [root] = rootId === call.taskId ? [call] : await history.findCalls([rootId])
+  const groupId = root?.groupId ?? null
+  // Calls that an earlier release recorded cannot be found by their group.
+  return groupId !== null && (await history.listCalls({ groupId, limit: 1 })).items.length > 0
+    ? groupId
+    : null
+}
+
+/** The engine gives the task of an operator the id of its run as root. A run knows only its operators' latest attempts. */
+async function findRun({ taskId, rootId }: RecordedCall, { store }: CallDeps): Promise<TaskCallView['run']> {
+  const run = rootId === null || rootId === taskId ? null : await store.findRunOutline(rootId)
+  if (run === null) return null
+  const ordinal = run.tasks.find(({ attemptId }) => attemptId === taskId)?.ordinal ?? -1
+  return { id: run.id, dag_name: run.dagName, operator_id: run.plan.operators[ordinal]?.id ?? null }
 }
 
 /** Takes only the state from the result backend, because its values are not redacted. */

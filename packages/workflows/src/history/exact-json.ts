@@ -8,6 +8,7 @@ import { randomUUID } from 'node:crypto'
 const mark = `number-${randomUUID()}:`
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?(?:\d[\d.eE+-]*|Infinity)|NaN/g
 const marked = new RegExp(`"${mark}([^"]*)"`, 'g')
+const markedInRepr = new RegExp(`'${mark}([^']*)'`, 'g')
 const survivesRoundTrip = /^(?:"|\d{1,15}$)/
 
 /** @throws SyntaxError */
@@ -17,3 +18,14 @@ export const parseExactJson = (text: string): TaskValue =>
   ) as TaskValue
 
 export const stringifyExactJson = (value: TaskValue): string => JSON.stringify(value).replace(marked, '$1')
+
+/** Does the same for the Python repr of a value. */
+export const restoreNumbers = (repr: string): string => repr.replace(markedInRepr, '$1')
+
+/** For serializers other than JSON, which write large integers from bigints. */
+export const toPlainNumbers = (value: TaskValue): TaskValue =>
+  JSON.parse(JSON.stringify(value), (_key, each: unknown) => {
+    if (typeof each !== 'string' || !each.startsWith(mark)) return each
+    const digits = each.slice(mark.length)
+    return /^-?\d+$/.test(digits) && !Number.isSafeInteger(Number(digits)) ? BigInt(digits) : Number(digits)
+  }) as TaskValue

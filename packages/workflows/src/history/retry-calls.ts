@@ -17,7 +17,9 @@ import {
   selectCalls,
   type CallDeps,
 } from './call-selection.ts'
-import { hasNewArguments, planRetry, type RetryPlan } from './retry-plan.ts'
+import { hasNewArguments } from './given-arguments.ts'
+import { publishCalls } from './publish-calls.ts'
+import { planRetry, type RetryPlan } from './retry-plan.ts'
 import { retryRefusals, type RetryRefusal } from './retry-refusals.ts'
 
 const leaseMs = 30_000
@@ -98,7 +100,8 @@ async function send(
   options: RetryTaskCallBody,
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView[]> {
-  const [history, broker] = [requireHistory(deps), requireTaskBroker(deps)]
+  const history = requireHistory(deps)
+  requireTaskBroker(deps)
   const retries = [...planned.keys()].map((taskId) => ({ taskId, retryId: deps.newId() }))
   const claimed = (await history.claimCallRetries({ retries, leaseMs })).flatMap(
     ({ taskId, retryId, outcome }) => {
@@ -107,7 +110,10 @@ async function send(
     },
   )
   const at = deps.clock.now()
-  const published = await broker.publish(claimed.map(({ toMessage, retryId }) => toMessage(retryId)))
+  const published = await publishCalls(
+    claimed.map(({ toMessage, retryId }) => toMessage(retryId)),
+    deps,
+  )
   const sent = claimed.filter((_, index) => published[index] === 'confirmed')
   const released = claimed.filter((_, index) => published[index] !== 'confirmed')
   await history.recordCalls(

@@ -6,18 +6,18 @@ import { headersSentAgain } from '@celeriac/broker'
 import {
   defined,
   newCall,
-  pythonRepr,
   rescuesHeader,
   signatureHeader,
   without,
   writeTask,
   type EncodedBody,
   type TaskObject,
-  type TaskValue,
 } from '@celeriac/celery'
 import { retryOfHeader, type HistoryMessage, type RetryTaskCallBody } from '@celeriac/contracts'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
 import { unfinishedStates } from './call-selection.ts'
+import { hasNewArguments, readArguments } from './given-arguments.ts'
+import { isReservedQueue } from './publish-calls.ts'
 import { parseReprArguments } from './repr-arguments.ts'
 import {
   hasFollowers,
@@ -73,8 +73,7 @@ export function planRetry(
   if (typeof content === 'string') return content
   const queue = options.queue ?? call.queue
   if (queue === null) return 'queue_unknown'
-  if (queue !== call.queue && (queue.startsWith(`${prefix}celeriac.`) || queue.startsWith('amq.')))
-    return 'queue_reserved'
+  if (queue !== call.queue && isReservedQueue(queue, prefix)) return 'queue_reserved'
 
   const toMessage = (id: string): OutgoingMessage => {
     const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
@@ -91,18 +90,6 @@ export function planRetry(
   const isParked = call.reason === 'poison' || call.reason === 'malformed'
   const warnings = [content.warning, isParked && staysParked].filter(Boolean)
   return { queue, warning: warnings.join('; ') || null, toMessage }
-}
-
-export const hasNewArguments = ({ args, kwargs }: RetryTaskCallBody): boolean =>
-  (args ?? kwargs) !== undefined
-
-function newArguments({ args = [], kwargs = {} }: RetryTaskCallBody) {
-  const values = { args: args as TaskValue[], kwargs: kwargs as TaskObject }
-  const reprs = {
-    argsrepr: pythonRepr(values.args, { isTuple: true }),
-    kwargsrepr: pythonRepr(values.kwargs),
-  }
-  return { values, reprs }
 }
 
 /** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */
@@ -152,7 +139,7 @@ function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | Re
   if (!options.detach && reportsToChord(body.embed)) return 'chord_member'
   if (!hasFollowers(body.embed) && !hasNewArguments(options)) return unchanged
 
-  const given = hasNewArguments(options) ? newArguments(options) : null
+  const given = hasNewArguments(options) ? readArguments(options, body.serializer) : null
   const embedFor = (retryId: string): TaskObject =>
     options.detach ? noFollowers : renewFollowers(body.embed, retryId)
   return {
@@ -177,7 +164,7 @@ function rebuild(
     encode: () => encodeBody({ serializer: 'json', ...values, embed: noFollowers }),
   })
   if (hasNewArguments(options)) {
-    const { values, reprs } = newArguments(options)
+    const { values, reprs } = readArguments(options)
     return alone(values, omission === 'redacted' ? hiddenArguments : reprs)
   }
   if (omission === 'redacted') return 'sensitive'

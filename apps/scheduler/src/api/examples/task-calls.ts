@@ -54,13 +54,15 @@ const counts = {
 
 export const taskCallExamples: Readonly<Record<string, unknown>> = {
   TaskCallSummary: call,
-  TaskCallPage: { items: [call], next_cursor: null },
+  TaskCallPage: { items: [call], next_cursor: null, is_sampled: false },
   TaskCall: { ...call, attempts: [{ ...attempt, error: { ...error, traceback } }], relatives: [] },
   TaskStats: {
     since,
     until,
     items: [{ name, from: since, counts, runtime_ms: { p50: 180, p95: 640, max: 2014 }, mean_wait_ms: 11 }],
   },
+  CallTask: { name, args: [1042], kwargs: { currency: 'EUR' }, countdown_s: 60 },
+  SentTaskCall: { id, name, queue: 'celery' },
   RetryTaskCall: { args: [1042], kwargs: { currency: 'EUR' } },
   RetryTaskCalls: { filter: { name, error: error.type, since } },
   RevokeTaskCalls: { ids: [id], terminate: true },

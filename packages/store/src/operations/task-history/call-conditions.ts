@@ -20,7 +20,7 @@ export const hasId = (taskIds: readonly string[]): SQL =>
   sql`task_id = any(array(select json_array_elements_text(${JSON.stringify(taskIds.map(toIndexKey))}::json)))`
 
 export function matchesFilter(filter: CallFilter): SQL {
-  const { states, since, until, rootId, errorText, isRetried } = filter
+  const { states, since, until, rootId, groupId, errorText, searchText, isRetried } = filter
   const { name, queue, worker, parentId: parent_id, errorType: error_type } = filter
   const conditions = [sql`true`]
   for (const [column, value] of Object.entries({ name, queue, worker, parent_id, error_type }))
@@ -30,10 +30,27 @@ export function matchesFilter(filter: CallFilter): SQL {
   if (until !== undefined) conditions.push(sql`changed_at < ${toTimestamp(until)}`)
   if (rootId !== undefined)
     conditions.push(sql`(root_id = ${toIndexKey(rootId)} or task_id = ${toIndexKey(rootId)})`)
+  if (groupId !== undefined) {
+    const isMember = sql`group_id = ${toIndexKey(groupId)}`
+    conditions.push(
+      sql`(${isMember} or root_id = any(array(select task_id from task_calls where ${isMember})))`,
+    )
+  }
   if (errorText !== undefined) conditions.push(sql`strpos(error_text, ${toSearchText(errorText)}) > 0`)
+  if (searchText !== undefined)
+    conditions.push(sql`(strpos(lower(name), lower(${toIndexKey(searchText)}::text collate "C")) > 0
+      or starts_with(task_id, ${toIndexKey(searchText)}) or strpos(error_text, ${toSearchText(searchText)}) > 0)`)
   if (isRetried !== undefined) conditions.push(sql`is_retried = ${isRetried}`)
   return sql.join(conditions, sql` and `)
 }
+
+/** The counts of unrecorded successes that match a filter, as the `from` and `where` clauses of a query. */
+export const fromUnrecorded = (filter: CallFilter): SQL => sql`
+  from (
+    select name, queue, worker, calls, latest_at as changed_at, 'succeeded' as state, false as is_retried,
+      null as task_id, null as root_id, null as parent_id, null as group_id, null as error_type, null as error_text
+    from unrecorded_task_calls where minute >= ${toTimestamp((filter.since ?? 0) - 60_000)}
+  ) unrecorded where ${matchesFilter(filter)}`
 
 /**
  * Runs a search on the index that suits its filter. The planner gets no choice, because its statistics know nothing of
@@ -44,7 +61,7 @@ export function searchCalls<Row>(
   filter: CallFilter,
   query: SQL,
 ): Promise<readonly Row[]> {
-  const isByRelative = filter.rootId !== undefined || filter.parentId !== undefined
+  const isByRelative = (filter.rootId ?? filter.parentId ?? filter.groupId) !== undefined
   return database.transaction(async (db) => {
     await db.execute(sql`select
       set_config('enable_seqscan', 'off', true),

@@ -4,7 +4,7 @@ import type { Operation } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMsText } from '../../schema/columns.ts'
 import { rowsOf } from '../../sql-rows.ts'
-import { hasId, matchesFilter, searchCalls, toTimestamp } from './call-conditions.ts'
+import { fromUnrecorded, hasId, matchesFilter, searchCalls, toTimestamp } from './call-conditions.ts'
 import type { StoredReport } from './merge-reports.ts'
 import { summarizeCall } from './summarize-call.ts'
 
@@ -47,6 +47,9 @@ export const countCalls: Operation<'countCalls'> = async (database, filter) => {
   )
   return row?.calls ?? 0
 }
+
+export const hasUnrecordedCalls: Operation<'hasUnrecordedCalls'> = async (database, filter) =>
+  (await searchCalls(database, filter, sql`select 1 ${fromUnrecorded(filter)} limit 1`)).length > 0
 
 export const findCalls: Operation<'findCalls'> = async (database, taskIds) => {
   const rows = await database.query((db) =>

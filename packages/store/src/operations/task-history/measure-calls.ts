@@ -2,7 +2,7 @@ import type { CallState, CallStatistics } from '@celeriac/core'
 import { sql } from 'drizzle-orm'
 import type { Operation } from '../../database.ts'
 import { epochMsText } from '../../schema/columns.ts'
-import { matchesFilter, searchCalls, toTimestamp } from './call-conditions.ts'
+import { fromUnrecorded, matchesFilter, searchCalls } from './call-conditions.ts'
 
 /** The calls of one task, interval and state whose run times are within 5 % of each other. */
 interface Bin {
@@ -30,11 +30,7 @@ export const measureCalls: Operation<'measureCalls'> = async (database, query) =
       group by name, slot, bin, state
       union all
       select name, 'succeeded', ${interval} as slot, null, sum(calls)::float8, null, null, null
-      from (
-        select name, queue, worker, calls, latest_at as changed_at, 'succeeded' as state, false as is_retried,
-          null as task_id, null as root_id, null as parent_id, null as error_type, null as error_text
-        from unrecorded_task_calls where minute >= ${toTimestamp(since - 60_000)}
-      ) unrecorded where ${matchesFilter(query)}
+      ${fromUnrecorded(query)}
       group by name, slot
       order by name, slot, bin`,
   )
