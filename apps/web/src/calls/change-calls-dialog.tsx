@@ -1,0 +1,176 @@
+import type { TaskCallOutcomeView } from '@celeriac/contracts/http'
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
+import { useEffect, useRef, useState } from 'react'
+import { useTranslation } from 'react-i18next'
+import { refresh } from '../api/queries.ts'
+import { Progress } from '../learn/progress.tsx'
+import { Button } from '../ui/button.tsx'
+import { Dialog } from '../ui/dialog.tsx'
+import { Fault, Note } from '../ui/fault.tsx'
+import { Checkbox } from '../ui/fields.tsx'
+import { useFormats } from '../ui/format.tsx'
+import { Stack } from '../ui/page.tsx'
+import { isChanged, previewChange, sendChange, type CallChange, type ChangeOptions } from './change-calls.ts'
+import { OutcomeGroups, RetryWarnings } from './outcome-groups.tsx'
+import { QueueField } from './suggest-field.tsx'
+
+export interface ChangeCallsProps {
+  readonly change: CallChange
+  readonly onClose: (hasChanged: boolean) => void
+}
+
+const noOptions: ChangeOptions = { fromRepr: false, detach: false, queue: '', terminate: false }
+
+/** Counts and checks the calls with a dry run, asks, and then reports what happened to them. */
+export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
+  const { t } = useTranslation(['tasks', 'common'])
+  const { number } = useFormats()
+  const { action } = change
+  const [options, setOptions] = useState(noOptions)
+  const [done, setDone] = useState<readonly TaskCallOutcomeView[]>([])
+  const isStopped = useRef(false)
+  useEffect(() => () => void (isStopped.current = true), [])
+
+  // The queue and `terminate` hardly affect the count, so typing does not repeat the dry run.
+  const checked = { ...options, terminate: false, queue: options.queue.trim() && 'any' }
+  const preview = useQuery({
+    queryKey: ['task-change-preview', change, checked],
+    queryFn: () => previewChange(change, checked),
+    placeholderData: keepPreviousData,
+    staleTime: Infinity,
+    gcTime: 0,
+  })
+  const items = preview.data?.items ?? []
+  const matched = preview.data?.matched ?? 0
+  const isPartlyChecked = matched > items.length
+  const count = isPartlyChecked ? matched : items.filter(isChanged).length
+
+  const work = useMutation({
+    async mutationFn() {
+      isStopped.current = false
+      setDone([])
+      // Calls that change after the count are left out, because the user has not agreed to them.
+      const until = preview.data?.until ?? undefined
+      const agreed = 'filter' in change ? { action, filter: { ...change.filter, until } } : change
+      for await (const answer of sendChange(agreed, options, false)) {
+        setDone((earlier) => [...earlier, ...answer.items])
+        if (isStopped.current) return 'stopped'
+      }
+      return 'finished'
+    },
+    onSettled: () => refresh('task-calls', 'tasks'),
+  })
+
+  const title = t(`${action}.title`)
+  if (!work.isIdle) {
+    const stop = (): void => void (isStopped.current = true)
+    const close = (): void => onClose(true)
+    const isCutShort = work.isError || (work.data === 'stopped' && done.length < matched)
+    return (
+      <Dialog
+        title={title}
+        onClose={work.isPending ? stop : close}
+        actions={
+          <Button onPress={work.isPending ? stop : close}>
+            {t(work.isPending ? 'change.stop' : 'change.done')}
+          </Button>
+        }
+      >
+        <Stack>
+          {work.isPending && <Progress label={title} share={Math.min(1, done.length / matched)} />}
+          <Note tone={isCutShort ? 'warn' : 'idle'}>
+            {t(isCutShort ? 'change.cutShort' : 'change.handled', {
+              done: number(done.length),
+              total: number(matched),
+            })}
+          </Note>
+          <OutcomeGroups items={done} isPreview={false} />
+          <Fault error={work.error} />
+        </Stack>
+      </Dialog>
+    )
+  }
+  return (
+    <Dialog
+      title={title}
+      onClose={() => onClose(false)}
+      confirm={{
+        children: t(`${action}.${isPartlyChecked ? 'upTo' : 'confirm'}`, { count, number: number(count) }),
+        look: action === 'revoke' ? 'danger' : 'main',
+        isDisabled: count === 0 || preview.isFetching,
+        onPress: () => work.mutate(),
+      }}
+    >
+      <Stack>
+        {preview.isPending && <p role="status">{t('change.counting')}</p>}
+        {preview.data !== undefined && 'filter' in change && (
+          <p role="status">
+            <strong>{t(`${action}.matched`, { count: matched, number: number(matched) })}</strong>{' '}
+            {isPartlyChecked && t('change.partlyChecked', { number: number(items.length) })}
+          </p>
+        )}
+        <p>{t(`${action}.meaning`)}</p>
+        <OutcomeGroups items={items} isPreview />
+        <RetryWarnings items={items} />
+        {action === 'retry' ? (
+          <RetryOptions
+            items={items}
+            isPartlyChecked={isPartlyChecked}
+            options={options}
+            onChange={setOptions}
+          />
+        ) : (
+          <Checkbox
+            label={t('revoke.terminate')}
+            isSelected={options.terminate}
+            onChange={(terminate) => setOptions({ ...options, terminate })}
+          />
+        )}
+        <Fault error={preview.error} onRetry={() => void preview.refetch()} />
+      </Stack>
+    </Dialog>
+  )
+}
+
+interface RetryOptionsProps {
+  readonly items: readonly TaskCallOutcomeView[]
+  readonly isPartlyChecked: boolean
+  readonly options: ChangeOptions
+  readonly onChange: (options: ChangeOptions) => void
+}
+
+/** Offers an option only where it can lift a refusal. */
+function RetryOptions({ items, isPartlyChecked, options, onChange }: RetryOptionsProps) {
+  const { t } = useTranslation('tasks')
+  // An option stays visible after it has lifted its refusal.
+  const [reasons, setReasons] = useState<ReadonlySet<string | null>>(new Set())
+  if (items.some(({ reason }) => !reasons.has(reason)))
+    setReasons(new Set([...reasons, ...items.map(({ reason }) => reason)]))
+  const mayHelp = (...some: string[]): boolean => isPartlyChecked || some.some((each) => reasons.has(each))
+  return (
+    <>
+      {mayHelp('repr_only') && (
+        <Checkbox
+          label={t('retry.fromRepr')}
+          isSelected={options.fromRepr}
+          onChange={(fromRepr) => onChange({ ...options, fromRepr })}
+        />
+      )}
+      {mayHelp('chord_member', 'part_of_run') && (
+        <Checkbox
+          label={t('retry.detach')}
+          isSelected={options.detach}
+          onChange={(detach) => onChange({ ...options, detach })}
+        />
+      )}
+      {items.length > 0 && (
+        <QueueField
+          label={t('retry.toQueue')}
+          hint={t('retry.toQueueHint')}
+          value={options.queue}
+          onChange={(queue) => onChange({ ...options, queue })}
+        />
+      )}
+    </>
+  )
+}

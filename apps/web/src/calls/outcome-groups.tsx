@@ -1,0 +1,72 @@
+import type { TaskCallOutcomeView } from '@celeriac/contracts/http'
+import { Link } from '@tanstack/react-router'
+import { useTranslation } from 'react-i18next'
+import { Tag } from '../learn/tag.tsx'
+import { useFormats } from '../ui/format.tsx'
+import { useReasonText } from './call-state.tsx'
+import styles from './calls.module.css'
+
+const namedCalls = 20
+const tones = { retried: 'good', revoked: 'good', unchanged: 'idle', refused: 'bad' } as const
+
+/** The server's warnings are sentences for the command line, joined by semicolons. */
+export function RetryWarnings({ items }: { readonly items: readonly TaskCallOutcomeView[] }) {
+  const { t } = useTranslation('tasks')
+  const texts = items
+    .flatMap(({ outcome, message }) => (outcome === 'retried' ? (message?.split('; ') ?? []) : []))
+    .map((text) =>
+      text.startsWith('any chain,')
+        ? t('retry.alone')
+        : text.includes('stays parked')
+          ? t('retry.parked')
+          : text,
+    )
+  return [...new Set(texts)].map((text) => (
+    <p key={text} className="hint">
+      {text}
+    </p>
+  ))
+}
+
+export interface OutcomeGroupsProps {
+  readonly items: readonly TaskCallOutcomeView[]
+  readonly isPreview: boolean
+}
+
+/** One line for each outcome and reason, which opens to show its first calls. */
+export function OutcomeGroups({ items, isPreview }: OutcomeGroupsProps) {
+  const { t } = useTranslation('tasks')
+  const { number } = useFormats()
+  const reasonText = useReasonText('refusal')
+  const groups = new Map<string, { first: TaskCallOutcomeView; calls: TaskCallOutcomeView[] }>()
+  for (const item of items) {
+    const group = groups.get(item.reason ?? '') ?? { first: item, calls: [] }
+    groups.set(item.reason ?? '', group)
+    group.calls.push(item)
+  }
+  return [...groups]
+    .toSorted(([a], [b]) => a.localeCompare(b))
+    .map(([reason, { first, calls }]) => (
+      <details key={reason} className={styles['outcome']}>
+        <summary>
+          <Tag tone={tones[first.outcome]}>
+            {t(`${isPreview ? 'preview' : 'outcome'}.${first.outcome}`, { number: number(calls.length) })}
+          </Tag>{' '}
+          {reason !== '' && reasonText(reason, first.message)}
+        </summary>
+        <ul>
+          {calls.slice(0, namedCalls).map(({ id, name, retried_as: newId }) => (
+            <li key={id}>
+              {name}{' '}
+              <Link to="/tasks/$task" params={{ task: newId ?? id }}>
+                {newId ?? id}
+              </Link>
+            </li>
+          ))}
+          {calls.length > namedCalls && (
+            <li>{t('outcome.more', { number: number(calls.length - namedCalls) })}</li>
+          )}
+        </ul>
+      </details>
+    ))
+}
