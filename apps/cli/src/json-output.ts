@@ -42,7 +42,10 @@ export const jsonOutputs = {
   'compute check': document(local.computeCheckSchema, 'Also printed when a step fails (exit code 1).'),
   console: document(local.consoleLinkSchema),
   init: document(local.templateSchema),
-  validate: document(api.validationSchema, 'Also printed when the document has problems (exit code 4).'),
+  validate: document(
+    api.previewSchema.partial({ unchecked: true, operators: true }),
+    'Also printed when the document has problems (exit code 4). `unchecked` and `operators` come with `--data`.',
+  ),
   run: document(api.submittedRunSchema),
   'run --plan': document(api.runPlanSchema),
   'run --watch': document(api.runSchema, 'The finished run.'),
