@@ -19,6 +19,7 @@ import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
 import { poolCases } from './pool-plan-cases.ts'
+import { queueUseCases } from './queue-use-plan-cases.ts'
 import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
 import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
@@ -150,6 +151,19 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ],
   listRuns: [
     { what: 'the first page', run: (store) => store.listRuns({ limit }), index: 'runs_list' },
+    {
+      what: 'by a part of the name of their DAG',
+      run: (store) => store.listRuns({ limit, dagSearch: 'G-777', cursor: runsCursor }),
+      index: 'runs_list_by_dag',
+      sorts: 'one page of each DAG that matches',
+      scans: { dags: 'a part of a name has no index' },
+    },
+    {
+      what: 'with a rare tag',
+      run: (store) => store.listRuns({ limit, tags: ['baseline'] }),
+      sorts: 'the runs with this tag',
+      scans: { run_tags: 'it is nearly empty here' },
+    },
     {
       what: 'the children of a run',
       run: (store) => store.listRuns({ limit, parentId: runningRun }),
@@ -291,6 +305,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...accountCases,
   ...irisCases,
   ...poolCases,
+  ...queueUseCases,
   findTaskResults: 'task-result-plans.itest.ts has it, over a full table',
 }
 
@@ -300,6 +315,7 @@ let explained: ExplainedDatabase
 beforeAll(async () => {
   database = await createTestDatabase()
   await fillHistory(database.sql, history)
+  await database.sql(`insert into run_tags values ('${finishedRun}', 'baseline'); analyze run_tags`)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
   await fillNotifications(database.sql)
