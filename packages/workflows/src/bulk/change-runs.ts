@@ -92,17 +92,18 @@ async function replace(
   if ((await deps.store.findRunHead(runId)) !== null)
     return { outcome: 'skipped', reason: 'superseded', other_run_id: runId }
   const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
-  const values = Object.entries(run.context?.parameters ?? {})
+  const isScheduled = run.trigger !== 'hand' && run.context !== null
+  // The schedule of the newest version may give values for parameters that the run did not have.
+  const values = Object.entries({ ...(isScheduled && dag.plan.scheduleValues), ...run.context?.parameters })
   const parameters = Object.fromEntries(
     values.filter(([name, value]) => declared.has(name) && value !== null),
   )
   const inputs = await inputsOf(runId, { dag, parameters, times: run.context ?? undefined }, deps)
   if (request.dry_run) return {}
   const { pool, priority } = (await deps.store.findRunHead(run.id)) ?? {}
-  const turn =
-    run.trigger === 'hand' || run.context === null
-      ? { pool, priority }
-      : { ...backfillPoolChoice(dag.plan), backfillLimit: activeReplacements, backfillId: request.backfillId }
+  const turn = isScheduled
+    ? { ...backfillPoolChoice(dag.plan), backfillLimit: activeReplacements, backfillId: request.backfillId }
+    : { pool, priority }
   const { submittedBy } = request
   await submitRun(
     { runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true, ...turn },

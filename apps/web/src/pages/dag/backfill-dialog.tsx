@@ -59,25 +59,27 @@ export function BackfillDialog({ dag, schedules, onClose }: BackfillDialogProps)
       { ...body, version: plan.data?.dag_version },
       { onSuccess: (view) => countOf(view, 'leave') === 0 && onClose() },
     )
+  const isPlanned = plan.isSuccess && !start.isSuccess
   const shown = start.data ?? plan.data
   return (
     <Dialog
       size="large"
       title={t('backfill.title', { name: dag.name })}
       onClose={onClose}
-      confirm={
-        plan.data === undefined || start.isSuccess
-          ? {
-              children: t('backfill.showPlan'),
-              isDisabled: plan.isPending || !form.from || !form.to,
-              onPress: showPlan,
-            }
-          : {
-              children: t('backfill.start', { count }),
-              isDisabled: start.isPending || count === 0,
-              onPress: begin,
-            }
+      actions={
+        <Button
+          look={isPlanned ? 'plain' : 'main'}
+          isDisabled={plan.isPending || start.isPending || !form.from || !form.to}
+          onPress={showPlan}
+        >
+          {t('backfill.showPlan')}
+        </Button>
       }
+      confirm={{
+        children: isPlanned ? t('backfill.start', { count }) : t('backfill.startNone'),
+        isDisabled: !isPlanned || start.isPending || count === 0,
+        onPress: begin,
+      }}
     >
       <div className={styles['split']}>
         <Stack>

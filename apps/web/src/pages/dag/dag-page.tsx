@@ -1,6 +1,6 @@
 import { runStates } from '@celeriac/core'
 import { Link, useParams, useSearch } from '@tanstack/react-router'
-import { FlaskConical, History, Pencil, Play } from 'lucide-react'
+import { FlaskConical, History, Pencil, Play, SlidersHorizontal } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
@@ -8,7 +8,7 @@ import { useSearchState, type Search } from '../../app/search.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
-import { Button } from '../../ui/button.tsx'
+import { Button, IconButton } from '../../ui/button.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Page } from '../../ui/page.tsx'
@@ -84,6 +84,13 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
           >
             {t('common:action.run')}
           </Button>
+          <IconButton
+            icon={SlidersHorizontal}
+            label={t('runWithOptions')}
+            whyNot={whyNot}
+            isDisabled={run.isPending}
+            onPress={() => run.start({ dag: dag.id, version: null, asksOptions: true })}
+          />
         </>
       }
     >

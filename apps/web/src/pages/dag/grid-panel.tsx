@@ -143,7 +143,7 @@ function CellDetails({ place, state, version }: CellDetailsProps) {
   const factsOf = (operator: OperatorTaskView): Parameters<typeof Facts>[0]['facts'] => [
     [t('common:column.started'), <When key="at" at={operator.started_at} />],
     [t('common:column.took'), <Took key="took" from={operator.started_at} to={operator.finished_at} />],
-    [t('common:column.attempt'), operator.attempt],
+    ...(operator.items === undefined ? [[t('common:column.attempt'), operator.attempt] as const] : []),
     ...Object.entries(operator.items?.counts ?? {}).map(
       ([each, count]) => [t('panel.items', { state: t(`common:state.${each as AnyState}`) }), count] as const,
     ),

@@ -51,65 +51,67 @@ export function RunsTab({ pages, query }: RunsTabProps) {
   const isFiltered = Object.keys(noFilter).some((name) => search[name] !== undefined)
   return (
     <div className={styles['runs']} data-has-panel={opened !== null || undefined}>
-      <div className={styles['history']} aria-busy={query.isPlaceholderData}>
-        <GridFilters search={search} onChange={change} />
-        <div className={styles['tools']}>
-          {query.hasNextPage && (
-            <Button
-              icon={ChevronsLeft}
-              isPending={query.isFetchingNextPage}
-              onPress={() => void query.fetchNextPage()}
-            >
-              {t(query.isFetchingNextPage ? 'common:loading' : 'grid.older')}
-            </Button>
-          )}
-          <span role="status" className="muted">
-            {query.isPlaceholderData
-              ? t('common:loading')
-              : selected.length > 0
-                ? t('grid.selected', { count: selected.length })
-                : t(query.hasNextPage ? 'grid.latest' : 'grid.count', { count: grid.runs.length })}
-          </span>
-          {isFiltered && (
-            <Button look="quiet" onPress={() => change(noFilter)}>
-              {t('filter.clear')}
-            </Button>
-          )}
-          <span className="fill" />
-          {grid.runs.length > 0 && (
-            <Button
-              look="quiet"
-              onPress={() => setPicked(new Set(selected.length > 0 ? [] : grid.runs.map(({ id }) => id)))}
-            >
-              {t(selected.length > 0 ? 'grid.selectNone' : 'grid.selectAll')}
-            </Button>
-          )}
-          {picked.size > 0 && <BulkActions runs={selected} onDone={() => setPicked(new Set())} />}
-          {picked.size === 0 && failed.length > 0 && (
-            <Button icon={RotateCw} whyNot={whyNot} onPress={() => setRerunIds(failed.map(({ id }) => id))}>
-              {t('grid.rerunFailed', { count: failed.length })}
-            </Button>
-          )}
-        </div>
-        {grid.runs.length === 0 ? (
-          <p className={styles['empty']}>{t(isFiltered ? 'grid.nothing' : 'grid.empty')}</p>
-        ) : (
-          <>
-            <RunGrid
-              {...{ grid, operators, opened, picked }}
-              showsDurations={search['durations'] === 'true'}
-              onOpen={open}
-              onPick={setPicked}
-            />
-            {operators.length === 0 && <p className="muted">{t('grid.noOperator')}</p>}
-            <div className={styles['foot']}>
-              <Legend />
-              <span className="hint">{t('common:times', { zone })}</span>
-            </div>
-          </>
+      <GridFilters search={search} onChange={change} />
+      <div className={styles['tools']}>
+        {query.hasNextPage && (
+          <Button
+            icon={ChevronsLeft}
+            isPending={query.isFetchingNextPage}
+            onPress={() => void query.fetchNextPage()}
+          >
+            {t(query.isFetchingNextPage ? 'common:loading' : 'grid.older')}
+          </Button>
+        )}
+        <span role="status" className="muted">
+          {query.isPlaceholderData
+            ? t('common:loading')
+            : selected.length > 0
+              ? t('grid.selected', { count: selected.length })
+              : t(query.hasNextPage ? 'grid.latest' : 'grid.count', { count: grid.runs.length })}
+        </span>
+        {isFiltered && (
+          <Button look="quiet" onPress={() => change(noFilter)}>
+            {t('filter.clear')}
+          </Button>
+        )}
+        <span className="fill" />
+        {grid.runs.length > 0 && (
+          <Button
+            look="quiet"
+            onPress={() => setPicked(new Set(selected.length > 0 ? [] : grid.runs.map(({ id }) => id)))}
+          >
+            {t(selected.length > 0 ? 'grid.selectNone' : 'grid.selectAll')}
+          </Button>
+        )}
+        {picked.size > 0 && <BulkActions runs={selected} onDone={() => setPicked(new Set())} />}
+        {picked.size === 0 && failed.length > 0 && (
+          <Button icon={RotateCw} whyNot={whyNot} onPress={() => setRerunIds(failed.map(({ id }) => id))}>
+            {t('grid.rerunFailed', { count: failed.length })}
+          </Button>
         )}
       </div>
-      {opened !== null && <GridPanel grid={grid} place={opened} onOpen={open} />}
+      <div className={styles['beside']}>
+        <div className={styles['history']} aria-busy={query.isPlaceholderData}>
+          {grid.runs.length === 0 ? (
+            <p className={styles['empty']}>{t(isFiltered ? 'grid.nothing' : 'grid.empty')}</p>
+          ) : (
+            <>
+              <RunGrid
+                {...{ grid, operators, opened, picked }}
+                showsDurations={search['durations'] === 'true'}
+                onOpen={open}
+                onPick={setPicked}
+              />
+              {operators.length === 0 && <p className="muted">{t('grid.noOperator')}</p>}
+              <div className={styles['foot']}>
+                <Legend />
+                <span className="hint">{t('common:times', { zone })}</span>
+              </div>
+            </>
+          )}
+        </div>
+        {opened !== null && <GridPanel grid={grid} place={opened} onOpen={open} />}
+      </div>
       {rerunIds !== null && <BulkDialog action="rerun" ids={rerunIds} onClose={() => setRerunIds(null)} />}
     </div>
   )

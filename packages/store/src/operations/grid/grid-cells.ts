@@ -4,7 +4,7 @@ import { planOfVersion } from '../find-run.ts'
 
 /**
  * Each run is one range of the primary key. Items are counted only where their operator has not succeeded. An operator
- * that waits or polls has been at work since its wait began.
+ * that waits or polls has been at work since its wait began. Polls and a `for_each` use up attempts without failing.
  */
 const cells: Statement = {
   name: 'find_grid_cells',
@@ -26,7 +26,7 @@ const cells: Statement = {
         ))) filter (where t.attempt is not null or t.reuse is not null or t.items is not null), '[]') as details
       from (
         select ordinal, state, wait -> 'items' as items,
-          case when attempt > 1 and wait -> 'polls' is null then attempt end as attempt,
+          case when attempt > 1 and wait -> 'polls' is null and wait -> 'items' is null then attempt end as attempt,
           nullif(nullif(result #>> '{reuse,kind}', 'miss'), 'bypassed') as reuse,
           case when state <> 'retry_wait' then round(
             date_part('epoch', coalesce(finished_at, now())) * 1000

@@ -1,0 +1,146 @@
+/** The grid of a DAG and changes of many runs, on a whole scheduler. */
+import { randomUUID } from 'node:crypto'
+import { failed, succeeded } from '@celeriac/testkit'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { documentOf, Installation, patience } from './installation.ts'
+
+const site = new Installation()
+beforeAll(() => site.start())
+afterAll(() => site.stop())
+
+const register = (name: string, top: object = {}, operator: object = {}) =>
+  site.call('POST', 'dags', documentOf(name, { schedule: '0 2 * * *', ...top }, { retries: 0, ...operator }))
+const grid = (name: string, query = '') => site.call('GET', `dags/${name}/grid?${query}`)
+const change = async (action: string, runs: string[], more: object = {}) =>
+  (await site.call('POST', 'run-changes', { action, runs, ...more })).items
+const fail = (operator: string) => site.scripts.set(operator, () => failed())
+
+/** Backfills days of January 2024, and returns the ids of the new runs once they are in `state`. */
+async function backfill(name: string, [from, to]: number[], state: string | null, more: object = {}) {
+  const range = { from: `2024-01-0${from}`, to: `2024-01-0${to}` }
+  const { items } = await site.call('POST', `dags/${name}/backfill`, { ...range, ...more })
+  const ids: string[] = items.map((item) => item.run_id)
+  if (state !== null) for (const id of ids) await site.waitFor(id, state)
+  return ids
+}
+
+test('the grid pages through runs by due time, whenever they were submitted', async () => {
+  await register('paged', { parameters: undefined })
+  const { id: manual } = await site.call('POST', 'dags/paged/runs', {})
+  const { id: trial } = await site.call('POST', 'dags/paged/runs', { draft: true })
+  const later = await backfill('paged', [3, 4], 'succeeded')
+  fail('paged')
+  const earlier = await backfill('paged', [1, 2], 'failed')
+  const seen: string[] = []
+  for (let cursor = ''; ;) {
+    const page = await grid('paged', `limit=2${cursor}`)
+    seen.push(...page.items.map(({ id }) => id))
+    if (page.next_cursor === null) break
+    cursor = `&cursor=${page.next_cursor}`
+  }
+  expect(seen).toEqual([...earlier, ...later, manual].toReversed())
+  expect((await grid('paged', 'drafts=true')).items[0]).toMatchObject({ id: trial, is_draft: true })
+  const range = await grid('paged', 'from=2024-01-02T02:00:00.000Z&until=2024-01-04T02:00:00.000Z')
+  expect(range.items).toMatchObject([
+    { id: later[0], cells: { states: 'ss' } },
+    { id: earlier[1], cells: { states: 'sf' } },
+  ])
+  expect(range.versions).toEqual([{ version: 1, operators: ['first', 'paged'] }])
+  const polled = await grid('paged', 'state=failed&cells_since=2999-01-01T00:00:00.000Z')
+  expect(polled.items.map(({ id, cells }) => [id, cells])).toEqual(
+    earlier.toReversed().map((id) => [id, undefined]),
+  )
+
+  const [listed] = (await site.call('GET', 'dags?search=paged&recent=3')).items
+  expect(listed.recent_runs.map(({ id }) => id)).toEqual(seen.slice(0, 3))
+  expect(listed.schedules).toMatchObject([{ name: 'paged', dag_name: 'paged', enabled: true }])
+})
+
+test('a bulk rerun goes in order of due time, and skips a day that a later run with the same values has done', async () => {
+  await register('days', { parameters: { region: 'eu' }, max_active_runs: 1 })
+  const [good] = await backfill('days', [4, 4], 'succeeded')
+  fail('days')
+  const [first, second, third] = await backfill('days', [1, 3], 'failed')
+  const order: string[] = []
+  site.scripts.set('days', (attempt) => (order.push(attempt.runId), succeeded(attempt)))
+  const [redone] = await backfill('days', [2, 2], 'succeeded', { reprocess: 'failed' })
+  await backfill('days', [3, 3], 'succeeded', { parameters: { region: 'us' } })
+  const unknown = randomUUID()
+  const runs = [unknown, good, third, second, first, first]
+  const outcomes = [
+    { run_id: first, outcome: 'rerun' },
+    { run_id: second, outcome: 'skipped', reason: 'superseded', other_run_id: redone },
+    { run_id: third, outcome: 'rerun' },
+    { run_id: good, outcome: 'skipped', reason: 'succeeded' },
+    { run_id: unknown, outcome: 'refused', error: { code: 'NOT_FOUND_RUN' } },
+  ]
+  expect(await change('rerun', runs, { dry_run: true })).toMatchObject(outcomes)
+  expect((await grid('days', 'state=failed')).items.map((run) => run.superseded_by)).toEqual([
+    undefined,
+    redone,
+    undefined,
+  ])
+
+  order.length = 0
+  expect(await change('rerun', runs)).toMatchObject(outcomes)
+  await site.waitFor(third, 'succeeded')
+  expect(order).toEqual([first, third])
+  expect(await change('rerun', [second], { superseded: true })).toMatchObject([{ outcome: 'rerun' }])
+  await site.waitFor(second, 'succeeded')
+  const { items: audit } = await site.call('GET', 'audit')
+  expect(
+    audit.filter(({ action }) => action === 'run.change_many').map(({ details }) => details.rerun),
+  ).toEqual([[second], [first, third]])
+})
+
+test('a rerun on the newest version keeps the due time and the values, and happens once', async () => {
+  await register('fixed', { parameters: { region: 'eu' } })
+  fail('fixed')
+  const [old] = await backfill('fixed', [1, 1], 'failed', { parameters: { region: 'us' } })
+  await register(
+    'fixed',
+    { schedule: undefined, parameters: { region: 'eu', shop: { type: 'string' } } },
+    { params: { query: 'SELECT ${{ parameters.shop }}' } },
+  )
+  expect(await change('rerun', [old], { newest: true, dry_run: true })).toMatchObject([
+    { outcome: 'refused', is_outdated: true, error: { message: expect.stringContaining('shop') } },
+  ])
+  await register('fixed', { parameters: { region: 'eu' } }, { params: { query: 'SELECT 2' } })
+  site.scripts.delete('fixed')
+  const [{ outcome, other_run_id: id }] = await change('rerun', [old], { newest: true })
+  expect(outcome).toBe('replaced')
+  expect(await site.waitFor(id, 'succeeded')).toMatchObject({
+    dag_version: 3,
+    trigger: 'backfill',
+    context: { due_at: '2024-01-01T02:00:00.000Z', parameters: { region: 'us' } },
+  })
+  expect(await change('rerun', [old], { newest: true, superseded: true })).toMatchObject([
+    { outcome: 'skipped', other_run_id: id },
+  ])
+})
+
+test('a bulk cancel starts none of the waiting runs, and ends the progress of their backfill', async () => {
+  const operators = { ask: { wait: 'approval' }, each: { wait: '0s', for_each: [1, 2, 3] } }
+  await site.call(
+    'POST',
+    'dags',
+    JSON.stringify({ name: 'asks', schedule: '0 2 * * *', dag: { operator_details: operators } }),
+  )
+  const ids = await backfill('asks', [1, 3], null, { max_active: 1 })
+  await expect.poll(async () => (await grid('asks')).items[2].cells.states, patience).toBe('ws')
+  const { backfill: progress, items } = await grid('asks')
+  expect(progress).toEqual({
+    from: '2024-01-01T02:00:00.000Z',
+    to: '2024-01-03T02:00:00.000Z',
+    counts: { running: 1, queued: 2 },
+  })
+  expect(items[2].cells.details).toEqual([{ ordinal: 1, items: 3 }])
+  expect(await change('cancel', ids)).toMatchObject(
+    ids.toReversed().map((id) => ({ run_id: id, outcome: 'cancelled' })),
+  )
+  for (const id of ids) await site.waitFor(id, 'cancelled')
+  expect(await grid('asks')).toMatchObject({
+    backfill: null,
+    items: ['cc', 'cc', 'cs'].map((states) => ({ cells: { states } })),
+  })
+})
