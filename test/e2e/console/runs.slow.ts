@@ -176,6 +176,8 @@ test('a run is followed on its graph to its end; then its log, rows and charts a
   // The graph has made room for the panel.
   await evaluate.click()
   await page.getByRole('img', { name: 'ROC' }).locator('svg').waitFor()
+  const confusion = page.getByRole('region', { name: 'Confusion matrix' })
+  expect(await confusion.getByRole('rowheader').allInnerTexts()).toEqual(['0', '1'])
   expect(await page.evaluate('window.isSamePage')).toBe(true)
   expect(await console.findings()).toEqual([])
   await page.getByRole('button', { name: 'Close' }).click()
@@ -183,13 +185,12 @@ test('a run is followed on its graph to its end; then its log, rows and charts a
   // The editor shows the same outputs, and says when they are out of date.
   await page.getByRole('link', { name: /open the DAG/ }).click()
   await page.locator('[data-canvas] [data-id=evaluate]').click()
-  await page.getByRole('tab', { name: 'Data' }).click()
+  await page.getByRole('button', { name: 'Output', exact: true }).click()
   await page.getByRole('img', { name: 'ROC' }).waitFor()
   const outdated = page.getByText('Its parameters have changed')
   expect(await outdated.count()).toBe(0)
   await page.getByRole('tab', { name: 'Parameters' }).click()
   await page.getByRole('combobox', { name: 'Label column' }).fill('SEX')
-  await page.getByRole('tab', { name: 'Data' }).click()
   await outdated.waitFor()
   expect(console.faults).toEqual([])
   await console.close()

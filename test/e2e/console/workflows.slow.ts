@@ -6,7 +6,7 @@ import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { newestOf, operatorNamed, registerDag } from '../../support/editor.ts'
+import { newestOf, operatorNamed, publish, registerDag } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 let platform: Platform
@@ -51,7 +51,9 @@ test('an approval and a for_each are built with the forms, run, approved and loo
   await add(page, 'Wait for approval')
   await field(page, 'Question').fill('Load <b>all</b> shops?')
   await add(page, 'SQL')
-  await field(page, 'Query *').fill('SELECT ${{ item }} AS shop, ${{ operators.approval.comment }} AS note')
+  await page
+    .getByRole('textbox', { name: 'Query', exact: true })
+    .fill('SELECT ${{ item }} AS shop, ${{ operators.approval.comment }} AS note')
   await tab(page, 'Settings')
   await field(page, 'Repeat for each').fill('["north", "south", "west"]')
   await field(page, 'Items at a time').fill('2')
@@ -143,8 +145,7 @@ test('a schedule is given a source, and shows the event that fired it', async ()
   const page = await console.goto('/dags/report')
   await press(page, 'Add a source')
   await field(page, 'Source 1').fill('ingest')
-  await press(page, 'Save')
-  await page.getByText('saved as v2').waitFor()
+  await publish(page, 2)
   await console.goto('/schedules?schedule=report')
   await page.getByText('none yet').waitFor()
   await platform.api.json('POST', '/api/v1/dags/ingest/runs', '{}', 'application/json')
@@ -169,14 +170,13 @@ test('a command is given arguments and a reference with the forms', async () => 
   await expect.poll(() => page.locator('.react-flow__edge').count()).toBe(1)
   await add(page, 'Call an HTTP server')
   await field(page, 'Connection *').fill('crm')
-  await field(page, 'Headers: new name').fill('X-Code')
   await press(page, 'Add to Headers')
-  await field(page, 'X-Code').fill('007')
+  await field(page, 'Headers 1: Name').fill('X-Code')
+  await field(page, 'Headers 1: Value').fill('007')
   await press(page.getByRole('group', { name: 'Method' }), 'Use a reference')
   await field(page, 'Method').fill('${{ operators.ask.comment }}')
   expect(await console.findings()).toEqual([])
-  await press(page, 'Save')
-  await page.getByText('saved as v2').waitFor()
+  await publish(page, 2)
   expect((await newestOf(platform.api, 'calls')).document).toMatchObject({
     dag: {
       operator_details: {

@@ -74,12 +74,14 @@ const annotationLines = ({ tags, note }: RunAnnotationsView): string[] => [
   ...(note === null ? [] : [`note by ${note.by}: ${note.text}`]),
 ]
 
-/** Returns the reader of a column. A metric takes precedence over a parameter of the same name. */
-function findColumn({ metrics, parameters }: ExperimentPageView, key: string) {
-  const metric = metrics.find((column) => column.key === key)
-  if (metric === undefined && !parameters.some((column) => column.key === key)) {
+/** A parameter takes precedence over a metric of the same name, which is then written `metrics.NAME`. */
+function findColumn({ metrics, parameters }: ExperimentPageView, name: string) {
+  const parameter = parameters.find(({ key }) => name === key || name === `parameters.${key}`)
+  const metric = parameter ? undefined : metrics.find(({ key }) => name === key || name === `metrics.${key}`)
+  const key = (parameter ?? metric)?.key
+  if (key === undefined) {
     const known = [...metrics, ...parameters].slice(0, 30).map((column) => column.key)
-    throw new CliFault('usage', `these runs have no column ${key}`, { hint: `columns: ${known.join(', ')}` })
+    throw new CliFault('usage', `these runs have no column ${name}`, { hint: `columns: ${known.join(', ')}` })
   }
   const read = (run: ExperimentView) => {
     const cells = metric === undefined ? run.parameters : run.metrics

@@ -4,9 +4,8 @@ import {
   experimentsQuerySchema,
   runAnnotationsSchema,
 } from '@celeriac/contracts'
-import type { Store } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import { annotateRun, listExperiments, readAnnotations } from '@celeriac/workflows'
+import { annotateRun, listExperiments, readAnnotations, type SubmissionDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { runParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
@@ -19,7 +18,7 @@ const annotations = {
   errors: ['NOT_FOUND_RUN'],
 } as const
 
-export const experimentRoutes: readonly Route<{ readonly store: Store }>[] = [
+export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'algorithms'>>[] = [
   defineRoute({
     method: 'get',
     path: '/api/v1/experiments',
@@ -30,7 +29,7 @@ export const experimentRoutes: readonly Route<{ readonly store: Store }>[] = [
     query: experimentsQuerySchema,
     answers: { 200: { description: 'A page of runs, and its columns', schema: experimentPageSchema } },
     errors: [],
-    handle: async ({ query }, { store }) => ({ status: 200, body: await listExperiments(query, store) }),
+    handle: async ({ query }, deps) => ({ status: 200, body: await listExperiments(query, deps) }),
   }),
   defineRoute({
     ...annotations,

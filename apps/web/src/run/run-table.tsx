@@ -59,7 +59,7 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
           ),
           ...wide({
             title: t('column.operators'),
-            width: '190px',
+            width: '150px',
             cell: ({ operator_counts: counts }) => counts !== undefined && <StateCounts counts={counts} />,
           }),
           ...wide({ title: t('common:column.by'), cell: (run) => <Origin run={run} /> }),
@@ -126,7 +126,12 @@ function RunName({ run, isInList }: { readonly run: RunSummaryView; readonly isI
 
 function Origin({ run: { submitted_by: by, parent } }: { readonly run: RunSummaryView }) {
   const { t } = useTranslation('runs')
-  if (parent === undefined) return <StartedBy by={by} />
+  if (parent === undefined)
+    return (
+      <span className={styles['by']}>
+        <StartedBy by={by} />
+      </span>
+    )
   return (
     <Link to="/runs/$run" params={{ run: parent.run_id }} search={{ operator: parent.operator_id }}>
       {t('origin.parent', { operator: parent.operator_id })}

@@ -18,9 +18,23 @@ describe('a comparison of runs', () => {
     ])
     expect(steps.map(({ key, operators }) => [key, operators.map((each) => each?.id)])).toEqual([
       ['train', ['train', 'train']],
-      ['read', ['read_1', 'read_9']],
-      ['read 2', ['read_2', undefined]],
+      ['read_1 / read_9', ['read_1', 'read_9']],
+      ['read_2', ['read_2', undefined]],
     ])
+  })
+
+  it('lines up the metrics of two runs of one DAG and a run of another', () => {
+    const run = (id: string, algorithm: string, auc: number) => [
+      operator(id, algorithm, { metrics: { auc } }),
+    ]
+    for (const algorithm of ['eval', 'own']) {
+      const steps = alignOperators([
+        run('e', 'eval', 0.7),
+        run('e', 'eval', 0.8),
+        run('score', algorithm, 0.9),
+      ])
+      expect(metricRows(steps).map(({ values }) => values)).toEqual([[0.7, 0.8, 0.9]])
+    }
   })
 
   it('marks the best measure, the lowest where less is better, and none of mere numbers', () => {

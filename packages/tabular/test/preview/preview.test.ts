@@ -63,6 +63,19 @@ test.each([
   expect(described!.numbers!.histogram).toEqual([])
 })
 
+test('the range of long ids keeps its digits', () => {
+  const rangeOf = (...cells: string[]) =>
+    describeColumns(
+      [column('id', 'integer')],
+      cells.map((cell) => [cell]),
+    )[0]?.numbers?.exact_range
+  expect(rangeOf('3544790567247868102', '-7', '3544790567247868101')).toEqual({
+    min: '-7',
+    max: '3544790567247868102',
+  })
+  expect(rangeOf('1', '9007199254740991')).toBeUndefined()
+})
+
 test('the most frequent values come first', () => {
   const [described] = describeColumns([column('x', 'string')], [['b'], ['a'], ['b']])
   expect(described!.top).toEqual([

@@ -7,6 +7,7 @@ import {
   type PlanOperator,
   type RunOutcome,
 } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import { fillKnownValues } from './values-as-run.ts'
 
 type MetricColumn = ExperimentPageView['metrics'][number]
@@ -56,7 +57,7 @@ const byImportance = (a: MetricColumn, b: MetricColumn): number =>
   metricRank(a.name) - metricRank(b.name) || placeOf(a.name) - placeOf(b.name) || a.key.localeCompare(b.key)
 
 /** All parameters of the runs, and those of their operators that the documents set differently. */
-export function collectParameters(outcomes: readonly RunOutcome[]) {
+export function collectParameters(outcomes: readonly RunOutcome[], algorithms: AlgorithmCatalog) {
   const columns = new Map<string, ParameterColumn>()
   const firstValues = new Map<string, string>()
   const note = (operator: string | null, values: JsonObject): void => {
@@ -70,15 +71,15 @@ export function collectParameters(outcomes: readonly RunOutcome[]) {
   for (const { head } of outcomes) note(null, head.context?.parameters ?? {})
   // Settings are compared as written, so a reference to a parameter of the run does not repeat its column.
   for (const operator of new Set(outcomes.flatMap(({ operators }) => operators.map((each) => each.operator))))
-    note(operator.id, settingsOf(operator))
+    note(operator.id, settingsOf(operator, algorithms))
   const varying = new Set([...columns.values()].map(({ operator }) => operator))
   const rows = outcomes.map(({ head, operators }) => {
     const settings = operators
       .filter(({ operator }) => varying.has(operator.id))
       .flatMap(({ operator }) =>
-        Object.entries(settingsOf(fillKnownValues(operator, { head, task: () => undefined }))).map(
-          ([name, value]) => [keyOf(operator.id, name), value] as const,
-        ),
+        Object.entries(
+          settingsOf(fillKnownValues(operator, { head, task: () => undefined }), algorithms),
+        ).map(([name, value]) => [keyOf(operator.id, name), value] as const),
       )
     const values = [...Object.entries(head.context?.parameters ?? {}), ...settings]
     return Object.fromEntries(values.filter(([key]) => columns.has(key)).map(([key, v]) => [key, toCell(v)]))
@@ -89,12 +90,12 @@ export function collectParameters(outcomes: readonly RunOutcome[]) {
 const rankOf = ({ operator, name }: ParameterColumn): number =>
   operator === null ? 0 : name === 'algorithm' ? 1 : 2
 
-function settingsOf({ algoName, params, task }: PlanOperator): JsonObject {
+function settingsOf({ algoName, params, task }: PlanOperator, algorithms: AlgorithmCatalog): JsonObject {
   if (task !== undefined) return { ...task.kwargs, task: task.name, args: task.args }
   // A few algorithms have a parameter that is itself named `algorithm`.
   const { algorithm: own, ...others } = params
   return {
-    algorithm: algoName.replace(/^algo_local_/, ''),
+    algorithm: algorithms.plainName(algoName),
     ...others,
     ...(own !== undefined && { 'params.algorithm': own }),
   }

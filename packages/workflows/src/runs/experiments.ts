@@ -1,6 +1,7 @@
 /** The table of experiments: runs with a column for each metric, and for each parameter that tells them apart. */
 import type { ExperimentPageView, ExperimentsQuery, ExperimentView } from '@celeriac/contracts'
 import type { RunOutcome, Store } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import { collectMetrics, collectParameters } from './experiment-columns.ts'
 import { findRuns, listedRunView } from './list-runs.ts'
 
@@ -9,12 +10,20 @@ const maxOperatorsPerPage = 20_000
 /** Small batches keep each statement short. The embedded database runs on the scheduler's event loop. */
 const batchSize = 100
 
+interface ExperimentDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+}
+
 interface Experiment {
   readonly view: Omit<ExperimentView, 'metrics' | 'parameters'>
   readonly outcome: RunOutcome
 }
 
-export async function listExperiments(query: ExperimentsQuery, store: Store): Promise<ExperimentPageView> {
+export async function listExperiments(
+  query: ExperimentsQuery,
+  { store, algorithms }: ExperimentDeps,
+): Promise<ExperimentPageView> {
   const experiments: Experiment[] = []
   let cursor = query.cursor
   let operators = 0
@@ -26,7 +35,7 @@ export async function listExperiments(query: ExperimentsQuery, store: Store): Pr
     cursor = batch.cursor ?? undefined
   } while (cursor !== undefined && experiments.length < query.limit && operators < maxOperatorsPerPage)
   const outcomes = experiments.map(({ outcome }) => outcome)
-  const [metrics, parameters] = [collectMetrics(outcomes), collectParameters(outcomes)]
+  const [metrics, parameters] = [collectMetrics(outcomes), collectParameters(outcomes, algorithms)]
   return {
     metrics: metrics.columns,
     parameters: parameters.columns,

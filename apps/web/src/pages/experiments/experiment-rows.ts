@@ -35,18 +35,30 @@ export const listColumns = ({ metrics, parameters }: ExperimentPageView): ValueC
 export const readCell = (run: ExperimentView, { kind, key }: ValueColumn): Cell =>
   Object.hasOwn(run[kind], key) ? run[kind][key] : undefined
 
-/** The metrics of quality and the differing parameters that most runs have. */
+/** The scores that most runs have, and the parameters that vary most among the runs of one DAG. */
 export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readonly ExperimentView[]) {
-  const choose = (candidates: readonly ValueColumn[], most: number): ValueColumn[] =>
+  const runsWith = (column: ValueColumn) => runs.filter((run) => readCell(run, column) !== undefined)
+  const coverage = (column: ValueColumn): number => runsWith(column).length
+  function variety(column: ValueColumn): number {
+    if (column.name === 'algorithm') return Infinity
+    const having = runsWith(column)
+    const values = new Set(having.map((run) => `${run.dag_id} ${String(readCell(run, column))}`))
+    return values.size - new Set(having.map((run) => run.dag_id)).size
+  }
+  const choose = (candidates: readonly ValueColumn[], weigh: typeof coverage): ValueColumn[] =>
     candidates
-      .map((column) => ({ column, count: runs.filter((run) => readCell(run, column) !== undefined).length }))
-      .toSorted((a, b) => b.count - a.count)
-      .slice(0, most)
+      .map((column) => ({ column, weight: weigh(column) }))
+      .filter(({ weight }) => weight > 0)
+      .toSorted((a, b) => b.weight - a.weight)
+      .slice(0, 3)
       .map(({ column }) => column)
   const metrics = columns.filter(({ kind }) => kind === 'metrics')
-  const telling = metrics.filter(({ isTelling }) => isTelling)
+  const scores = metrics.filter(({ isTelling }) => isTelling)
   const parameters = columns.filter(({ kind, isTelling }) => kind === 'parameters' && isTelling)
-  const chosen = new Set([...choose(telling.length > 0 ? telling : metrics, 4), ...choose(parameters, 3)])
+  const chosen = new Set([
+    ...choose(scores.length > 0 ? scores : metrics, coverage),
+    ...choose(parameters, variety),
+  ])
   return columns.filter((column) => chosen.has(column))
 }
 
@@ -83,8 +95,9 @@ export function searchRuns(runs: readonly ExperimentView[], columns: readonly Va
   const tests = terms.map((term): ((run: ExperimentView) => boolean) => {
     const [, name, sign = '', text = ''] = /^(.+?)([<>!]?=|[<>])(.*)$/.exec(term) ?? []
     if (name === undefined) return (run) => term === '' || textOf(run).includes(term.toLowerCase())
-    const named = columns.filter(({ id, key }) => id === name || key === name)
-    const meant = named.length > 0 ? named : columns.filter((column) => column.name === name)
+    // Parameters come last, and take precedence over a metric of the same name.
+    const named = columns.findLast(({ id, key }) => id === name || key === name)
+    const meant = named === undefined ? columns.filter((column) => column.name === name) : [named]
     if (meant.length === 0) unknown.push(name)
     const wanted = Number.isNaN(Number(text)) ? text : Number(text)
     const holds = (cell: Cell): boolean =>

@@ -1,7 +1,7 @@
 import type { ExperimentView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
-import { Pencil, Star } from 'lucide-react'
-import { useState } from 'react'
+import { Star, Tags } from 'lucide-react'
+import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
 import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
@@ -34,6 +34,11 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
   const nameOf = (run: ExperimentView): string => `${run.dag_name}, ${instant(run.created_at)}`
   const valueColumn = (column: ValueColumn): Column<ExperimentView> => {
     const best = findBest(runs, column)
+    // Scores get the same number of decimals, so that they line up.
+    const formatMetric = (value: number): string =>
+      column.better !== null && (value === 0 || (Math.abs(value) >= 0.01 && Math.abs(value) <= 1))
+        ? value.toFixed(4)
+        : number(value)
     return {
       title: (
         <span className={styles['heading']} data-kind={column.kind} title={column.id}>
@@ -49,12 +54,20 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
         return (
           <span className={styles[column.kind]} data-best={cell === best || undefined} title={String(cell)}>
             {cell === best && <Star size={12} role="img" aria-label={t('best')} />}
-            {isMetric ? formatMetric(cell, number) : String(cell)}
+            {isMetric ? formatMetric(cell) : String(cell)}
           </span>
         )
       },
     }
   }
+  const editButton = (run: ExperimentView): ReactNode => (
+    <IconButton
+      icon={Tags}
+      label={t('edit', { name: nameOf(run) })}
+      whyNot={whyNot}
+      onPress={() => setEdited(run.id)}
+    />
+  )
   const model: Column<ExperimentView> = {
     title: t('column.model'),
     sortKey: 'model',
@@ -69,26 +82,13 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
         keyOf={runKeyOf}
         selection={{ ...selection, nameOf }}
         columns={[
-          { title: t('runs:column.run'), sortKey: 'run', cell: (run) => <RunName run={run} /> },
+          {
+            title: t('runs:column.run'),
+            sortKey: 'run',
+            cell: (run) => <RunCell run={run} editButton={editButton(run)} />,
+          },
           ...columns.map(valueColumn),
           ...(runs.some(({ models }) => models.length > 0) ? [model] : []),
-          {
-            title: t('column.notes'),
-            cell: (run) => (
-              <div className={styles['notes']}>
-                <div>
-                  <TagLinks tags={run.tags} />
-                  {run.note !== null && <p title={run.note}>{run.note}</p>}
-                </div>
-                <IconButton
-                  icon={Pencil}
-                  label={t('edit', { name: nameOf(run) })}
-                  whyNot={whyNot}
-                  onPress={() => setEdited(run.id)}
-                />
-              </div>
-            ),
-          },
           {
             title: t('common:column.created'),
             sortKey: 'created',
@@ -107,20 +107,30 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
   )
 }
 
-/** Scores get the same number of decimals, so that they line up in their column. */
-const formatMetric = (value: number, number: (value: number) => string): string =>
-  Math.abs(value) >= 0.01 && Math.abs(value) < 1 ? value.toFixed(4) : number(value)
+interface RunCellProps {
+  readonly run: ExperimentView
+  readonly editButton: ReactNode
+}
 
-function RunName({ run }: { readonly run: ExperimentView }) {
+function RunCell({ run, editButton }: RunCellProps) {
   return (
-    <div className={styles['run']}>
-      <State state={run.state} isShort />
-      <Link to="/runs/$run" params={{ run: run.id }} title={`${run.dag_name}\n${run.id}`}>
-        {run.dag_name}
-      </Link>
-      <small>v{run.dag_version}</small>
-      <RunMarks run={run} />
-    </div>
+    <>
+      <div className={styles['run']}>
+        <State state={run.state} isShort />
+        <Link to="/runs/$run" params={{ run: run.id }} title={`${run.dag_name}\n${run.id}`}>
+          {run.dag_name}
+        </Link>
+        <small>v{run.dag_version}</small>
+        <RunMarks run={run} />
+        {editButton}
+      </div>
+      {(run.tags !== undefined || run.note !== null) && (
+        <div className={styles['notes']}>
+          <TagLinks tags={run.tags} />
+          {run.note !== null && <p title={run.note}>{run.note}</p>}
+        </div>
+      )}
+    </>
   )
 }
 

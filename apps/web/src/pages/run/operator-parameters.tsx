@@ -38,11 +38,6 @@ export function OperatorParameters({ run, operator, document, manifest }: Operat
             columns={[
               { title: t('column.name'), width: '34%', cell: ({ name }) => <code>{name}</code> },
               { title: t('parameters.value'), cell: (parameter) => <Value {...parameter} /> },
-              {
-                title: '',
-                width: '76px',
-                cell: ({ isDefault }) => (isDefault ? <small>{t('parameters.default')}</small> : ''),
-              },
             ]}
           />
         )}
@@ -58,6 +53,7 @@ function Value({ value, mapping, isDefault, template, isUnresolved }: Parameter)
       <span className={`${styles['value']} ${mapping !== null ? styles['old'] : isDefault ? 'muted' : ''}`}>
         {valueText(value)}
       </span>
+      {isDefault && <small className="muted"> ({t('parameters.default')})</small>}
       {mapping !== null && <Mapped mapping={mapping} />}
       {template !== undefined && (
         <span className={styles['sub']}>{t('parameters.from', { template: valueText(template) })}</span>

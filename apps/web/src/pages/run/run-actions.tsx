@@ -1,5 +1,5 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { Ban, Play, RotateCw, SlidersHorizontal, StepForward, Wrench } from 'lucide-react'
+import { Ban, Ellipsis, Play, RotateCw, SlidersHorizontal, StepForward, Wrench } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
@@ -11,6 +11,7 @@ import { useCancelRun, useRerun } from '../../run/run-commands.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
+import { MenuButton } from '../../ui/menu.tsx'
 import { NewRunDialog } from './new-run-dialog.tsx'
 import type { Scope } from './new-run-plan.ts'
 import { useNewerVersion } from './newer-version.ts'
@@ -61,63 +62,74 @@ function EndedRunActions({ run }: { readonly run: RunView }) {
   const [scope, setScope] = useState<Scope | null>(null)
   // Until the newest version is known, a button could rerun an old one without saying so.
   if (newer === undefined) return null
-  const hasFailed = run.state !== 'succeeded'
   const ofVersion = (action: string): string =>
     newer === null ? action : t('act.ofVersion', { action, version: run.dag_version })
-  const failed = findFirstFailure(run)
+  const same = {
+    dag: run.dag_id,
+    version: run.dag_version,
+    values: run.context?.parameters,
+    isDraft: run.is_draft,
+  }
+  const continuing = { label: t('part.rest'), icon: StepForward, act: () => setScope({ kind: 'rest' }) }
+  const retrying = {
+    label: ofVersion(t('act.fromFailed')),
+    icon: RotateCw,
+    act: () => rerun.mutate({ id: run.id, from: 'failed' }),
+  }
+  const restarts = [
+    { label: t('part.all'), icon: SlidersHorizontal, act: () => setScope({ kind: 'all' }) },
+    { label: ofVersion(t('act.anew')), icon: Play, act: () => anew.start(same) },
+  ]
+  const hasFailed = run.state !== 'succeeded'
+  const buttons = !hasFailed ? restarts : [newer === null ? retrying : continuing]
+  const others = !hasFailed ? [] : [...(newer === null ? [] : [retrying]), ...restarts]
+  const isBusy = rerun.isPending || anew.isPending
   return (
     <>
       <Fault error={rerun.error ?? anew.error} />
       {anew.dialog}
       {scope !== null && <NewRunDialog {...{ run, scope, newer }} onClose={() => setScope(null)} />}
-      {hasFailed && newer !== null && (
-        <Button icon={StepForward} look="main" whyNot={whyNot} onPress={() => setScope({ kind: 'rest' })}>
-          {t('part.rest')}
-        </Button>
-      )}
-      {hasFailed && (
+      {buttons.map(({ label, icon, act }) => (
         <Button
-          icon={RotateCw}
-          look={newer === null ? 'main' : 'plain'}
-          whyNot={whyNot}
-          isDisabled={rerun.isPending}
-          onPress={() => rerun.mutate({ id: run.id, from: 'failed' })}
+          key={label}
+          {...{ icon, whyNot }}
+          look={hasFailed ? 'main' : 'plain'}
+          isDisabled={isBusy}
+          onPress={act}
         >
-          {ofVersion(t('act.fromFailed'))}
+          {label}
         </Button>
+      ))}
+      {hasFailed && <FixLink run={run} />}
+      {others.length > 0 && (
+        <MenuButton
+          icon={Ellipsis}
+          label={whyNot === null ? t('act.more') : `${t('act.more')}: ${whyNot}`}
+          items={others.map(({ label, act }) => ({
+            id: label,
+            label,
+            act,
+            isDisabled: whyNot !== null || isBusy,
+          }))}
+        />
       )}
-      {failed !== undefined && (
-        <LinkButton
-          to="/dags/$dag"
-          params={{ dag: run.dag_name }}
-          search={{
-            operator: failed.id.replace(/\.when$/, ''),
-            run: run.id,
-            ...(run.is_draft === true && { version: String(run.dag_version) }),
-          }}
-          icon={Wrench}
-        >
-          {t('act.fix')}
-        </LinkButton>
-      )}
-      <Button icon={SlidersHorizontal} whyNot={whyNot} onPress={() => setScope({ kind: 'all' })}>
-        {t('part.all')}
-      </Button>
-      <Button
-        icon={Play}
-        whyNot={whyNot}
-        isDisabled={anew.isPending}
-        onPress={() =>
-          anew.start({
-            dag: run.dag_id,
-            version: run.dag_version,
-            values: run.context?.parameters,
-            isDraft: run.is_draft,
-          })
-        }
-      >
-        {ofVersion(t('act.anew'))}
-      </Button>
     </>
+  )
+}
+
+function FixLink({ run }: { readonly run: RunView }) {
+  const { t } = useTranslation('runs')
+  const failed = findFirstFailure(run)
+  if (failed === undefined) return null
+  const search = {
+    operator: failed.id.replace(/\.when$/, ''),
+    run: run.id,
+    // The DAG of a trial run may have no newest version to open.
+    version: run.is_draft === true ? String(run.dag_version) : undefined,
+  }
+  return (
+    <LinkButton to="/dags/$dag" params={{ dag: run.dag_name }} search={search} icon={Wrench}>
+      {t('act.fix')}
+    </LinkButton>
   )
 }

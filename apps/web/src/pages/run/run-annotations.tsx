@@ -6,7 +6,7 @@ import { useRead } from '../../api/queries.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
 import { TagLinks } from '../../run/annotations/tag-links.tsx'
-import { IconButton } from '../../ui/button.tsx'
+import { Button } from '../../ui/button.tsx'
 import styles from './run.module.css'
 
 export function RunAnnotations({ runId }: { readonly runId: string }) {
@@ -17,7 +17,9 @@ export function RunAnnotations({ runId }: { readonly runId: string }) {
   const note = data?.note?.text
   return (
     <span className={styles['annotations']}>
-      <IconButton icon={Tags} label={t('annotate.edit')} whyNot={whyNot} onPress={() => setEditing(true)} />
+      <Button icon={Tags} look="quiet" whyNot={whyNot} onPress={() => setEditing(true)}>
+        {t('annotate.title')}
+      </Button>
       <TagLinks tags={data?.tags} to="/experiments" />
       {note !== undefined && (
         <span className={styles['note']} title={note}>
