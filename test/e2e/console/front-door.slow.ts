@@ -132,6 +132,8 @@ test('a deep link leads through single sign-on to its page, and the console work
 
   await page.goto(`${publicUrl}/admin?tab=users`)
   await page.getByRole('row', { name: /ann.*Single sign-on/ }).waitFor()
+  await page.getByText('Sign-in with a password is switched off').waitFor()
+  expect(await page.getByRole('button', { name: 'New user' }).count()).toBe(0)
   expect(await findings()).toEqual([])
   await page.getByRole('button', { name: 'Account of ann' }).click()
   await Promise.all([
