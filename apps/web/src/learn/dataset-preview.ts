@@ -29,7 +29,12 @@ export function profileOf(column: PreviewColumn): ColumnProfile {
     dtype: type,
     nulls,
     distinct,
-    ...(numbers !== null && { min: numbers.min, max: numbers.max, mean: numbers.mean }),
+    ...(numbers !== null && {
+      min: numbers.min,
+      max: numbers.max,
+      mean: numbers.mean,
+      ...numbers.exact_range,
+    }),
     ...(first !== undefined && last !== undefined && !isCode(column)
       ? { histogram: { min: first.from, max: last.to, counts: bins.map(({ count }) => count) } }
       : { top: top.map(({ value, count }) => [value, count] as const) }),

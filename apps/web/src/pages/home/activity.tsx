@@ -15,7 +15,7 @@ const maxRows = 6
 
 type Schedules = LoadedProps<Page<ScheduleView>>['from']
 
-/** What runs now, what is due next, and what has just ended. */
+/** What runs now, what is due next, and the newest runs that have ended. */
 export function Activity({ schedules }: { readonly schedules: Schedules }) {
   return (
     <div className={styles['columns']}>
@@ -54,7 +54,7 @@ function Runs({ part, states }: RunsProps) {
                     {run.dag_name}
                   </Link>
                   <span>
-                    {!isOpen && <When at={run.finished_at} />}
+                    {!isOpen && <When at={run.created_at} />}
                     {isOpen &&
                       (run.started_at === null ? t('open.queued') : <Took from={run.started_at} to={null} />)}
                   </span>

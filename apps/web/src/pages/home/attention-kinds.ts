@@ -45,7 +45,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   queue_without_consumer: {
     icon: Layers,
     tone: 'bad',
-    next: ({ subject }) => ({ to: '/queues', search: { search: subject ?? undefined } }),
+    next: ({ subject }) => ({ to: '/queues', search: { queue: subject ?? undefined } }),
   },
   parked_messages: { icon: Inbox, tone: 'warn', next: () => ({ to: '/queues', search: { tab: 'parked' } }) },
   failed_runs: {

@@ -1,5 +1,5 @@
 import type { ModelView } from '@celeriac/contracts/http'
-import { compareSignatures, type SignatureChange } from '@celeriac/core'
+import { compareSignatures, isMoreBetter, type SignatureChange } from '@celeriac/core'
 import { useQuery } from '@tanstack/react-query'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
@@ -12,9 +12,6 @@ import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
-
-const lowerIsBetter = new Set(['log_loss', 'mae', 'rmse', 'mape', 'inertia'])
-const maxMetrics = 6
 
 export interface Move {
   readonly name: string
@@ -103,15 +100,15 @@ function MetricsDiff({ before, after }: Pair) {
   const [old, next] = [new Map(measuresOf(before.metrics)), new Map(measuresOf(after.metrics))]
   const all = measuresOf({ ...before.metrics, ...after.metrics }).map(([name]) => name)
   const known = all.filter(isKnownMeasure)
-  const names = (known.length > 0 ? known : all).slice(0, maxMetrics)
+  const names = known.length > 0 ? known : all
   const show = (value: number | undefined): string => (value === undefined ? '–' : number(value))
   const change = (name: string) => {
     const difference = (next.get(name) ?? Number.NaN) - (old.get(name) ?? Number.NaN)
     if (Number.isNaN(difference)) return '–'
     if (difference === 0) return t('diff.equal')
     const amount = `${difference > 0 ? '+' : ''}${number(difference, 2)}`
-    if (!isKnownMeasure(name)) return amount
-    const isBetter = difference < 0 === lowerIsBetter.has(name)
+    if (isMoreBetter(name) === null) return amount
+    const isBetter = difference > 0 === isMoreBetter(name)
     return (
       <Tag tone={isBetter ? 'good' : 'bad'}>{t(isBetter ? 'diff.better' : 'diff.worse', { amount })}</Tag>
     )
@@ -135,7 +132,6 @@ function MetricsDiff({ before, after }: Pair) {
           { title: t('diff.change'), cell: change, align: 'end' },
         ]}
       />
-      {names.length < known.length && <p className="hint">{t('diff.moreMetrics')}</p>}
       {old.size > 0 && next.size > 0 && oldData !== newData && <p className="hint">{t('diff.otherData')}</p>}
     </>
   )

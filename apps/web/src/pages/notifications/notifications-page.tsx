@@ -16,7 +16,7 @@ import { Tabs } from '../../ui/tabs.tsx'
 import { Deliveries } from './deliveries.tsx'
 import styles from './notifications.module.css'
 
-const example = `CELERIAC_NOTIFY_TARGETS='{"on-call": {"kind": "webhook", "url": "https://alerts.example.org/hook", "on": ["failure"]}}'`
+const example = `CELERIAC_NOTIFY_TARGETS='{"on-call": {"kind": "webhook", "url": "https://alerts.example.org/hook", "secret": "whsec_…", "on": ["failure"]}}'`
 
 export function NotificationsPage() {
   const { t } = useTranslation(['operations', 'common'])

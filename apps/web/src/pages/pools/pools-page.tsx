@@ -44,13 +44,17 @@ export function PoolsPage() {
         </>
       ),
     },
-    { title: t('pools.usage'), cell: (pool) => <Usage pool={pool} />, width: '30%', isOptional: true },
+    { title: t('pools.usage'), cell: (pool) => <Usage pool={pool} />, width: '22%', isOptional: true },
     figure(t('pools.running'), (pool) => (pools.data?.in_use ? number(total(pool, 'running')) : '–'), false),
     figure(t('pools.waiting'), (pool) => (pools.data?.in_use ? number(total(pool, 'waiting')) : '–'), false),
     figure(t('pools.weight'), ({ weight }) => number(weight)),
     figure(t('pools.minShare'), ({ min_share: slots }) => number(slots)),
     figure(t('pools.limit'), ({ max_running: limit }) => (limit === null ? t('common:none') : number(limit))),
-    { title: t('pools.mode'), cell: ({ mode }) => t(`pools.${mode}`), isOptional: true },
+    {
+      title: t('pools.mode'),
+      cell: ({ mode }) => <span className={styles['mode']}>{t(`pools.${mode}`)}</span>,
+      isOptional: true,
+    },
     {
       title: <span className="unseen">{t('common:column.actions')}</span>,
       width: '1%',
