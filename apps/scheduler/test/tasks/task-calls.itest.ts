@@ -1,7 +1,7 @@
 import { createMessageCodec, encodeTaskCall, newCall } from '@celeriac/celery'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { tokenOf } from '../api/a-token.ts'
-import { startApi, type Harness } from '../api/api-harness.ts'
+import { chainDocument, startApi, type Harness } from '../api/api-harness.ts'
 
 let api: Harness
 const codec = await createMessageCodec()
@@ -313,4 +313,18 @@ test('a chord that begins a workflow is found from its body, and a list says if 
   ])
   expect((await get('task-calls?search=MEMB')).is_sampled).toBe(true)
   expect((await get('task-calls?search=MEMB&state=failed')).is_sampled).toBe(false)
+})
+
+test("the call of an operator's attempt names its run and operator", async () => {
+  const document = { type: 'text/yaml', body: chainDocument(['load', 'report'], 'nightly') }
+  const { id } = (await api.call('POST', '/api/v1/runs', document)).body
+  await api.engine.apply(id, { type: 'run_created' })
+  await api.engine.succeed(id, 0)
+  const { attemptId } = (await api.store.findRunOutline(id)).tasks[1]
+  await record(failure(attemptId, 'report', { rootId: id }))
+  expect((await get(`task-calls/${attemptId}`)).run).toEqual({
+    id,
+    dag_name: 'nightly',
+    operator_id: 'report',
+  })
 })

@@ -89,9 +89,7 @@ function LiveList({ label, filter, empty }: CallListProps) {
       <Fault error={older.error} />
       {calls.hasOlder && (
         <Row>
-          <Button isPending={older.isFetching} onPress={calls.showOlder}>
-            {t(older.isFetching ? 'common:loading' : 'list.older')}
-          </Button>
+          <Button onPress={calls.showOlder}>{t(older.isFetching ? 'common:loading' : 'list.older')}</Button>
         </Row>
       )}
       {change !== null && (

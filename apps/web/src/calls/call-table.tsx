@@ -43,7 +43,7 @@ function Outcome({ call }: { readonly call: Call }) {
   const due = call.state === 'waiting' && eta !== null ? t('list.due', { time: short(eta) }) : null
   const text = error ? `${error.type}: ${error.message}` : reason ? reasonText(reason) : (result ?? due)
   return (
-    <span title={text ?? undefined} className={error === null ? 'muted' : styles['error']}>
+    <span title={text ?? undefined} className={styles['result']} data-error={error !== null || undefined}>
       {call.retried_as !== null && <Tag>{t('list.retried')}</Tag>}
       {call.attempt > 0 && <Tag tone="warn">{t('list.attempt', { number: call.attempt + 1 })}</Tag>}
       {text}
@@ -69,18 +69,21 @@ export function CallTable({ label, calls, filter, selection }: CallTableProps) {
       isCut: true,
       cell: (call) => (
         <>
-          <CallLink call={call} /> <code className="muted">{joinArguments(call)}</code>
+          <CallLink call={call} />{' '}
+          <code className={styles['arguments']} title={joinArguments(call)}>
+            {joinArguments(call)}
+          </code>
           <div className={styles['onPhone']}>
             <Outcome call={call} />
           </div>
         </>
       ),
     },
-    { ...secondary, title: t('field.outcome'), width: '26%', cell: (call) => <Outcome call={call} /> },
+    { ...secondary, title: t('field.outcome'), width: '25%', cell: (call) => <Outcome call={call} /> },
     !filter.queue && {
       ...secondary,
       title: t('field.queue'),
-      width: '9%',
+      width: '8%',
       cell: ({ queue }) => queue ?? '–',
     },
     !filter.worker && {

@@ -82,7 +82,7 @@ function CallTaskDialog({ like, onClose }: CallTaskDialogProps) {
     <Dialog
       title={t('send.title')}
       onClose={onClose}
-      confirm={{ children: t('send.confirm'), isPending: send.isPending || send.isSuccess, onPress: submit }}
+      confirm={{ children: t('send.confirm'), isDisabled: send.isPending || send.isSuccess, onPress: submit }}
     >
       <Stack>
         <SuggestField

@@ -19,6 +19,7 @@ export interface ChangeCallsProps {
   readonly onClose: (hasChanged: boolean) => void
 }
 
+const doubleClickMs = 400
 const noOptions: ChangeOptions = { fromRepr: false, detach: false, queue: '', terminate: false }
 
 /** Counts and checks the calls with a dry run, asks, and then reports what happened to them. */
@@ -63,18 +64,18 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
 
   const title = t(`${action}.title`)
   if (!work.isIdle) {
-    const stop = (): void => void (isStopped.current = true)
-    const close = (): void => onClose(true)
+    const leave = (): void => {
+      // The second click of a double click on the confirm button lands here.
+      if (Date.now() - work.submittedAt < doubleClickMs) return
+      if (work.isPending) isStopped.current = true
+      else onClose(true)
+    }
     const isCutShort = work.isError || (work.data === 'stopped' && done.length < matched)
     return (
       <Dialog
         title={title}
-        onClose={work.isPending ? stop : close}
-        actions={
-          <Button onPress={work.isPending ? stop : close}>
-            {t(work.isPending ? 'change.stop' : 'change.done')}
-          </Button>
-        }
+        onClose={leave}
+        actions={<Button onPress={leave}>{t(work.isPending ? 'change.stop' : 'change.done')}</Button>}
       >
         <Stack>
           {work.isPending && <Progress label={title} share={Math.min(1, done.length / matched)} />}

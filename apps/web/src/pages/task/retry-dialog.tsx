@@ -91,8 +91,7 @@ export function RetryDialog({ call, onClose }: RetryDialogProps) {
       onClose={onClose}
       confirm={{
         children: t('retry.one'),
-        isDisabled: !isPossible || (mustDetach && !detach),
-        isPending: retry.isPending || retry.isSuccess,
+        isDisabled: !isPossible || (mustDetach && !detach) || retry.isPending || retry.isSuccess,
         onPress: submit,
       }}
     >

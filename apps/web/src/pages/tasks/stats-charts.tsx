@@ -20,6 +20,9 @@ import { toLocalText } from './zoned-time.ts'
 const chartedTasks = 5
 const symbols = ['circle', 'triangle', 'rect', 'diamond', 'roundRect']
 
+const readColour = (name: string): string =>
+  getComputedStyle(document.documentElement).getPropertyValue(name).trim()
+
 export interface StatsChartsProps {
   /** One item for each task, over the whole period. */
   readonly totals: TaskStatsView
@@ -40,7 +43,15 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
       axis = {},
     ): EChartsCoreOption => ({
       grid: { left: 8, right: 14, top: 14, bottom: 36, containLabel: true },
-      legend: { bottom: 0, type: 'scroll' },
+      legend: {
+        bottom: 0,
+        type: 'scroll',
+        itemWidth: 14,
+        itemHeight: 10,
+        pageIconColor: readColour('--text'),
+        pageIconInactiveColor: readColour('--line'),
+        pageTextStyle: { color: readColour('--muted') },
+      },
       tooltip: {
         renderMode: 'richText',
         confine: true,
@@ -63,7 +74,7 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
       type: 'bar',
       stack: 'calls',
       name,
-      color: getComputedStyle(document.documentElement).getPropertyValue(colour).trim(),
+      color: readColour(colour),
       data: slots.map((items) => sumOf(items, count)),
     })
     const line = (

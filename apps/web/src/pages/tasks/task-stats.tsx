@@ -71,7 +71,7 @@ export function TaskStats({ filter }: { readonly filter: CallFilter }) {
               <span className="muted">
                 {t('stats.period', { since: instant(since), until: instant(until) })}
               </span>
-              <Button icon={RefreshCw} isPending={totals.isFetching} onPress={() => void totals.refetch()}>
+              <Button icon={RefreshCw} onPress={() => void totals.refetch({ cancelRefetch: false })}>
                 {t(totals.isFetching ? 'stats.refreshing' : 'stats.refresh')}
               </Button>
             </div>
