@@ -18,6 +18,7 @@ export interface Standalone {
 export async function withStandalone<T>(
   work: (platform: Standalone) => Promise<T>,
   command: string = join(import.meta.dirname, '../../../apps/cli/bin/celeriac.mjs'),
+  env: Readonly<Record<string, string>> = {},
 ): Promise<T> {
   const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
   const token = randomUUID()
@@ -30,6 +31,7 @@ export async function withStandalone<T>(
         CELERIAC_DATA_DIR: directory,
         CELERIAC_API_TOKEN: token,
         CELERIAC_LOG_LEVEL: 'warn',
+        ...env,
       },
       stdio: ['ignore', 'pipe', 'inherit'],
     },
