@@ -1,6 +1,7 @@
 /** The routes of queues, workers and parked messages, on real brokers and with real Python workers. */
 import type { Client } from '@celeriac/client'
 import { queueListSchema, workerDetailsSchema, workerListSchema } from '@celeriac/contracts/http'
+import { encodeWorkerEvent } from '@celeriac/contracts/messages'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { startMixedFleet, type MixedFleet } from '../support/mixed-fleet.ts'
 
@@ -173,6 +174,16 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
     expect(await api.replayParkedMessages({ all: true })).toMatchObject({ replayed: 2, unseen: 0 })
     expect(await countMessages('back')).toBe(2)
     await expect.poll(async () => (await api.listParkedMessages()).total).toBe(0)
+  })
+
+  test('a worker that sends heartbeats but ignores remote control is reported so', async () => {
+    const event = { type: 'worker-heartbeat', hostname: 'deaf@test', timestamp: 0, freq: 600 } as const
+    const heartbeat = encodeWorkerEvent(fleet.platform.topology.eventExchange, event, Date.now())
+    await expect
+      .poll(async () => (await fleet.broker.publish([heartbeat]), findWorker('deaf@test')))
+      .toBeDefined()
+    expect(await inspect('deaf@test')).toMatchObject({ state: 'not_answering', active: null, stats: null })
+    expect(await command('deaf@test', { method: 'enable_events' })).toMatchObject({ outcome: 'no_answer' })
   })
 
   test('a worker without heartbeats is found by asking', async () => {

@@ -62,6 +62,7 @@ export const parkedReplaySchema = named(
     ),
     replayed: z.number().int(),
     unseen: z.number().int().describe('Parked messages that this request did not look at.'),
+    complete: z.boolean().describe('False if the messages of one broker could not be read.'),
   }),
 )
 export type ParkedReplayView = z.output<typeof parkedReplaySchema>

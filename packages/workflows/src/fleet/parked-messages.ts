@@ -40,6 +40,7 @@ export async function listParked(limit: number, reader: Reader, fleet: Fleet): P
 export async function replayParked({ ids }: ReplayParkedBody, fleet: Fleet): Promise<ParkedReplayView> {
   const items: ReplayedMessage[] = []
   let unseen = 0
+  let complete = fleet.reachableSites.length === fleet.sites.length
   for (const { parked } of fleet.reachableSites) {
     try {
       await parked.hold(maxParkedAtOnce, async (held, total) => {
@@ -51,13 +52,14 @@ export async function replayParked({ ids }: ReplayParkedBody, fleet: Fleet): Pro
     } catch (error) {
       // Messages that were sent back must reach the answer and the audit log.
       if (items.length === 0) throw error
+      complete = false
     }
   }
-  if (items.length === 0 && fleet.reachableSites.length < fleet.sites.length)
+  if (items.length === 0 && !complete)
     throw new AppError('BROKER_UNAVAILABLE', 'a broker is unreachable; nothing was replayed')
   const found = new Set(items.map(({ id }) => id))
   for (const id of new Set(ids)) if (!found.has(id)) items.push({ id, queue: '', outcome: 'not_found' })
-  return { items, replayed: countReplayed(items), unseen }
+  return { items, replayed: countReplayed(items), unseen, complete }
 }
 
 const countReplayed = (messages: readonly ReplayedMessage[]): number =>

@@ -41,6 +41,6 @@ export const fleetExamples = {
   PurgedQueue: queue,
   ParkedList: { items: [], total: 0, complete: true },
   ReplayParkedBody: { ids: [parked.id] },
-  ParkedReplay: { items: [{ ...parked, outcome: 'replayed' }], replayed: 1, unseen: 0 },
+  ParkedReplay: { items: [{ ...parked, outcome: 'replayed' }], replayed: 1, unseen: 0, complete: true },
   PartitionList: { count: 1, items: [{ partition: 0, owner: 'scheduler-host-7-4be1d0', open_runs: 2 }] },
 }

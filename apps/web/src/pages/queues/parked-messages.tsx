@@ -163,6 +163,7 @@ function useColumns(
   return [
     {
       title: t('parked.message'),
+      width: '38%',
       cell: ({ type, recorded, attempt_id: task, run_id: run, copies, args, kwargs }) => {
         const name = type ?? t('parked.unknownType')
         return (

@@ -106,32 +106,34 @@ function useColumns(
   const { number } = useFormats()
   const whyNot = useWhyNot('admin')
   const kindOf = (queue: QueueView) => brokers.find(({ broker }) => broker === queue.broker)?.kind ?? 'memory'
-  const explainWarning = (queue: QueueView) => {
-    if (queue.warning === null) return null
-    const warning =
-      queue.warning === 'no_consumer' && kindOf(queue) === 'redis' ? 'unknown_consumer' : queue.warning
-    return (
-      <>
-        <Tag tone={warning === 'missing' ? 'warn' : 'bad'}>{t(`warning.${warning}`)}</Tag>
-        <Small>
-          {t(`advice.${queue.use === 'tasks' ? 'tasks' : queue.use === 'engine' ? 'engine' : 'operators'}`, {
-            queue: queue.queue,
-          })}
-        </Small>
-      </>
+  const nameWarning = (queue: QueueView, warning: NonNullable<QueueView['warning']>): string =>
+    t(
+      warning === 'no_consumer' && kindOf(queue) === 'redis'
+        ? 'warning.unknown_consumer'
+        : `warning.${warning}`,
     )
+  const advise = (queue: QueueView): string => {
+    if (queue.use !== 'tasks') return t(queue.use === 'engine' ? 'advice.engine' : 'advice.operators')
+    return kindOf(queue) === 'memory' ? t('advice.memory') : t('advice.tasks', { queue: queue.queue })
   }
   return [
     {
       title: t('column.queue'),
       cell: (queue) => (
         <span className={styles['lines']}>
-          <span className={styles['name']}>{queue.queue}</span>
+          <span className={styles['links']}>
+            <span className={styles['name']}>{queue.queue}</span>
+            {queue.warning !== null && (
+              <Tag tone={queue.warning === 'missing' ? 'warn' : 'bad'}>
+                {nameWarning(queue, queue.warning)}
+              </Tag>
+            )}
+          </span>
           <Small>
             {t(`use.${queue.use}`)}
             {brokers.length > 1 && ` · ${t(`broker.${queue.broker}`)} (${t(`kind.${kindOf(queue)}`)})`}
           </Small>
-          {explainWarning(queue)}
+          {queue.warning !== null && <small>{advise(queue)}</small>}
         </span>
       ),
     },
@@ -143,6 +145,7 @@ function useColumns(
     },
     {
       title: t('column.consumers'),
+      isOptional: true,
       align: 'end',
       cell: (queue) => (
         <span className={styles['nowrap']}>
@@ -170,7 +173,7 @@ function useColumns(
         </span>
       ),
     },
-    { title: t('queues.usedBy'), isOptional: true, cell: (queue) => <Senders {...queue} /> },
+    { title: t('queues.usedBy'), width: '24%', isOptional: true, cell: (queue) => <Senders {...queue} /> },
     {
       title: <span className="unseen">{t('column.actions')}</span>,
       align: 'end',

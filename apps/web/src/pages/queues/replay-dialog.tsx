@@ -35,7 +35,13 @@ export function ReplayDialog({
   )
 }
 
-function ReplayReport({ items, replayed, unseen, isAll }: ParkedReplayView & { readonly isAll: boolean }) {
+function ReplayReport({
+  items,
+  replayed,
+  unseen,
+  complete,
+  isAll,
+}: ParkedReplayView & { readonly isAll: boolean }) {
   const { t } = useTranslation('fleet')
   const failures = new Map<string, { queue: string; outcome: Failure; count: number }>()
   for (const { queue, outcome } of items) {
@@ -50,6 +56,7 @@ function ReplayReport({ items, replayed, unseen, isAll }: ParkedReplayView & { r
           ? t('replay.done', { count: replayed })
           : t('replay.partly', { replayed, count: items.length })}
       </Note>
+      {!complete && <Note tone="warn">{t('replay.incomplete')}</Note>}
       {isAll && unseen > 0 && <Note tone="warn">{t('replay.unseen', { count: unseen })}</Note>}
       {failures.size > 0 && (
         <Table

@@ -46,7 +46,7 @@ export function HeldTasks({ kind, items, total }: HeldTasksProps) {
             {
               title: t('column.id'),
               isOptional: true,
-              cell: ({ id }) => <code title={id}>{id.slice(0, 8)}</code>,
+              cell: ({ id }) => <code title={id}>{id.slice(-8)}</code>,
             },
             ...times[kind],
           ]}
