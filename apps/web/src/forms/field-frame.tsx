@@ -68,6 +68,10 @@ export function FieldFrame(props: FieldFrameProps) {
       role="group"
       aria-labelledby={`${id}-label`}
       onFocus={() => editor?.session.endBurst()}
+      // Some browsers do not focus what is clicked, and each choice is a step of its own.
+      onChangeCapture={({ target }) =>
+        target.matches('select, [type=checkbox]') && editor?.session.endBurst()
+      }
     >
       <div className={styles['head']}>
         <label id={`${id}-label`} htmlFor={id}>

@@ -110,6 +110,7 @@ export function ParamField(props: ParamFieldProps) {
 }
 
 function Control({
+  name,
   spec,
   isRequired,
   datasets = [],
@@ -135,7 +136,9 @@ function Control({
         {...{ label, names }}
         value={isList(value) ? value.map(showValue) : null}
         known={columns}
-        placeholder={isAutomatic ? t('form.automaticColumns') : t('columns.choose')}
+        placeholder={
+          isAutomatic && !/^(?:exclude|drop)/.test(name) ? t('form.automaticColumns') : t('columns.choose')
+        }
         onChange={(chosen) => onChange(chosen.length === 0 && spec['default'] === null ? undefined : chosen)}
       />
     )

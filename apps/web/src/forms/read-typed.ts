@@ -73,7 +73,7 @@ function readNumber(digits: string, types: readonly string[]): Reading {
 
 export function showTyped(value: JsonValue, types: readonly string[]): string {
   if (typeof value !== 'string') return JSON.stringify(value)
-  if (!types.includes('string')) return value
+  if (!types.includes('string') || types.every((type) => type === 'string' || type === 'null')) return value
   return readTyped(value, types) === value && !/[\r\n]/.test(value) ? value : JSON.stringify(value)
 }
 
@@ -97,7 +97,7 @@ export function readItems(text: string, types: readonly string[]): Reading {
 
 export function showItems(items: readonly JsonValue[], types: readonly string[]): string {
   const show = (item: JsonValue): string =>
-    typeof item === 'string' && /^$|^["\s]|\s$|,|^null$/.test(item)
+    typeof item === 'string' && /^$|^["\s]|\s$|[,\r\n]|^null$/.test(item)
       ? JSON.stringify(item)
       : showTyped(item, types)
   return items.map(show).join(', ')

@@ -5,7 +5,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName } from '../api/algorithms.ts'
 import { isList, isObject, objectIn, textIn } from '../document/json.ts'
 import { ChoiceSelect } from './choice-inputs.tsx'
-import { FaultLines } from './field-frame.tsx'
+import type { FieldFault } from './field-frame.tsx'
 import { FormScopeContext } from './form-scope.ts'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
@@ -52,51 +52,55 @@ export function TrainerParams({ onChangeOther, ...props }: TrainerParamsProps) {
   const trainer = algorithms.get(textIn(params[showValue(schema['x-params-of'])]) ?? '')
   const isSearch = objectIn(schema['additionalProperties'])['anyOf'] !== undefined
   const titles = { values: t('search.values'), range: t('search.range') }
+  const space = objectIn(value)
+  const isGrid = isSearch && (params['method'] ?? 'grid') === 'grid' && Object.keys(space).length > 0
   const schemaFor = (key: string) => {
-    const spec = trainerParam(trainer, key)
-    return isSearch ? searchedSchema(spec ?? {}, titles) : (spec ?? {})
+    const spec = trainerParam(trainer, key) ?? {}
+    return isSearch ? searchedSchema(spec, titles, space[key]) : spec
   }
-  const noteFor = (key: string, given: JsonValue) => {
+  const noteFor = (key: string) => {
     const spec = trainerParam(trainer, key)
     if (spec === undefined) return null
-    const values = isList(given) ? given : isObject(given) ? [given['min'], given['max']] : [given]
-    const bounds = showBounds(spec)
-    const outside = values.find((each) => isOutOfBounds(spec, each))
     const standard = spec['default'] == null ? '' : t('search.default', { value: showValue(spec['default']) })
     return (
-      <>
-        <p className={styles['note']}>{[spec.description, bounds, standard].filter(Boolean).join(' · ')}</p>
-        {outside !== undefined && (
-          <FaultLines faults={[{ message: t('search.outside', { value: showValue(outside), bounds }) }]} />
-        )}
-      </>
+      <p className={`${styles['note']} ellipsis`} title={spec.description}>
+        {[showBounds(spec), standard, spec.description].filter(Boolean).join(' · ')}
+      </p>
     )
   }
+  const ownFaults = Object.entries(space).flatMap(([key, given]): FieldFault[] => {
+    const fix = { label: t('search.useRandom'), act: () => onChangeOther?.('method', 'random') }
+    if (isGrid && isObject(given)) return [{ below: [key], message: t('search.needsRandom'), fix }]
+    const spec = trainerParam(trainer, key) ?? {}
+    const values = isList(given) ? given : isObject(given) ? [given['min'], given['max']] : [given]
+    const outside = values.find((each) => isOutOfBounds(spec, each))
+    const message = t('search.outside', { value: showValue(outside), bounds: showBounds(spec) })
+    return outside === undefined ? [] : [{ below: [key], message }]
+  })
+  // The server finds the same faults later, so a row shows only one of the two.
+  const others = (props.faults ?? []).filter(
+    ({ below }) => !ownFaults.some((own) => own.below?.[0] === below?.[0]),
+  )
   const keys =
     trainer &&
     tunableParams(trainer, isSearch).map(([name, spec]) => ({
       value: name,
       label: `${titleIn(spec, i18n.language)} (${name})`,
     }))
-  const space = objectIn(value)
-  const isGrid = isSearch && (params['method'] ?? 'grid') === 'grid' && Object.keys(space).length > 0
   const count = countCombinations(space)
-  const useRandom = { label: t('search.useRandom'), act: () => onChangeOther?.('method', 'random') }
   return (
     <>
       {trainer === undefined && <p className={styles['note']}>{t('search.noTrainer')}</p>}
       <MapRows
         {...props}
         {...{ keys, schemaFor, noteFor, renderValue }}
+        faults={[...ownFaults, ...others]}
         schema={{ 'x-key': 'parameter', 'x-value': isSearch ? 'values' : 'value' }}
       />
       {isGrid && count !== null && (
         <p className={styles['note']} role="status">
           {t('search.combinations', { number: count })}
         </p>
-      )}
-      {isGrid && Object.values(space).some(isObject) && (
-        <FaultLines faults={[{ message: t('search.needsRandom'), fix: useRandom }]} />
       )}
     </>
   )

@@ -1,7 +1,7 @@
 /** Describes the parameters of a trainer for the operators that run one: cross-validation and the parameter search. */
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { canonicalParamName, type AlgorithmManifest, type ParamSpec } from '@celeriac/dag'
-import { isList, numberIn } from '../document/json.ts'
+import { isList, listIn, numberIn, objectIn } from '../document/json.ts'
 import { enumOf, shapeOf, typesIn } from './value-shape.ts'
 
 /** The same rule as the worker's, in `validation/trainer.py`. */
@@ -29,12 +29,16 @@ export function trainerParam(trainer: AlgorithmManifest | undefined, written: st
 export function searchedSchema(
   spec: JsonObject,
   titles: Readonly<Record<'values' | 'range', string>>,
+  given?: JsonValue,
 ): JsonObject {
   const types = typesIn(spec).filter((type) => type !== 'array' && type !== 'object')
   const fixed = shapeOf(spec) === 'switch' ? [true, false] : enumOf(spec)
   const items: JsonObject = fixed.length > 0 ? { enum: fixed } : { type: types }
   const values = { type: 'array', title: titles.values, items }
   if (fixed.length > 0 || !(types.includes('number') || types.includes('integer'))) return values
+  // As in the worker: some parameters are a share below 1, and a count from there on.
+  const mayCount = listIn(spec['anyOf']).some((form) => objectIn(form)['type'] === 'integer')
+  const isWhole = !types.includes('number') || (mayCount && (numberIn(objectIn(given)['min']) ?? 0) >= 1)
   const bound = { type: 'number' }
   const range = {
     type: 'object',
@@ -44,7 +48,7 @@ export function searchedSchema(
       min: bound,
       max: bound,
       log: { type: 'boolean' },
-      integer: { type: 'boolean', default: !types.includes('number') },
+      integer: { type: 'boolean', default: isWhole },
     },
   }
   return { anyOf: [values, range] }

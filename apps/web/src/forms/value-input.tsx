@@ -97,6 +97,7 @@ function ShapedInput(props: NestingProps) {
           {...names}
           {...{ value, onChange }}
           placeholder={placeholder ?? showValue(standard)}
+          isMultiline={typeof value === 'string' && value.includes('\n') && showTyped(value, types) === value}
           inputMode={types.includes('string') ? undefined : 'decimal'}
           suggestions={suggestions?.length === 0 ? undefined : suggestions}
           show={(given) =>

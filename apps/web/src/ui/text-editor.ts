@@ -53,6 +53,8 @@ export interface TextEditor {
   setText(text: string): void
   setMarks(marks: readonly TextMark[]): void
   setReadOnly(isReadOnly: boolean): void
+  /** Tells assistive technology whether the text has an error, and which element describes it. */
+  describe(isInvalid: boolean, describedBy: string | undefined): void
   /** Types a text at the cursor, and takes the focus. */
   insert(text: string): void
   /** Puts the cursor there, and the place into view. */
@@ -102,7 +104,7 @@ const look = EditorView.theme({
   '.cm-placeholder': { color: 'var(--muted)' },
   '.cm-tooltip.cm-tooltip-autocomplete > ul': { fontFamily: 'var(--mono)', maxHeight: '16em' },
   '.cm-tooltip.cm-tooltip-autocomplete > ul > li': { padding: '4px 8px' },
-  '.cm-completionDetail': { marginLeft: '1.5em', fontStyle: 'normal', fontSize: '12px' },
+  '.cm-completionDetail': { float: 'right', marginLeft: '1.5em', fontStyle: 'normal', fontSize: '12px' },
   '.cm-foldPlaceholder': { backgroundColor: 'var(--hover)', border: '0', color: 'var(--muted)' },
 })
 
@@ -112,6 +114,7 @@ const fromOutside = Annotation.define<boolean>()
 export function openTextEditor(options: TextEditorOptions, language: Extension): TextEditor {
   const { parent, label, text, onType, onPlace, undoable } = options
   const writing = new Compartment()
+  const description = new Compartment()
   const writable = (isOff: boolean) => [EditorState.readOnly.of(isOff), EditorView.editable.of(!isOff)]
   const act = (what: () => void) => () => {
     what()
@@ -144,6 +147,7 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
         syntaxHighlighting(colours),
         look,
         EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
+        description.of([]),
         writing.of(writable(options.isReadOnly ?? false)),
         undoable === undefined
           ? [history(), keymap.of(historyKeymap)]
@@ -160,7 +164,9 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
           ...defaultKeymap,
           ...(options.keepsTab === false ? [] : [indentWithTab]),
         ]),
-        EditorView.updateListener.of(({ docChanged, selectionSet, transactions, state }) => {
+        EditorView.updateListener.of(({ docChanged, selectionSet, transactions, state, view: { dom } }) => {
+          // The list of suggestions scrolls, so it must be focusable.
+          dom.querySelector('.cm-tooltip-autocomplete > ul')?.setAttribute('tabindex', '0')
           if (transactions.some((transaction) => transaction.annotation(fromOutside) === true)) return
           if (docChanged) onType(state.doc.toString())
           else if (selectionSet) onPlace?.(state.selection.main.head)
@@ -199,6 +205,13 @@ export function openTextEditor(options: TextEditorOptions, language: Extension):
       view.dispatch(setDiagnostics(view.state, diagnostics))
     },
     setReadOnly: (isOff) => view.dispatch({ effects: writing.reconfigure(writable(isOff)) }),
+    describe(isInvalid, describedBy) {
+      const attributes = {
+        'aria-invalid': String(isInvalid),
+        ...(describedBy && { 'aria-describedby': describedBy }),
+      }
+      view.dispatch({ effects: description.reconfigure(EditorView.contentAttributes.of(attributes)) })
+    },
     insert(inserted) {
       if (!view.state.readOnly) view.dispatch(view.state.replaceSelection(inserted))
       view.focus()

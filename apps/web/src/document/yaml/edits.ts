@@ -40,6 +40,8 @@ function changeScalar({ text, edits, isJson }: Editing, node: YamlScalar, wanted
   // An empty value has no place of its own, and a tag says how the old one was read.
   if (node.form === 'empty' || text.slice(node.outer, node.start).includes('!')) return false
   if (node.form === 'literal' || node.form === 'folded') return printBlockText(text, node, wanted, edits)
-  edits.replace(node.start, node.end, isJson ? JSON.stringify(wanted) : printLike(wanted, node.form))
+  // An empty text, such as that of a new row, had to be quoted, so its quotes are no choice of style.
+  const form = node.value === '' && node.form === 'single' ? 'plain' : node.form
+  edits.replace(node.start, node.end, isJson ? JSON.stringify(wanted) : printLike(wanted, form))
   return true
 }

@@ -22,6 +22,7 @@ export interface CodeBoxProps extends Pick<
   readonly line?: number | undefined
   /** Takes the focus once it is loaded. */
   readonly isFocused?: boolean
+  readonly describedBy?: string | undefined
   readonly className: string | undefined
   readonly ref?: Ref<TextEditor | null>
 }
@@ -81,7 +82,7 @@ export function CodeBox(props: CodeBoxProps) {
       .then(({ loadCodeEditor }) => loadCodeEditor(language, () => scope()))
       .then((open) => {
         if (isOver) return
-        const keepsTab = language === 'python' || isCompact !== true
+        const keepsTab = language === 'python' || language === 'text'
         made = open({ ...latest(), parent, label, onType, undoable, isCompact, placeholder, keepsTab })
         if (isFocused === true) made.show(Infinity, true)
         setOpened(made)
@@ -95,6 +96,8 @@ export function CodeBox(props: CodeBoxProps) {
 
   useEffect(() => opened?.setText(text), [opened, text])
   useEffect(() => opened?.setReadOnly(isReadOnly), [opened, isReadOnly])
+  const isInvalid = faults.some(({ isWarning }) => isWarning !== true)
+  useEffect(() => opened?.describe(isInvalid, props.describedBy), [opened, isInvalid, props.describedBy])
   // The editor moves its marks with the typing, so they are set again only when the problems change.
   const marked = JSON.stringify(faults.map(({ position, message }) => position && [position, message]))
   useEffect(

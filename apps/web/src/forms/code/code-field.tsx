@@ -24,9 +24,9 @@ function languageOf(schema: JsonObject): CodeLanguage {
 }
 
 /** SQL, an expression or other code, edited in place or in a large dialog. Both write to the document as you type. */
-export function CodeField({ schema, label, value, faults, onChange }: ValueInputProps) {
+export function CodeField({ schema, label, names, value, faults, onChange }: ValueInputProps) {
   const { t } = useTranslation('forms')
-  const { inputs, isOff } = useContext(FormScopeContext)
+  const { isOff } = useContext(FormScopeContext)
   const editor = useContext(EditorContext)
   const [isOpen, setOpen] = useState(false)
   const [typed, setTyped] = useState('')
@@ -38,7 +38,6 @@ export function CodeField({ schema, label, value, faults, onChange }: ValueInput
     setTyped(text)
     if (tidy(text) !== code) onChange(tidy(text) || undefined)
   }
-  const wired = inputs.filter(({ source }) => source !== null)
   const box = {
     language,
     label,
@@ -51,16 +50,13 @@ export function CodeField({ schema, label, value, faults, onChange }: ValueInput
   return (
     <>
       <div className={styles['field']} data-language={language}>
-        <CodeBox {...box} isCompact className={styles['box']} />
+        <CodeBox {...box} isCompact describedBy={names['aria-describedby']} className={styles['box']} />
         <IconButton
           icon={Maximize2}
           label={t('code.expand', { name: label })}
           onPress={() => setOpen(true)}
         />
       </div>
-      {language === 'query' && wired.length > 0 && (
-        <p className={forms['note']}>{wired.map(({ name, source }) => `${name}: ${source}`).join(' · ')}</p>
-      )}
       {isOpen && <CodeDialog {...box} onClose={() => setOpen(false)} />}
     </>
   )

@@ -20,7 +20,7 @@ export interface MapRowsProps extends NestingProps {
   /** For maps whose values differ by key. */
   readonly schemaFor?: (key: string) => JsonObject
   /** A line below the row. */
-  readonly noteFor?: (key: string, value: JsonValue) => ReactNode
+  readonly noteFor?: (key: string) => ReactNode
   /** The value of a new row. */
   readonly blank?: JsonValue
   readonly addLabel?: string
@@ -142,7 +142,7 @@ export function MapRows(props: MapRowsProps) {
                 })}
               </DraftScope>
             </div>
-            {noteFor?.(row.key, row.value)}
+            {noteFor?.(row.key)}
           </Row>
         )
       })}
