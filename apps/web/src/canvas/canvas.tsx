@@ -1,4 +1,4 @@
-import { ArrowDownToLine, Play } from 'lucide-react'
+import { FastForward, Play } from 'lucide-react'
 import { useCallback, useMemo, useRef, type DragEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms, type Algorithms } from '../api/algorithms.ts'
@@ -87,11 +87,16 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
             selectedEdge={edge}
             onSelectEdge={(chosen) => editor.set({ edge: chosen })}
             editing={isOff ? null : editing}
+            start={(ready) => {
+              startView(ready, document, operators)
+              // In a large graph or a small window, the selected operator would be too small to read.
+              const only = selected.size === 1 ? operators.find(({ id }) => selected.has(id)) : undefined
+              if (only !== undefined) ready.reveal(only)
+            }}
             onReady={(ready) => {
               view.current = ready
               onReady(ready)
             }}
-            start={(ready) => startView(ready, document, operators)}
           />
         </OperatorStatesContext>
       </OperatorMarksContext>
@@ -220,7 +225,7 @@ function useTrialStates(): OperatorStates {
 const toolbar = (
   <>
     <CommandButton id="runThis" icon={Play} isShort />
-    <CommandButton id="runToHere" icon={ArrowDownToLine} isShort />
+    <CommandButton id="runToHere" icon={FastForward} isShort />
   </>
 )
 

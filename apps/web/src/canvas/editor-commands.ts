@@ -1,7 +1,7 @@
 import {
   AlignHorizontalJustifyCenter,
   AlignVerticalJustifyCenter,
-  ArrowDownToLine,
+  FastForward,
   ClipboardPaste,
   Copy,
   CopyPlus,
@@ -104,7 +104,7 @@ const table = [
     run: runPart('only'),
   }),
   command('runToHere', 'test', {
-    icon: ArrowDownToLine,
+    icon: FastForward,
     keys: ['Mod+Alt+Enter'],
     whyNot: all(writable, one, idle),
     run: runPart('to'),

@@ -59,6 +59,8 @@ export interface EditorState {
   readonly failure: string | null
   /** The last step was written anew as a whole, without its comments. */
   readonly isRewritten: boolean
+  /** The name to use while the document has none: that of its DAG, or a made-up one for trials. */
+  readonly fallbackName: string | null
   readonly isStartingTrial: boolean
   /** The id of the trial run that has not ended yet. */
   readonly runningTrial: string | null
@@ -113,3 +115,9 @@ export const useSelectedOperator = (): Operator | undefined =>
   useEditorState(({ selected, document }) =>
     selected.size === 1 ? document.operators.get([...selected][0] ?? '') : undefined,
   )
+
+/** The body of a request that checks this text. Without a name, the server would refuse a document with a schedule. */
+export function documentBodyOf({ store }: Editor, source: string) {
+  const { document, fallbackName: name } = store.getState()
+  return document.name !== null || name === null ? source : { source, name }
+}

@@ -1,7 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
 import { spellManifest } from '@celeriac/dag'
-import { ArrowDownToLine, Play } from 'lucide-react'
+import { FastForward, Play } from 'lucide-react'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -93,7 +93,7 @@ export function OperatorPanel({
       </header>
       <div className={styles['run']}>
         <CommandButton id="runThis" icon={Play} />
-        <CommandButton id="runToHere" icon={ArrowDownToLine} />
+        <CommandButton id="runToHere" icon={FastForward} />
       </div>
       <FaultLines faults={others} />
       <Tabs

@@ -26,7 +26,10 @@ export function findFailedField(
   const named = /^\w+/.exec(path ?? '')?.[0] ?? /^(\w+):/.exec(message)?.[1]
   if (named !== undefined && Object.hasOwn(manifest.params.properties, named))
     return written.find((name) => canonicalParamName(manifest, name) === named) ?? named
-  const column = textIn(details['column']) ?? /column "([^"]+)"/.exec(message)?.[1]
+  const column =
+    textIn(details['column']) ??
+    textIn(listIn(details['missing'])[0]) ??
+    /column "([^"]+)"/.exec(message)?.[1]
   const [only, another] = written.filter((name) => column !== undefined && mentions(params[name], column))
   if (only !== undefined) return another === undefined ? only : null
   return Object.hasOwn(params, 'query') && written.length === 1 ? 'query' : null

@@ -1,6 +1,6 @@
 import type { ProblemView } from '@celeriac/contracts/http'
 import { api } from '../api/client.ts'
-import type { Editor, TrialScope } from '../canvas/editor-state.ts'
+import { documentBodyOf, type Editor, type TrialScope } from '../canvas/editor-state.ts'
 import { removeOperators } from '../document/commands/index.ts'
 import type { DagDocument } from '../document/document.ts'
 import { reachedFrom } from '../document/ports.ts'
@@ -24,7 +24,7 @@ export interface Blocked {
 /** Validates the open document. A partial trial is not blocked by unfinished operators that it does not need. */
 export async function prepareTrial(editor: Editor, scope: TrialScope): Promise<PreparedTrial | Blocked> {
   const { text, document } = await editor.session.settled()
-  const { problems, parameters = [] } = await api.validateDag(text)
+  const { problems, parameters = [] } = await api.validateDag(documentBodyOf(editor, text))
   const errors = problems.filter(({ severity }) => severity === 'error')
   const [first] = errors
   if (first === undefined) return { scope, text, document, declared: parameters }
@@ -35,7 +35,7 @@ export async function prepareTrial(editor: Editor, scope: TrialScope): Promise<P
   if (own !== undefined) return { obstacle: own, problems }
   const others = [...document.operators.keys()].filter((id) => !needed.has(id))
   const part = await writeWithout(editor, text, others)
-  const verdict = await api.validateDag(part)
+  const verdict = await api.validateDag(documentBodyOf(editor, part))
   return verdict.valid
     ? { scope, text: part, document, declared: verdict.parameters ?? [] }
     : { obstacle: first, problems }

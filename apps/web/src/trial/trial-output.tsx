@@ -1,22 +1,22 @@
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
-import { useAlgorithms } from '../api/algorithms.ts'
 import { useEditor } from '../canvas/editor-state.ts'
 import { LastOutputs } from '../canvas/last-outputs.tsx'
 import { show } from '../canvas/navigate.ts'
 import { useTitles } from '../canvas/titles.ts'
-import { manifestOf, type Operator } from '../document/document.ts'
+import type { Operator } from '../document/document.ts'
 import { OperatorStatus } from '../graph/operator-status.tsx'
 import { Failure } from '../run/failure.tsx'
 import { LogView } from '../run/log/log-view.tsx'
-import { OperatorOutputs } from '../run/output/operator-outputs.tsx'
 import { valueText } from '../run/parameters.ts'
 import { isFinalOperator } from '../run/run-changes.ts'
+import { WhyOperator } from '../run/why.tsx'
 import { errorText, warningText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
 import { Note } from '../ui/fault.tsx'
 import { When } from '../ui/format.tsx'
 import { Facts } from '../ui/page.tsx'
+import { PortOutputs } from './port-outputs.tsx'
 import type { TrialResult } from './trial-results.ts'
 import styles from './trial.module.css'
 import { useTrialResults } from './use-trials.ts'
@@ -30,7 +30,6 @@ export interface TrialOutputProps {
 /** The rows, report or error of the selected operator. */
 export function TrialOutput({ dag, operator }: TrialOutputProps) {
   const { t } = useTranslation('editor')
-  const algorithms = useAlgorithms()
   const results = useTrialResults()
   if (operator === undefined) return <Failures />
   const result = results.get(operator.id)
@@ -49,15 +48,16 @@ export function TrialOutput({ dag, operator }: TrialOutputProps) {
       {task.state === 'upstream_failed' && <Failures />}
       {task.returned !== null && <Facts facts={[[t('trial.returned'), valueText(task.returned.value)]]} />}
       {!isFinalOperator(task.state) && (
-        <Note>{t(task.state === 'waiting' ? 'trial.waits' : 'trial.notYet')}</Note>
+        <Note>
+          {task.state === 'running' ? (
+            t('trial.notYet')
+          ) : (
+            <WhyOperator key={`${run.id} ${task.id}`} run={run.id} operator={task.id} />
+          )}
+        </Note>
       )}
       {task.state === 'succeeded' && (
-        <OperatorOutputs
-          key={`${run.id} ${task.id}`}
-          run={run.id}
-          operator={task}
-          ports={manifestOf(algorithms, operator)?.outputs ?? []}
-        />
+        <PortOutputs key={`${run.id} ${task.id} ${task.attempt}`} run={run.id} task={task} />
       )}
     </>
   )

@@ -76,7 +76,7 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
           {toggle('output')}
           {toggle('log')}
           {part !== undefined && (
-            <>
+            <span className={styles['sizes']}>
               <IconButton
                 icon={isTall ? ChevronsDownUp : ChevronsUpDown}
                 label={t('drawer.tall')}
@@ -84,7 +84,7 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
                 onPress={() => setTall(!isTall)}
               />
               <IconButton icon={ChevronDown} label={t('drawer.close')} onPress={() => setPart('')} />
-            </>
+            </span>
           )}
         </div>
         {status}

@@ -67,6 +67,8 @@ export function EditorFrame(props: EditorFrameProps) {
   const [isFormAsked, setFormAsked] = useState(false)
   const form = useRef<HTMLElement>(null)
   const readOnly = useWhyNot('editor') ?? (lock.isOurs ? null : t('tab.other'))
+  const fallbackName = saved.name ?? trials.kept.scratchName
+  useEffect(() => editor.set({ fallbackName }), [editor, fallbackName])
   useValidation(editor)
   useKeys(editor)
   useSelectionInAddress(linkedRun)
@@ -101,9 +103,11 @@ export function EditorFrame(props: EditorFrameProps) {
       <Fault error={cancel.variables === lastRun ? cancel.error : null} />
       <TrialResultsContext value={trials.results}>
         <div className={styles['frame']}>
-          {shown !== 'text' && <PaletteSide shown={shown} />}
           <div className={styles['middle']}>
-            <EditorViews shown={shown} onReady={onReady} />
+            <div className={styles['work']}>
+              {shown !== 'text' && <PaletteSide shown={shown} />}
+              <EditorViews shown={shown} onReady={onReady} />
+            </div>
             <Drawer
               shown={shown}
               dag={published?.name ?? null}

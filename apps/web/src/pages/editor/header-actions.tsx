@@ -80,8 +80,10 @@ export function HeaderActions({ shown, hasVersions }: HeaderActionsProps) {
           }
         })}
       />
-      <CommandButton id="run" icon={Play} />
-      <CommandButton id="publish" icon={Upload} look="main" />
+      <div className={styles['main']}>
+        <CommandButton id="run" icon={Play} />
+        <CommandButton id="publish" icon={Upload} look="main" />
+      </div>
     </>
   )
 }

@@ -4,7 +4,6 @@ import { useSearchState } from '../../app/search.ts'
 import { createEditor } from '../../canvas/create-editor.ts'
 import { EditorContext, type Editor, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
 import { placeForViewing } from '../../canvas/lay-out.ts'
-import { boxOf } from '../../canvas/navigate.ts'
 import { deferredCalls } from '../../document/deferred-calls.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { Fault } from '../../ui/fault.tsx'
@@ -79,9 +78,6 @@ export function OpenEditor(props: Opening) {
         }}
         onReady={(ready) => {
           view.current = ready
-          // The first view fits the whole graph, in which a linked operator may be too small to see.
-          const box = boxOf(editor, linked)
-          if (box !== null) requestAnimationFrame(() => ready.reveal(box))
         }}
       />
     </EditorContext>

@@ -1,5 +1,5 @@
 import { PanelLeftClose, PanelLeftOpen, X } from 'lucide-react'
-import { useState, type KeyboardEvent, type Ref } from 'react'
+import { useState, useSyncExternalStore, type KeyboardEvent, type Ref } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
 import { addEntry } from '../../canvas/add-entry.ts'
@@ -11,13 +11,22 @@ import { SelectionPanel } from '../../canvas/selection-panel.tsx'
 import { IconButton } from '../../ui/button.tsx'
 import styles from './editor.module.css'
 
+function onResize(listener: () => void): () => void {
+  window.addEventListener('resize', listener)
+  return () => window.removeEventListener('resize', listener)
+}
+
 /** The palette starts closed where it would leave too little room for the canvas. */
 export function PaletteSide({ shown }: { readonly shown: Shown }) {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const algorithms = useAlgorithms()
   const [wish, setWish] = useState<boolean | null>(null)
-  const isOpen = wish ?? window.innerWidth >= (shown === 'split' ? 1_600 : 1_200)
+  const hasRoom = useSyncExternalStore(
+    onResize,
+    () => window.innerWidth >= (shown === 'split' ? 1_600 : 1_200),
+  )
+  const isOpen = wish ?? hasRoom
   const whyNot = useEditorState((state) => state.readOnly ?? (state.fault === null ? null : t('why.broken')))
   return (
     <aside className={styles['side']} aria-label={t('palette.add')} data-closed={!isOpen || undefined}>
