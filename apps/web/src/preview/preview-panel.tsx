@@ -57,18 +57,14 @@ function Actions() {
   const store = previewStoreOf(useEditor())
   const status = usePreviewState((state) => state.status)
   const hasParameters = usePreviewState((state) => state.declared.length > 0)
-  const needsCode = usePreviewState((state) =>
-    [...state.previewed.values()].some(({ view }) => view.reason?.code === 'needs_code'),
-  )
+  const hasCode = usePreviewState((state) => state.hasCode)
   const [isAskingValues, setAskingValues] = useState(false)
-  // After a step has run once, it no longer shows as left out, but the user may want to run it again.
-  const hasRunCode = usePreviewState((state) => state.request?.runsCode === true)
   const isInvalid = status.kind === 'empty' || (status.kind === 'unchecked' && status.code === 'invalid')
   const whyNot = useWhyNot('editor') ?? (status.kind === 'pending' ? t('pending') : null)
   const ask = (runsCode: boolean): void => store.setState({ request: { runsCode } })
   return (
     <div className={styles['actions']}>
-      {(needsCode || hasRunCode) && (
+      {hasCode && (
         <Button icon={Play} whyNot={whyNot ?? (isInvalid ? t('fixFirst') : null)} onPress={() => ask(true)}>
           {t('withCode')}
         </Button>

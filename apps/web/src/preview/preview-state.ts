@@ -21,6 +21,8 @@ export interface PreviewState {
   readonly previewed: Previewed
   readonly declared: NonNullable<PreviewView['parameters']>
   readonly values: RunValues
+  /** Some operators are previewed only on request. */
+  readonly hasCode: boolean
   /** A new object asks for a preview although the document has not changed. Code runs only for that one. */
   readonly request: { readonly runsCode: boolean } | null
 }
@@ -35,6 +37,7 @@ export function previewStoreOf(editor: Editor): StoreApi<PreviewState> {
       previewed: new Map(),
       declared: [],
       values: {},
+      hasCode: false,
       request: null,
     }))
   stores.set(editor, store)

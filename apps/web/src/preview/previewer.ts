@@ -1,6 +1,6 @@
 import type { PreviewView, ProblemView } from '@celeriac/contracts/http'
 import { api, ApiError } from '../api/client.ts'
-import type { Editor } from '../canvas/editor-state.ts'
+import { documentBodyOf, type Editor } from '../canvas/editor-state.ts'
 import type { DagDocument } from '../document/document.ts'
 import { previewStoreOf, type Previewed, type PreviewStatus } from './preview-state.ts'
 import { currentPreview, isSameDocumentWork, isSameWork } from './same-work.ts'
@@ -74,11 +74,14 @@ export function createPreviewer(editor: Editor, onFindings: () => void): Preview
       ...(given.length > 0 && { parameters: Object.fromEntries(given) }),
     }
     try {
-      const answer = await api.previewDag(draft.text, query, { signal: stopping.signal })
+      const answer = await api.previewDag(documentBodyOf(editor, draft.text), query, {
+        signal: stopping.signal,
+      })
       const state = store.getState()
       const previewed =
         state.values === values ? remember(state.previewed, answer, draft.document) : new Map()
-      store.setState({ previewed, declared: answer.parameters ?? [] })
+      const hasCode = code || answer.operators.some(({ reason }) => reason?.code === 'needs_code')
+      store.setState({ previewed, declared: answer.parameters ?? [], hasCode })
       // A step that failed when it was asked for is still wrong, though this preview did not run it.
       const standing = problemsOf(draft).filter(({ operator_id: id = '' }) => {
         const kept = previewed.get(id)
@@ -107,7 +110,7 @@ export function createPreviewer(editor: Editor, onFindings: () => void): Preview
   }
 
   const unsubscribe = store.subscribe(({ request }, previous) => {
-    if (request === previous.request || latest === null) return
+    if (request === previous.request) return
     wish = request
     void advance()
   })

@@ -81,8 +81,11 @@ def _in_named_params(
             continue
         path: Path = [holder, name] if holder else [name, *([key] if key else [int(index)] if index else [])]
         inside = [text for text in texts if text.path[: len(path)] == path and len(text.path) > len(path)]
+        message = str(problem.get("message"))
         refined = [] if holder else _at_quoted_column(error, inside)
-        places.append((refined[0] if refined else {"path": path}) | {"message": f"{name}: {problem.get('message')}"})
+        places.append(
+            (refined[0] if refined else {"path": path}) | {"message": f"{name}: {message}" if holder else message}
+        )
     return places
 
 

@@ -109,12 +109,14 @@ function listProblems(
   if (failure === null || skipped === 'no_rows') return []
   const places = failure.places.length > 0 ? failure.places : [{ path: [] }]
   return places.map((place) => {
-    const message = ('message' in place ? place.message : undefined) ?? failure.message
+    const located = locate(guardedId ?? id, place, guardedId === undefined ? 'params' : 'when')
+    const own = 'message' in place ? place.message : undefined
+    const message = own === undefined ? failure.message : `${located.parameter ?? id}: ${own}`
     return {
       code: failure.is_real ? 'data_error' : 'preview_failure',
       severity: failure.is_real ? 'error' : 'warning',
       message: failure.is_real ? message : `failed in the preview, though a run may succeed: ${message}`,
-      ...locate(guardedId ?? id, place, guardedId === undefined ? 'params' : 'when'),
+      ...located,
     }
   })
 }

@@ -1,15 +1,12 @@
-import type { ProblemView, ValidationView } from '@celeriac/contracts/http'
+import type { ProblemView } from '@celeriac/contracts/http'
 import { useEffect } from 'react'
 import { api } from '../../api/client.ts'
 import { useMay } from '../../api/session.ts'
-import type { Editor } from '../../canvas/editor-state.ts'
+import { documentBodyOf, type Editor } from '../../canvas/editor-state.ts'
 import { createPreviewer } from '../../preview/previewer.ts'
 
 /** After the last change. */
 const pauseMs = 400
-
-export const validate = (text: string, signal?: AbortSignal): Promise<ValidationView> =>
-  api.validateDag(text, { signal })
 
 /**
  * Says what is wrong with the document: at once what the page finds by itself, soon after the last change what the server
@@ -45,15 +42,14 @@ export function useValidation(editor: Editor): void {
       if (text.trim() === '') return previewer.decline({ kind: 'empty' })
       isAsking = true
       // Without the server what the page found by itself stays.
-      const answer = await validate(text).catch(() => null)
+      const answer = await api.validateDag(documentBodyOf(editor, text)).catch(() => null)
       isAsking = false
       const { text: present, document } = editor.store.getState()
       if (isOver) return
       if (answer !== null) show(text, answer.problems)
       else if (!isChecked) check(text)
       if (present !== text) later()
-      else if (answer === null) decline('unreachable')
-      else if (!answer.valid) decline('invalid')
+      else if (answer?.valid === false) decline('invalid')
       else if (mayPreview) previewer.offer({ text, document })
       else decline('role')
     }

@@ -10,9 +10,10 @@ import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from ..preparation import decoded
+from .row_wise import list_computed_columns
 
 # Their rows may not occur in a run: a join of samples has other gaps, and a sum over a sample is another sum.
-MIXING = ("sql", "join", "group_by", "python", "model_predict")
+MIXING = ("sql", "join", "group_by", "sample", "model_predict")
 # Each value that they output comes from one value of the same column.
 BY_VALUE = ("select_columns", "filter", "split_data", "sample", "pass_through", "cast", "fill_missing", "derive")
 BY_VALUE_FEATURES = ("standardize", "scale", "one_hot", "label_encode", "date_parts")
@@ -65,6 +66,9 @@ def advance(
     """The certainty after the built-in operator `name`, which has turned `source` into `outputs`."""
     if not before.is_sample or source is None or not outputs:
         return before
+    computed = list_computed_columns(params["query"]) if name == "sql" else None
+    if computed is not None:  # It acts like a filter and a derive.
+        name, params = "derive", {"expressions": [{"name": each} for each in computed]}
     after = before._replace(
         is_mixed=before.is_mixed or name in MIXING,
         complete=list(_still_complete(before.complete, name, params, source, outputs)),
@@ -81,17 +85,14 @@ def _open_stems(before: Certainty, name: str, params: dict[str, Any], source: pa
     if name == "one_hot":
         encoded = params["columns"] or [*used, *(set(source.column_names) - set(output.column_names))]
         return [column for column in encoded if params["keep_frequent"] or column not in before.complete]
-    if name == "tfidf" or (name == "target_encode" and params["y_col"] not in before.complete and _is_by_class(params)):
+    is_by_class = name == "target_encode" and params["task"] != "regression"
+    if name == "tfidf" or (is_by_class and params["y_col"] not in before.complete):
         return used or source.column_names
-    if name == "select_features" or (name == "fill_missing" and params["indicator"]):
+    if name == "select_features":
         return list(source.column_names)
     if name == "pca" and type(params["n_components"]) is not int:
         return [params["prefix"].rstrip("_")]
     return []
-
-
-def _is_by_class(params: dict[str, Any]) -> bool:
-    return bool(params["task"] != "regression")
 
 
 def _still_complete(
@@ -135,6 +136,6 @@ def would_fail_run(error: BaseException, certainty: Certainty) -> bool:
         # A search quotes the failure of a fold without its details. A sample may lack a metric that `when` reads.
         is_quoted = re.search(r"\bfold \d|^when: ", error.message) is not None
         is_about_rows = details.get("param") in ROW_PARAMS or " classes, has " in error.message
-        return not (is_quoted or is_about_rows or details.get("word") and certainty.may_have(details["word"]))
+        return not (is_quoted or is_about_rows or (details.get("word") and certainty.may_have(details["word"])))
     # A bad cell of the sample is in the whole table too. A column that is missing in every row names no row.
     return ("row" in details or "line" in details) and not certainty.is_mixed and not certainty.has_open_types

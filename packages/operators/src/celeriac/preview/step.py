@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,8 @@ from .sample import SCANNED_ROWS, SamplingContext, copy_head
 
 SHOWN_ROWS = 20
 SHOWN_CELLS = 2_000
+# A search has only one trial in a preview, which its message need not mention.
+ONLY_TRIAL = re.compile(r"^all 1 trials failed, the first in fold \d+: ")
 NOTHING: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
 
 
@@ -87,6 +90,8 @@ class Step:
                 self.certainty = self.certainty._replace(is_mixed=True, has_open_names=True, complete=())
             return result
         reduced = reduce_effort(ctx)
+        if self._name == "sample" and self.certainty.is_sample and reduced["rows"] is not None:
+            reduced["rows"] = max(1, min(reduced["rows"], ctx.table(0).rows))
         # A smaller model predicts other values, but it learns from the same rows and so fails in the same ways.
         is_reduced, has_trials = reduced != self.given, "space" in reduced
         if has_trials and is_reduced:
@@ -183,7 +188,7 @@ class Step:
         is_real = would_fail_run(error, self.certainty)
         return {
             "skipped": None if is_real else "no_rows" if is_starved else "doubtful",
-            "failure": {"message": described["message"], "is_real": is_real, "places": places},
+            "failure": {"message": ONLY_TRIAL.sub("", described["message"]), "is_real": is_real, "places": places},
         }
 
 

@@ -72,7 +72,7 @@ def parse(text: str) -> Expression:
         raise InvalidParams(f'{title}: it must be one value; a column name with spaces is written "like this"')
     parts = [node for node in nodes(items[0]) if "class" in node]
     for node in parts:
-        if fault := _fault(node):
+        if fault := find_fault(node):
             name = node.get("function_name", "")
             facts = {"word": name, "suggestions": suggest_names([name], sorted(_NAMED))} if name else {}
             raise InvalidParams(f"{title}: {fault}", facts)
@@ -84,7 +84,7 @@ def parse(text: str) -> Expression:
     return Expression(text, title, columns, {node["column_names"][0] for node in read if id(node) not in guarded})
 
 
-def _fault(node: Node) -> str | None:
+def find_fault(node: Node) -> str | None:
     if node["class"] not in _CLASSES:
         return f"it works on one row and can have no {node['class'].lower()}; algo_local_sql runs whole queries"
     if node["class"] == "COLUMN_REF" and len(node["column_names"]) > 1:

@@ -1,0 +1,26 @@
+"""Recognises the queries that treat each row by itself, so that their result on a sample is part of the whole result."""
+
+from __future__ import annotations
+
+from ..sql.engine import nodes, syntax_tree
+from ..sql.expression import find_fault
+from ..sql.quoted_text import protect_quoted_text
+
+_CLAUSES = {"type", "cte_map", "select_list", "from_table", "where_clause", "aggregate_handling"}
+
+
+def list_computed_columns(query: str) -> set[str] | None:
+    """The names that a row-wise query gives to new values. None for any other query."""
+    select = syntax_tree(protect_quoted_text(query), "query")
+    source = select.get("from_table", {})
+    if select.keys() - _CLAUSES or select.get("cte_map") or source.get("type") != "BASE_TABLE":
+        return None
+    if select["aggregate_handling"] != "STANDARD_HANDLING" or {"sample", "column_name_alias"} & source.keys():
+        return None
+    for node in nodes(select):
+        if node.get("class") == "STAR":
+            if {"replace_list", "rename_list", "expr"} & node.keys():
+                return None
+        elif node.get("class") not in (None, "COLUMN_REF") and find_fault(node) is not None:
+            return None
+    return {item["alias"] for item in select["select_list"] if "alias" in item}
