@@ -3,7 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { isEqual, listIn } from '../document/json.ts'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import type { ValueInputProps } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 
 export interface Choice {
   readonly value: JsonValue

@@ -5,7 +5,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import type { ColumnChoice } from './columns-at.ts'
 import styles from './forms.module.css'
-import type { ValueInputProps } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 
 export interface ColumnsFieldProps {
   readonly label: string

@@ -12,7 +12,7 @@ import type { ParamFormProps } from './param-form.tsx'
 import { isRequired, showValue } from './param-kind.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TargetsInput } from './section-fields.tsx'
-import type { ValueInputProps } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 
 export interface FlowFormProps extends Pick<ParamFormProps, 'manifest' | 'params' | 'faults' | 'onChange'> {
   readonly flow: FlowKind

@@ -17,7 +17,8 @@ import { anyTypes, isReference, readTyped, showTyped } from './read-typed.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TrainerParams, TrainerSelect } from './trainer-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
-import { ValueInput, type ValueInputProps } from './value-input.tsx'
+import { ValueInput } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 import { canShow, titleIn } from './value-shape.ts'
 
 export interface ParamFieldProps {

@@ -7,7 +7,8 @@ import { showValue } from './param-kind.ts'
 import { isReference, readTyped, Unreadable } from './read-typed.ts'
 import { MapRows } from './rows/map-rows.tsx'
 import type { DagFieldProps } from './section-fields.tsx'
-import { renderValue, ValueInput, type ValueInputProps } from './value-input.tsx'
+import { renderValue, ValueInput } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 import { typesIn } from './value-shape.ts'
 
 const otherTypeNames: Readonly<Record<string, string>> = {

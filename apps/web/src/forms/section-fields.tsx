@@ -8,7 +8,8 @@ import { isList, isObject, objectIn, textIn, withKey } from '../document/json.ts
 import { FaultLines, faultsBelow, FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import { renderValue, ValueInput, type ValueInputProps } from './value-input.tsx'
+import { renderValue, ValueInput } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 
 export interface DagFieldProps {
   readonly value: JsonValue | undefined

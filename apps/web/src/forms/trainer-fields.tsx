@@ -19,7 +19,8 @@ import {
   trainerParam,
   tunableParams,
 } from './trainer-schemas.ts'
-import { renderValue, type ValueInputProps } from './value-input.tsx'
+import { renderValue } from './value-input.tsx'
+import type { ValueInputProps } from './value-props.ts'
 import { titleIn } from './value-shape.ts'
 
 /** The local trainers of this installation, custom ones included. */

@@ -1,10 +1,9 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { JsonValue } from '@celeriac/core'
 import { useContext, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { isList, listIn, objectIn, textIn } from '../document/json.ts'
 import { ChoiceSelect, ChoiceToggles } from './choice-inputs.tsx'
 import { CodeField } from './code/code-field.tsx'
-import type { ControlNames, FieldFault } from './field-frame.tsx'
 import { FormScopeContext } from './form-scope.ts'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
@@ -14,25 +13,8 @@ import { ListRows } from './rows/list-rows.tsx'
 import { MapRows } from './rows/map-rows.tsx'
 import { RecordFields } from './rows/record-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
+import type { NestingProps, ValueInputProps } from './value-props.ts'
 import { canShow, enumOf, shapeOf, typesIn } from './value-shape.ts'
-
-export interface ValueInputProps {
-  readonly schema: JsonObject
-  /** Names the control, and prefixes the names of its parts. */
-  readonly label: string
-  /** The prefix for the names of a record's fields. Default: `label`. */
-  readonly rowLabel?: string
-  readonly names: Partial<ControlNames> & { readonly id: string; readonly 'aria-label'?: string }
-  readonly value: JsonValue | undefined
-  /** The caller shows the messages. The control uses them for its rows and to mark places in code. */
-  readonly faults?: readonly FieldFault[] | undefined
-  /** Called with undefined when the control is emptied. */
-  readonly onChange: (value: JsonValue | undefined) => void
-  /** Draws a nested value. Row editors get it passed, so that they need not import this module. */
-  readonly renderValue?: (props: ValueInputProps) => ReactNode
-}
-
-export type NestingProps = ValueInputProps & Required<Pick<ValueInputProps, 'renderValue'>>
 
 export const renderValue = (props: ValueInputProps): ReactNode => <ValueInput {...props} />
 

@@ -7,7 +7,13 @@ export const expressionKeywords = words(`
 export const queryKeywords = [
   ...words('SELECT DISTINCT FROM WHERE HAVING LIMIT OFFSET WITH JOIN ON USING UNION EXCEPT INTERSECT EXISTS'),
   ...words('ASC DESC OVER FILTER QUALIFY EXCLUDE'),
-  ...['GROUP BY', 'ORDER BY', 'PARTITION BY', 'LEFT JOIN', 'FULL JOIN', 'CROSS JOIN', 'UNION ALL'],
+  'GROUP BY',
+  'ORDER BY',
+  'PARTITION BY',
+  'LEFT JOIN',
+  'FULL JOIN',
+  'CROSS JOIN',
+  'UNION ALL',
   ...expressionKeywords,
 ]
 

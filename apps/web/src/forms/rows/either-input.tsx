@@ -3,7 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { isObject, numberIn, objectIn } from '../../document/json.ts'
 import { ChoiceSelect, type Choice } from '../choice-inputs.tsx'
 import { DraftScope, useDraft } from '../drafts.tsx'
-import type { NestingProps } from '../value-input.tsx'
+import type { NestingProps } from '../value-props.ts'
 import {
   alternativesOf,
   blankOf,

@@ -5,7 +5,7 @@ import { faultsBelow } from '../field-frame.tsx'
 import { FormScopeContext } from '../form-scope.ts'
 import { showValue } from '../param-kind.ts'
 import { TypedInput } from '../typed-input.tsx'
-import type { ValueInputProps } from '../value-input.tsx'
+import type { ValueInputProps } from '../value-props.ts'
 import { Row, Rows, useHeading } from './row-parts.tsx'
 import styles from './rows.module.css'
 

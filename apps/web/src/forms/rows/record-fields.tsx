@@ -3,7 +3,7 @@ import { isEqual, isList, isObject, listIn, objectIn, withKey } from '../../docu
 import { DraftScope } from '../drafts.tsx'
 import { faultsBelow } from '../field-frame.tsx'
 import { isReference } from '../read-typed.ts'
-import type { NestingProps } from '../value-input.tsx'
+import type { NestingProps } from '../value-props.ts'
 import { blankOf, fieldsOf, shapeOf, takesNoValue } from '../value-shape.ts'
 import { isWide, useHeading } from './row-parts.tsx'
 import styles from './rows.module.css'
