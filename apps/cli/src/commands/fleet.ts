@@ -55,12 +55,11 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listQueues()
-      // An older scheduler lists the engine's queues only, and says nothing about its brokers.
-      const { brokers }: Partial<QueueListView> = list
+      const { brokers } = list
       const table = renderTable<QueueView>(
         [
           { title: 'queue', value: (depth) => depth.queue },
-          ...(brokers?.length === 2 ? [{ title: 'broker', value: (depth: QueueView) => depth.broker }] : []),
+          ...(brokers.length > 1 ? [{ title: 'broker', value: (depth: QueueView) => depth.broker }] : []),
           { title: 'messages', align: 'right', value: (depth) => String(depth.messages) },
           { title: 'consumers', align: 'right', value: (depth) => String(depth.consumers) },
         ],
@@ -69,7 +68,8 @@ export const fleetCommands: AddCommands = (program, { io }) => {
       )
       printResult(io, flags, list, () => table)
       if (flags.json === true) return
-      if (brokers !== undefined) for (const warning of queueWarnings(list)) io.err(legible(warning))
+      // An older scheduler lists the engine's queues only, and says nothing about its brokers.
+      if (brokers.length > 0) for (const warning of queueWarnings(list)) io.err(legible(warning))
       else if ((await readTaskBrokerState(client)) !== null)
         io.err('the queues of the task broker are not listed; see waiting calls with `celeriac task list`')
     })

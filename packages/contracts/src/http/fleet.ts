@@ -27,6 +27,7 @@ export const brokerRoleSchema = z
   .describe("`engine`: the engine's broker. `tasks`: the separate broker of plain tasks.")
 export type BrokerRole = z.output<typeof brokerRoleSchema>
 
+/** The defaults in this file let the command line read the answers of a scheduler that lacks these fields. */
 const brokersSchema = z
   .array(
     z.object({
@@ -35,6 +36,7 @@ const brokersSchema = z
       reachable: z.boolean().describe('If false, the answer has nothing from this broker.'),
     }),
   )
+  .default([])
   .describe('The brokers that the scheduler uses.')
 export type BrokerView = z.output<typeof brokersSchema>[number]
 
@@ -43,7 +45,7 @@ export const workerSchema = named(
   z.object({
     name: z.string(),
     alive: z.boolean(),
-    broker: brokerRoleSchema,
+    broker: brokerRoleSchema.default('engine'),
     pid: z.number().int().nullable(),
     queues: z.array(z.string()),
     concurrency: z.number().int().nullable(),
@@ -73,6 +75,7 @@ export const workerListSchema = named(
     items: z.array(workerSchema),
     gone: z
       .array(workerSchema)
+      .default([])
       .describe('Workers that fell silent in the last ten minutes without shutting down.'),
     brokers: brokersSchema,
   }),
@@ -109,7 +112,8 @@ export const connectionCheckSchema = named(
 )
 export type ConnectionCheckView = z.output<typeof connectionCheckSchema>['items'][number]
 
-const namesOfUsers = (what: string) => z.array(z.string()).describe(`The first five ${what}, by name.`)
+const namesOfUsers = (what: string) =>
+  z.array(z.string()).default([]).describe(`The first five ${what}, by name.`)
 
 const queueSchema = z.object({
   queue: z.string(),
@@ -118,21 +122,25 @@ const queueSchema = z.object({
     .number()
     .int()
     .describe('Redis does not count consumers, so there these are the workers known to consume the queue.'),
-  broker: brokerRoleSchema,
-  use: z.enum(['tasks', 'operators', 'predictions', 'engine', 'parked']),
+  broker: brokerRoleSchema.default('engine'),
+  use: z.enum(['tasks', 'operators', 'predictions', 'engine', 'parked']).default('engine'),
   warning: z
     .enum(['no_consumer', 'missing'])
     .nullable()
+    .default(null)
     .describe(
       '`no_consumer`: messages wait and no consumer is known. `missing`: a DAG or schedule names the queue, but it does not exist.',
     ),
-  workers: z.array(z.string()).describe('The live workers that consume it.'),
+  workers: z.array(z.string()).default([]).describe('The live workers that consume it.'),
   dags: namesOfUsers('DAGs that use it'),
-  dag_count: z.number().int(),
+  dag_count: z.number().int().default(0),
   schedules: namesOfUsers('enabled schedules that send to it'),
-  schedule_count: z.number().int(),
-  has_calls: z.boolean().describe('Whether the task history has recent or waiting calls of this queue.'),
-  purgeable: z.boolean(),
+  schedule_count: z.number().int().default(0),
+  has_calls: z
+    .boolean()
+    .default(false)
+    .describe('Whether the task history has recent or waiting calls of this queue.'),
+  purgeable: z.boolean().default(false),
 })
 export type QueueView = z.output<typeof queueSchema>
 
@@ -140,10 +148,14 @@ export const queueListSchema = named(
   'QueueList',
   z.object({
     items: z.array(queueSchema).describe('A name can occur once for each broker.'),
-    parked: z.number().int().describe('Parked messages on all reachable brokers.'),
-    unreachable: z.array(z.string()).describe('Queues that are left out because their cluster node is down.'),
+    parked: z.number().int().default(0).describe('Parked messages on all reachable brokers.'),
+    unreachable: z
+      .array(z.string())
+      .default([])
+      .describe('Queues that are left out because their cluster node is down.'),
     complete: z
       .boolean()
+      .default(false)
       .describe('False if queues may be left out: the database is unreachable, or there are too many names.'),
     brokers: brokersSchema,
   }),

@@ -80,7 +80,7 @@ export function ParkedMessages({ queues }: { readonly queues: QueueListView | un
                 <div className={styles['end']}>
                   <Button
                     icon={RefreshCw}
-                    isPending={parked.isFetching}
+
                     onPress={() => void parked.refetch()}
                   >
                     {t('parked.refresh')}

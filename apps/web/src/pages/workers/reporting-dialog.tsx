@@ -59,7 +59,6 @@ export function ReportingDialog<Answer>(props: ReportingDialogProps<Answer>) {
         children: confirm,
         look: isDangerous ? 'danger' : 'main',
         isDisabled: act === null,
-        isPending: change.isPending,
         onPress: send,
       }}
     >
