@@ -195,3 +195,15 @@ test('the task id of a run leads to the run', async () => {
   await page.locator(`a[href="/runs/${id}"]`).waitFor()
   expect(await console.findings()).toEqual([])
 })
+
+test('the list keeps its rows while the server is unreachable, and says when the history is off', async () => {
+  await call('tasks.echo', [], 'succeeded')
+  const page = await (await open()).goto('/tasks?name=tasks.echo')
+  await rows(page).waitFor()
+  await platform.schedulers[0]!.process.stop()
+  await see(page, /^As of /)
+  expect([await page.locator('main').getByRole('alert').count(), await rows(page).count()]).toEqual([1, 1])
+  platform.env['CELERIAC_TASK_HISTORY'] = 'false'
+  await platform.start()
+  await see(await (await open()).goto('/tasks'), 'CELERIAC_TASK_HISTORY=true')
+})

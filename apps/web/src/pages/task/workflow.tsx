@@ -8,6 +8,7 @@ import { CallLink, RunTime } from '../../calls/call-table.tsx'
 import { Tag } from '../../learn/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
+import { useNow } from '../../ui/now.ts'
 import { Card } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './task.module.css'
@@ -52,8 +53,9 @@ export function Workflow({ call }: { readonly call: TaskCallView }) {
 function Tree({ calls, current }: { readonly calls: readonly Call[]; readonly current: string }) {
   const { t } = useTranslation('tasks')
   const { duration } = useFormats()
+  const now = useNow(calls.some(({ state }) => unfinishedStates.includes(state)))
   const endOf = (call: Call): number =>
-    unfinishedStates.includes(call.state) ? Date.now() : Date.parse(call.finished_at ?? call.changed_at)
+    unfinishedStates.includes(call.state) ? now : Date.parse(call.finished_at ?? call.changed_at)
   const from = Math.min(...calls.map(beginOf))
   const span = Math.max(1, Math.max(...calls.map(endOf)) - from)
   const place = (begin: number, end: number) => ({

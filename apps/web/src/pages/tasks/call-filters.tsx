@@ -1,5 +1,5 @@
-import { X } from 'lucide-react'
-import { useEffect, useEffectEvent, useState } from 'react'
+import { FunnelX } from 'lucide-react'
+import { useEffect, useEffectEvent, useState, type ReactNode } from 'react'
 import { ToggleButton, ToggleButtonGroup } from 'react-aria-components'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
@@ -8,7 +8,7 @@ import { useSearchChange } from '../../app/search.ts'
 import { ages, filterKeys, isAge, resolveFilter, type CallFilter } from '../../calls/call-filter.ts'
 import { callLook, callStates } from '../../calls/call-state.tsx'
 import { SuggestField, useTaskQueues, type SuggestFieldProps } from '../../calls/suggest-field.tsx'
-import { Button } from '../../ui/button.tsx'
+import { IconButton } from '../../ui/button.tsx'
 import { Checkbox, Select } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { FilterBar } from '../../ui/page.tsx'
@@ -22,7 +22,7 @@ export interface CallFiltersProps {
 }
 
 export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
-  const { t } = useTranslation(['tasks', 'common'])
+  const { t } = useTranslation('tasks')
   const change = useSearchChange()
   // Suggestions cost requests to the broker, so they wait until a field is used.
   const [suggests, setSuggests] = useState(false)
@@ -50,19 +50,15 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
       {(isForStats || filter.name !== undefined) && field('name')}
       {field('queue', queues)}
       {field('worker', workers ?? [])}
-      <Period filter={filter} unset={isForStats ? '24h' : 'any'} />
-      <div className={styles[isForStats ? 'clear' : 'states']}>
-        {!isForStats && <States filter={filter} />}
-        {Object.values(filter).some(Boolean) && (
-          <Button
-            icon={X}
-            look="quiet"
-            onPress={() => change(Object.fromEntries(filterKeys.map((key) => [key, undefined])))}
-          >
-            {t('common:action.clear')}
-          </Button>
-        )}
-      </div>
+      <Period filter={filter} unset={isForStats ? '24h' : 'any'}>
+        <IconButton
+          icon={FunnelX}
+          label={t('filter.clear')}
+          isDisabled={!Object.values(filter).some(Boolean)}
+          onPress={() => change(Object.fromEntries(filterKeys.map((key) => [key, undefined])))}
+        />
+      </Period>
+      {!isForStats && <States filter={filter} />}
     </FilterBar>
   )
 }
@@ -71,7 +67,7 @@ function States({ filter }: { readonly filter: CallFilter }) {
   const { t } = useTranslation('tasks')
   const change = useSearchChange()
   return (
-    <>
+    <div className={styles['states']}>
       <ToggleButtonGroup
         aria-label={t('field.state')}
         selectionMode="multiple"
@@ -96,11 +92,18 @@ function States({ filter }: { readonly filter: CallFilter }) {
           onChange={(isOn) => change({ retried: isOn ? 'false' : undefined })}
         />
       )}
-    </>
+    </div>
   )
 }
 
-function Period({ filter, unset }: { readonly filter: CallFilter; readonly unset: 'any' | '24h' }) {
+interface PeriodProps {
+  readonly filter: CallFilter
+  readonly unset: 'any' | '24h'
+  /** Ends the first row, before the fields of a custom period. */
+  readonly children: ReactNode
+}
+
+function Period({ filter, unset, children }: PeriodProps) {
   const { t } = useTranslation('tasks')
   const { zone } = useFormats()
   const change = useSearchChange()
@@ -126,17 +129,21 @@ function Period({ filter, unset }: { readonly filter: CallFilter; readonly unset
           choices={periods.map((value) => ({ value, label: t(`period.${value}`) }))}
         />
       </div>
-      {period === 'custom' &&
-        (['since', 'until'] as const).map((key) => (
-          <DelayedField
-            key={key}
-            label={t(`filter.${key}`, { zone })}
-            value={toLocalText(Date.parse(filter[key] ?? ''), zone)}
-            onChange={(text) => change({ age: 'custom', [key]: fromLocalText(text, zone) })}
-            suggestions={[]}
-            input={{ type: 'datetime-local' }}
-          />
-        ))}
+      {children}
+      {period === 'custom' && (
+        <div className={styles['range']}>
+          {(['since', 'until'] as const).map((key) => (
+            <DelayedField
+              key={key}
+              label={t(`filter.${key}`, { zone })}
+              value={toLocalText(Date.parse(filter[key] ?? ''), zone)}
+              onChange={(text) => change({ age: 'custom', [key]: fromLocalText(text, zone) })}
+              suggestions={[]}
+              input={{ type: 'datetime-local' }}
+            />
+          ))}
+        </div>
+      )}
     </>
   )
 }

@@ -2,7 +2,6 @@ import type { TaskStatsView } from '@celeriac/contracts/http'
 import type { EChartsCoreOption } from 'echarts/core'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
-import { usePreferences } from '../../app/preferences.ts'
 import { Chart } from '../../ui/chart.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Grid } from '../../ui/page.tsx'
@@ -20,9 +19,6 @@ import { toLocalText } from './zoned-time.ts'
 const chartedTasks = 5
 const symbols = ['circle', 'triangle', 'rect', 'diamond', 'roundRect']
 
-const readColour = (name: string): string =>
-  getComputedStyle(document.documentElement).getPropertyValue(name).trim()
-
 export interface StatsChartsProps {
   /** One item for each task, over the whole period. */
   readonly totals: TaskStatsView
@@ -32,7 +28,6 @@ export interface StatsChartsProps {
 export function StatsCharts({ totals, intervals }: StatsChartsProps) {
   const { t } = useTranslation('tasks')
   const { zone, duration, number } = useFormats()
-  const { theme } = usePreferences()
   const { throughput, latency, intervalS } = useMemo(() => {
     const { starts, intervalS: seconds } = planIntervals(totals)
     const slots = splitByInterval(intervals, starts)
@@ -48,9 +43,9 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
         type: 'scroll',
         itemWidth: 14,
         itemHeight: 10,
-        pageIconColor: readColour('--text'),
-        pageIconInactiveColor: readColour('--line'),
-        pageTextStyle: { color: readColour('--muted') },
+        pageIconColor: 'var(--text)',
+        pageIconInactiveColor: 'var(--line)',
+        pageTextStyle: { color: 'var(--muted)' },
       },
       tooltip: {
         renderMode: 'richText',
@@ -67,14 +62,23 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
           formatter: (text: string) => (seconds < 3_600 ? text.slice(6) : text),
         },
       },
-      yAxis: { type: 'value', splitNumber: 4, minInterval: 1, axisLabel: { formatter: format }, ...axis },
+      yAxis: {
+        type: 'value',
+        splitNumber: 4,
+        minInterval: 1, // The console's chart theme does not cover logarithmic axes.
+        axisLabel: { formatter: format, color: 'var(--muted)' },
+        splitLine: { lineStyle: { color: 'var(--line)' } },
+        ...axis,
+      },
       series,
     })
     const bar = (name: string, colour: string, count: (item: StatsItem) => number) => ({
       type: 'bar',
       stack: 'calls',
       name,
-      color: readColour(colour),
+      color: `var(${colour})`,
+      // ECharts cannot lighten a CSS variable on hover.
+      emphasis: { disabled: true },
       data: slots.map((items) => sumOf(items, count)),
     })
     const line = (
@@ -122,8 +126,7 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
         axis,
       ),
     }
-    // The colours of the bars depend on the theme.
-  }, [totals, intervals, zone, duration, number, t, theme])
+  }, [totals, intervals, zone, duration, number, t])
   const callsTitle = t('stats.throughput', { interval: duration(intervalS * 1_000) })
   const isOfMany = totals.items.filter((item) => item.runtime_ms !== null).length > 1
   const timesTitle = t(isOfMany ? 'stats.latencyOfMany' : 'stats.latency')
