@@ -149,6 +149,9 @@ test('older runs load on request, and only the cells in view exist', async () =>
   await first.waitFor()
   await field(page, 'To').fill('2024-01-10')
   await page.getByText('10 runs', { exact: true }).waitFor()
+  const cancelled = await inProcessCli(platform, 'dags', 'cancel', 'long', '--from', '2024-04-01')
+  expect(cancelled).toMatchObject({ code: 0, stdout: expect.stringContaining('29 cancelled') })
+  expect(await countStates('long')).toEqual({ cancelled: 29, queued: 71 })
   await console.close()
 })
 
@@ -174,6 +177,20 @@ test('one of two schedules is paused, and any two versions are compared', async 
   const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()])
   expect(await readFile(await download.path(), 'utf8')).toBe(asks('three'))
   expect(await console.findings()).toEqual([])
+  await console.close()
+})
+
+test('a version whose step has files is downloaded as an archive', async () => {
+  const files = { 'step.py': 'def run(inputs, params):\n    return None\n' }
+  const { id } = (await post('bundles', { files })) as { id: string }
+  const step = `{ algo_name: python, params: { file: step.py, bundle: '${id}' } }`
+  await registerDag(platform.api, 'coded', `dag: { operator_details: { clean: ${step} } }`)
+  const console = await open()
+  const page = await console.goto('/dags/coded/runs?tab=versions')
+  const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download').click()])
+  const archive = await readFile(await download.path(), 'latin1')
+  for (const part of ['dag.yaml', step, 'steps/clean/step.py', files['step.py']])
+    expect(archive).toContain(part)
   await console.close()
 })
 
@@ -205,6 +222,10 @@ test('the schedules page names DAGs, has one next time, schedules a task, and re
   await button(page, 'Save').click()
   await page.getByRole('link', { name: 'sweep', exact: true }).waitFor()
   expect(await get('schedules/sweep')).toMatchObject({ target: { task: 'app.sweep', kwargs: { shop: 7 } } })
+
+  await button(page, 'Pause sweep').press('Enter')
+  await button(page, 'Resume sweep').dblclick()
+  await button(page, 'Pause sweep').waitFor()
 
   await page.route('**/api/v1/schedules?*', (route) => route.abort())
   await page.reload()

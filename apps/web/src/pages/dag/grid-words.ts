@@ -1,4 +1,5 @@
 import type { GridRunView } from '@celeriac/contracts/http'
+import { operatorTaskStates } from '@celeriac/core'
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../../ui/format.tsx'
@@ -14,6 +15,7 @@ export function useGridWords() {
     // Formatting is the slowest part of drawing a cell, and a column has one time.
     const times = new Map<string, string>()
     const timeOf = ({ at }: GridRunView): string => times.get(at) ?? times.set(at, instant(at)).get(at) ?? ''
+    const states = new Map(operatorTaskStates.map((state) => [state, t(`common:state.${state}`)]))
     const marksOf = (run: GridRunView): string[] =>
       [
         run.is_draft && t('marks.trial'),
@@ -38,7 +40,7 @@ export function useGridWords() {
           : join(
               operator,
               timeOf(run),
-              t(`common:state.${cell.state}`),
+              states.get(cell.state),
               cell.durationMs !== null && duration(cell.durationMs),
               cell.attempt !== undefined && t('marks.attempt', { attempt: cell.attempt }),
               (cell.reuse === 'hit' || cell.reuse === 'taken' || cell.reuse === 'left_out') &&

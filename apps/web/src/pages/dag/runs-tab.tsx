@@ -56,7 +56,7 @@ export function RunsTab({ pages, query }: RunsTabProps) {
         {query.hasNextPage && (
           <Button
             icon={ChevronsLeft}
-            isPending={query.isFetchingNextPage}
+            isDisabled={query.isFetchingNextPage}
             onPress={() => void query.fetchNextPage()}
           >
             {t(query.isFetchingNextPage ? 'common:loading' : 'grid.older')}

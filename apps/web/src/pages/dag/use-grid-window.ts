@@ -13,7 +13,7 @@ export interface GridSize {
 }
 
 /** Cells are drawn in blocks, so that most scroll events draw nothing. */
-const block = 4
+const block = 2
 
 const rangeOf = (offset: number, length: number, size: number, count: number): number[] => {
   const first = Math.max(0, Math.floor(offset / size / block) * block - block)
