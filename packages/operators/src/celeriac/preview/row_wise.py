@@ -1,4 +1,4 @@
-"""Recognises the queries that treat each row by itself, so that their result on a sample is part of the whole result."""
+"""Recognises queries that treat each row by itself. Their result on a sample is part of the whole result."""
 
 from __future__ import annotations
 
