@@ -3,9 +3,8 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Browser, Locator, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { newestOf, operatorNamed, portOf } from '../../support/editor.ts'
+import { newestOf, operatorNamed, portOf, publish, runTrial } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 const project = {
@@ -52,12 +51,7 @@ const field = (page: Page, name: string): Locator => page.getByRole('textbox', {
 const button = (within: Page | Locator, name: string): Locator =>
   within.getByRole('button', { name, exact: true })
 
-async function run(page: Page): Promise<{ id: string; state: string }> {
-  await button(page, 'Run').click()
-  await page.waitForURL(/\/runs\/[^/]+$/)
-  const id = new URL(page.url()).pathname.slice('/runs/'.length)
-  return { id, state: (await platform.api.waitFor(id, finalStates)).state }
-}
+const run = (page: Page) => runTrial(page, platform.api, () => button(page, 'Run draft').click())
 
 test('a step from a folder fails at its line, is fixed and extended on the canvas, and is pulled back', async () => {
   const folder = join(platform.dataDir, 'project')
@@ -71,7 +65,6 @@ test('a step from a folder fails at its line, is fixed and extended on the canva
 
   const failed = await run(page)
   expect(failed.state).toBe('failed')
-  // The editor stays on screen until the run's page has loaded, and has an operator of the same name.
   await console.goto(`/runs/${failed.id}`)
   await operatorNamed(page, 'Prices').click()
   await button(page, 'Show line 2 in the code').click()
@@ -117,6 +110,7 @@ test('a step from a folder fails at its line, is fixed and extended on the canva
   expect(fixed.state).toBe('succeeded')
   const { stdout } = await platform.cli('outputs', 'rows', fixed.id, 'python', '--json')
   expect(JSON.parse(stdout).rows).toEqual([[30, 60]])
+  await publish(page, 2)
   await console.close()
 
   const pulled = join(platform.dataDir, 'pulled')

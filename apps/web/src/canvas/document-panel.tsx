@@ -1,6 +1,7 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import {
+  keepRunReferences,
   readKey,
   setAfter,
   setKey,
@@ -39,7 +40,8 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
   const section = (key: 'parameters' | 'notify') => ({
     value: document.data[key],
     faults: faults.get(key),
-    onChange: (value: JsonValue | undefined) => editor.change((now) => setSection(now, key, value), key),
+    onChange: (value: JsonValue | undefined) =>
+      editor.change((now) => keepRunReferences(now, setSection(now, key, value)), key),
   })
   return (
     <section className={styles['panel']} aria-label={t('dag.title')}>

@@ -9,8 +9,8 @@ import { useEditor, useEditorState } from '../canvas/editor-state.ts'
 import { OperatorInputs } from '../canvas/operator-inputs.tsx'
 import panel from '../canvas/operator-panel.module.css'
 import { useTitles } from '../canvas/titles.ts'
-import { setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
-import type { Operator } from '../document/document.ts'
+import { keepRunReferences, setParam, setSetting, type OperatorSetting } from '../document/commands/index.ts'
+import type { DagDocument, Operator } from '../document/document.ts'
 import { usePreviewed } from '../preview/preview-state.ts'
 import { StepForm } from '../steps/step-form.tsx'
 import { columnsAt } from './columns-at.ts'
@@ -39,10 +39,20 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
   const datasets = useRead(requests.listDatasets({ limit: 200 })).data?.items ?? noDatasets
   const scope = useScope(operator, manifest, datasets)
   const { id, algoName, taskName, flow, params } = operator
+  const change = (
+    field: string,
+    value: JsonValue | undefined,
+    command: (now: DagDocument) => DagDocument,
+  ): void =>
+    editor.change(
+      // Looking through a large document at every key would slow down typing.
+      (now) => (showValue(value).includes('run.') ? keepRunReferences(now, command(now)) : command(now)),
+      `${id} ${field}`,
+    )
   const changeSetting = (setting: OperatorSetting, value: JsonValue | undefined): void =>
-    editor.change((now) => setSetting(now, { ids: [id], setting, value }), `${id} ${setting}`)
+    change(setting, value, (now) => setSetting(now, { ids: [id], setting, value }))
   const onChange = (name: string, value: JsonValue | undefined, field = name): void =>
-    editor.change((now) => setParam(now, { id, name, value }), `${id} ${field}`)
+    change(field, value, (now) => setParam(now, { id, name, value }))
   const shared = { faults, onChange }
   return (
     <DraftScope name={`operator ${id}`} isRoot>

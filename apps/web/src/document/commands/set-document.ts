@@ -35,6 +35,19 @@ export function setSection(
   )
 }
 
+const countRunReferences = ({ data }: DagDocument): number =>
+  JSON.stringify(data['dag'] ?? null).match(/\$\{\{\s*run\./g)?.length ?? 0
+
+/**
+ * The server fills in `${{ run.… }}` only if the document has the key `parameters`. This adds an empty one after a change
+ * that has brought such a reference, or has removed the key from under one.
+ */
+export function keepRunReferences(before: DagDocument, after: DagDocument): DagDocument {
+  if (after.data['parameters'] != null) return after
+  const known = before.data['parameters'] == null ? countRunReferences(before) : 0
+  return countRunReferences(after) > known ? setSection(after, 'parameters', {}) : after
+}
+
 /** Undefined takes it out. */
 export const setName = (document: DagDocument, name: string | undefined): DagDocument =>
   setKey(document, 'name', name)
