@@ -63,7 +63,11 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
             cell: ({ operator_counts: counts }) => counts !== undefined && <StateCounts counts={counts} />,
           }),
           ...wide({ title: t('common:column.by'), cell: (run) => <Origin run={run} /> }),
-          { title: t('common:column.created'), cell: ({ created_at: at }) => <When at={at} /> },
+          {
+            title: t('common:column.created'),
+            isOptional: true,
+            cell: ({ created_at: at }) => <When at={at} />,
+          },
           ...wide({
             title: t('common:column.took'),
             align: 'end',
@@ -117,7 +121,11 @@ function RunName({ run, isInList }: { readonly run: RunSummaryView; readonly isI
         <TagLinks tags={run.tags} {...(!isInList && { to: '/experiments' })} />
       </div>
       <span className={styles['sub']} title={run.id}>
-        {t('list.version', { version: run.dag_version })} · {run.id.slice(0, 13)}
+        {t('list.version', { version: run.dag_version })} ·{' '}
+        <span className={styles['id']}>{run.id.slice(0, 13)}</span>
+        <span className={styles['time']}>
+          <When at={run.due_at ?? run.created_at} />
+        </span>
         {run.timed_out === true && ` · ${t('list.timedOut')}`}
       </span>
     </>

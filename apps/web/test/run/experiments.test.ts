@@ -23,7 +23,7 @@ const aRun = (id: string, metrics: object, parameters: object, more = {}) => ({
 })
 const runs = [
   aRun('#1', { auc: 0.7, loss: -0.5, depth: 30 }, { depth: 10, seed: 1 }, { note: '=HYPERLINK("x")' }),
-  aRun('#2', {}, { depth: 2, seed: 1 }, { tags: ['007'] }),
+  aRun('#2', { loss: 0 }, { depth: 2, seed: 1 }, { tags: ['007'] }),
   aRun('#3', { auc: 0.9, loss: 0.1, depth: 30 }, { depth: 3, seed: 2 }, { dag_id: 'other' }),
 ]
 const columns = listColumns({

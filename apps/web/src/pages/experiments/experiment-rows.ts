@@ -38,10 +38,14 @@ export const readCell = (run: ExperimentView, { kind, key }: ValueColumn): Cell 
 /** The scores that most runs have, and the parameters that vary most among the runs of one DAG. */
 export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readonly ExperimentView[]) {
   const runsWith = (column: ValueColumn) => runs.filter((run) => readCell(run, column) !== undefined)
+  const metrics = columns.filter(({ kind }) => kind === 'metrics')
+  const scores = metrics.filter(({ isTelling }) => isTelling)
+  // Otherwise the dates of a daily job would crowd out the parameters of models.
+  const scored = new Set(scores.flatMap(runsWith))
   const coverage = (column: ValueColumn): number => runsWith(column).length
   function variety(column: ValueColumn): number {
     if (column.name === 'algorithm') return Infinity
-    const having = runsWith(column)
+    const having = runsWith(column).filter((run) => scored.size === 0 || scored.has(run))
     const values = new Set(having.map((run) => `${run.dag_id} ${String(readCell(run, column))}`))
     return values.size - new Set(having.map((run) => run.dag_id)).size
   }
@@ -52,8 +56,6 @@ export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readon
       .toSorted((a, b) => b.weight - a.weight)
       .slice(0, 3)
       .map(({ column }) => column)
-  const metrics = columns.filter(({ kind }) => kind === 'metrics')
-  const scores = metrics.filter(({ isTelling }) => isTelling)
   const parameters = columns.filter(({ kind, isTelling }) => kind === 'parameters' && isTelling)
   const chosen = new Set([
     ...choose(scores.length > 0 ? scores : metrics, coverage),

@@ -116,7 +116,12 @@ function LiveGraph({
     event.preventDefault()
     choose(node.dataset['id'] ?? '')
   }
-  if (!graph.isPlaced) return <p role="status">{t('common:loading')}</p>
+  if (!graph.isPlaced)
+    return (
+      <p role="status" className={styles['scroll']}>
+        {t('common:loading')}
+      </p>
+    )
   return (
     <OperatorStatesContext value={states}>
       <OperatorMarksContext value={marks}>
