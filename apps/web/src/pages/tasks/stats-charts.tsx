@@ -65,7 +65,8 @@ export function StatsCharts({ totals, intervals }: StatsChartsProps) {
       yAxis: {
         type: 'value',
         splitNumber: 4,
-        minInterval: 1, // The console's chart theme does not cover logarithmic axes.
+        minInterval: 1,
+        // The console's chart theme does not cover logarithmic axes.
         axisLabel: { formatter: format, color: 'var(--muted)' },
         splitLine: { lineStyle: { color: 'var(--line)' } },
         ...axis,
