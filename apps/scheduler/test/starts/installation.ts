@@ -1,6 +1,6 @@
 import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
-import type { Store } from '@celeriac/core'
+import type { AttentionStore, Store } from '@celeriac/core'
 import {
   builtinAlgorithmsDir,
   createMetrics,
@@ -9,7 +9,7 @@ import {
   silentLogger,
   systemClock,
 } from '@celeriac/runtime'
-import { createPgliteStore } from '@celeriac/store'
+import { createPgliteStores } from '@celeriac/store'
 import { createTaskWorker } from '@celeriac/tasks'
 import { copyEmbeddedDatabase, ScriptedExecutor, succeeded, type Script } from '@celeriac/testkit'
 import type { RunLimits } from '@celeriac/workflows'
@@ -17,7 +17,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, vi } from 'vitest'
-import { startScheduler, type RunningScheduler } from '../../src/index.ts'
+import { startScheduler, type RunningScheduler, type SchedulerParts } from '../../src/index.ts'
 import { keepAll } from '../housekeeping/keep-all.ts'
 
 export const patience = { timeout: 60_000, interval: 50 }
@@ -39,13 +39,16 @@ export class Installation {
   readonly #executors: ScriptedExecutor[] = []
   readonly #workers = new Set<() => Promise<void>>()
   readonly #limits: RunLimits
+  readonly #parts: Partial<SchedulerParts>
   store!: Store
+  attentionStore!: AttentionStore
   #directory = ''
   #dataDir = ''
   #scheduler!: RunningScheduler
   #stopScheduler = async (): Promise<void> => {}
 
-  constructor(limits: Partial<RunLimits> = {}) {
+  constructor(limits: Partial<RunLimits> = {}, parts: Partial<SchedulerParts> = {}) {
+    this.#parts = parts
     this.#limits = { maxOpenRuns: null, maxOpenRunsPerDag: null, maxActiveRuns: null, ...limits }
   }
 
@@ -58,8 +61,12 @@ export class Installation {
     await this.startWorker('plain')
   }
 
-  async stop(): Promise<void> {
+  async stopWorkers(): Promise<void> {
     for (const stop of this.#workers) await stop()
+  }
+
+  async stop(): Promise<void> {
+    await this.stopWorkers()
     await this.#stopScheduler()
     await this.store.stop()
     await rm(this.#directory, { recursive: true, force: true })
@@ -166,7 +173,8 @@ export class Installation {
   }
 
   async #openStore(): Promise<void> {
-    this.store = createPgliteStore({ dataDir: this.#dataDir })
+    const { store, attentionStore } = createPgliteStores({ dataDir: this.#dataDir })
+    Object.assign(this, { store, attentionStore })
     await this.store.start()
   }
 
@@ -174,6 +182,7 @@ export class Installation {
     const broker = await this.connect()
     this.#scheduler = await startScheduler({
       store: this.store,
+      attentionStore: this.attentionStore,
       broker,
       topology,
       algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
@@ -193,6 +202,7 @@ export class Installation {
       corsOrigins: [],
       isBehindProxy: false,
       version: '0.0.0-test',
+      ...this.#parts,
     })
     this.#stopScheduler = async () => {
       await this.#scheduler.stop()

@@ -6,8 +6,10 @@ import type {
   FailureWindow,
   RunFailureGroup,
 } from '@celeriac/core'
+import { sql } from 'drizzle-orm'
 import type { Database, Statement } from '../database.ts'
 import { epochMsText } from '../schema/columns.ts'
+import { inlined, rowsOf } from '../sql-rows.ts'
 
 const since = `to_timestamp($1::float8 / 1000)`
 const latest = (column: string): string => `(array_agg(${column} order by at desc, id desc))[1]`
@@ -124,7 +126,11 @@ const undelivered: Statement = {
 const groupBy =
   <Group>(statement: Statement) =>
   async (database: Database, window: FailureWindow): Promise<FailureGroups<Group>> => {
-    const [row] = await database.call<FailureGroups<Group>>(statement, [window.since, window.limit])
+    const [row] = await database.transaction(async (db) => {
+      // The planner overestimates the look-ups of each failure, and compiling would take longer than the query.
+      await db.execute(sql`select set_config('jit', 'off', true)`)
+      return rowsOf<FailureGroups<Group>>(db, inlined(statement, [window.since, window.limit]))
+    })
     return row ?? { groups: [], isCut: false }
   }
 

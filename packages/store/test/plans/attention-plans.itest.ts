@@ -39,8 +39,7 @@ test.each([
   })
   expect(answer.isCut).toBe(true)
   expect(answer.groups.reduce((sum, { count }) => sum + count, 0)).toBe(20)
-  for (const { nodes, pages } of statements) {
-    expect(nodes.map((node) => node['Index Name'])).toContain(index)
-    expect(pages).toBeLessThan(maxPages)
-  }
+  const { nodes, pages } = statements.at(-1)
+  expect(nodes.map((node) => node['Index Name'])).toContain(index)
+  expect(pages).toBeLessThan(maxPages)
 })

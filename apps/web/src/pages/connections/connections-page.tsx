@@ -55,8 +55,7 @@ export function ConnectionsPage() {
               icon={PlugZap}
               look="main"
               whyNot={whyNot}
-              isPending={check.isPending}
-              onPress={() => check.mutate(undefined)}
+              onPress={() => check.isPending || check.mutate(undefined)}
             >
               {t('connections.checkAll')}
             </Button>
@@ -105,8 +104,7 @@ export function ConnectionsPage() {
                       icon={PlugZap}
                       label={t('connections.check', { name })}
                       whyNot={whyNot}
-                      isPending={check.isPending}
-                      onPress={() => check.mutate(name)}
+                      onPress={() => check.isPending || check.mutate(name)}
                     />
                   ),
                 },

@@ -40,6 +40,7 @@ export function Deliveries() {
     {
       title: t('common:column.state'),
       width: '1%',
+      isOptional: true,
       cell: (row) => <Tag tone={tones[row.state]}>{t(`deliveries.${row.state}`)}</Tag>,
     },
     {

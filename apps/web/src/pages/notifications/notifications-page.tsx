@@ -79,7 +79,7 @@ function TargetTest({ target: { name } }: { readonly target: NotificationTargetV
   const test = useChange(() => api.testNotificationTarget(name))
   return (
     <div className={styles['test']}>
-      <Button icon={Send} whyNot={whyNot} isPending={test.isPending} onPress={() => test.mutate()}>
+      <Button icon={Send} whyNot={whyNot} onPress={() => test.isPending || test.mutate()}>
         {t('targets.send')}
       </Button>
       <span role="status">
