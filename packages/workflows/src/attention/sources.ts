@@ -62,7 +62,7 @@ function describeOutage({ brokers }: Fleet): string | undefined {
 }
 
 const workers: Source = async ({ fleet, workerGroups = [] }) => {
-  const { items: alive, gone = [] } = await listWorkers(fleet)
+  const { items: alive, gone } = await listWorkers(fleet)
   const unknown = describeOutage(fleet)
   // Without a broker, the silence of the workers says nothing.
   if (unknown !== undefined) return { items: [], unknown }
@@ -83,7 +83,7 @@ const workers: Source = async ({ fleet, workerGroups = [] }) => {
 }
 
 const queues: Source = async ({ fleet }) => {
-  const { items, parked = 0 } = await listQueues(fleet)
+  const { items, parked } = await listQueues(fleet)
   const found = items
     .toSorted((a, b) => b.messages - a.messages)
     .flatMap(({ queue, messages, warning }): AttentionItem[] =>
