@@ -20,7 +20,9 @@ const post = <T>(path: string, body: object): Promise<T> =>
 
 async function finish(dag: string, body: object = {}): Promise<RunView> {
   const { id } = await post<RunView>(`/dags/${dag}/runs`, body)
-  return platform.api.waitFor(id, finalStates)
+  const run = await platform.api.waitFor(id, finalStates)
+  expect(run.operators.map(({ error }) => error)).toEqual([null])
+  return run
 }
 
 const step = (result: string, params: object = {}, more: object = {}) => ({
@@ -37,9 +39,14 @@ const scoring = (id: string): string =>
     parameters: { depth: { type: 'integer', default: 1 } },
     dag: {
       operator_details: {
-        [id]: step('ctx.metric("auc", [0.6, 0.9, 0.7, 0.8][params["depth"]])', {
-          depth: '${{ parameters.depth }}',
-        }),
+        [id]: {
+          algo_name: 'python',
+          params: {
+            code: 'def run(inputs, params):\n    return {"auc": [0.6, 0.9, 0.7, 0.8][params["depth"]]}\n',
+            outputs: [{ name: 'quality', type: 'Report' }],
+            params: { depth: '${{ parameters.depth }}' },
+          },
+        },
       },
     },
   })
