@@ -195,6 +195,7 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
   })
 
   test('a worker that shuts down is offline, and one that is killed is silent', async () => {
+    await expect.poll(() => findQueue('py')).toMatchObject({ workers: ['py@test'] })
     await command('py@test', { method: 'shutdown' })
     await fleet.platform.workers[0].stop('SIGKILL')
     await expect.poll(async () => (await inspect('py@test')).state).toBe('offline')

@@ -2,6 +2,7 @@ import type { Broker, Clock, Instant, QueueDepth } from '@celeriac/core'
 
 /** RabbitMQ closes a channel and logs an error whenever it is asked for a missing queue. */
 const askAgainAfterMs = 15_000
+const mostRemembered = 300
 
 /** Reads the depths of one broker's queues without creating any. */
 export class QueueProbe {
@@ -29,12 +30,15 @@ export class QueueProbe {
     const asked = names.filter((name) => !skipped.has(name))
     const depths = new Map((await this.#broker.depths(asked)).map((depth) => [depth.queue, depth]))
     // Only Redis delays by itself, and there a question costs nothing.
-    if (this.#broker.isDurable && this.#broker.canDelay !== true)
+    const isRedis = this.#broker.canDelay === true
+    if (this.#broker.isDurable && !isRedis)
       this.#missingAt = new Map([
         ...skipped,
         ...asked.filter((name) => !depths.has(name)).map((name) => [name, now] as const),
       ])
-    this.#found = [...depths.keys()]
+    // An empty queue leaves no trace in Redis, so its name must be kept for the messages that arrive later.
+    const kept = isRedis ? [...expected, ...this.#found] : []
+    this.#found = [...new Set([...depths.keys(), ...kept])].slice(0, mostRemembered)
     return depths
   }
 }
