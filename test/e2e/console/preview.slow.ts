@@ -141,7 +141,7 @@ test('a search without a label is an error offline, and the command line prints 
 })
 
 test('parameters, upstream values and conditions resolve as in a run, and code runs only on request', async () => {
-  const trace = join(platform.dataDir, 'trace')
+  const trace = join(platform.scratchDir, 'trace')
   const text = `parameters:
   age: { type: integer }
 dag:
@@ -176,11 +176,11 @@ dag:
   expect(outcomesOf(await preview(text, `${values}&code=true`))['step']).toBe('previewed')
   expect(existsSync(trace)).toBe(true)
 
-  const body = JSON.stringify({ name: 'editor', scopes: ['editor'] })
-  const { token } = await platform.api.json<{ token: string }>('POST', '/api/v1/tokens', body)
+  const body = JSON.stringify({ name: 'editor', role: 'editor' })
+  const { secret } = await platform.api.json<{ secret: string }>('POST', '/api/v1/tokens', body)
   const refused = await fetch(`${platform.api.url}/api/v1/dags/validate/data${values}&code=true`, {
     method: 'POST',
-    headers: { authorization: `Bearer ${token}`, 'content-type': 'text/yaml' },
+    headers: { authorization: `Bearer ${secret}`, 'content-type': 'text/yaml' },
     body: text,
   })
   expect([refused.status, await refused.text()]).toEqual([403, expect.stringContaining('submit code')])
