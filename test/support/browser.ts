@@ -97,7 +97,7 @@ export class Console {
       `axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] })`,
     )) as axe.AxeResults
     const isTooWide = await this.page.evaluate<boolean>(
-      'document.documentElement.scrollWidth > document.documentElement.clientWidth',
+      `[document.documentElement, document.querySelector('main')].some((each) => each?.scrollWidth > each?.clientWidth)`,
     )
     const { pathname } = new URL(this.page.url())
     return [

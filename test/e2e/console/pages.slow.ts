@@ -1,5 +1,6 @@
 /** Every page of the console, with something on it, in both languages and themes. */
 import { creditDocument, dataSet } from '@celeriac/testkit'
+import { gzipSync } from 'node:zlib'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
@@ -10,6 +11,7 @@ let platform: Platform
 let browser: Browser
 let runId: string
 let otherId: string
+let dagId: string
 const token = 'test-token'
 const server = (): string => platform.schedulers[0]!.url
 const open = (look?: Look): Promise<Console> =>
@@ -29,6 +31,7 @@ beforeAll(async () => {
     await platform.api.submit(creditDocument()),
   ] as const
   ;[runId, otherId] = [runs[0].id, runs[1].id]
+  dagId = runs[0].dag_id
   for (const { id } of runs) await platform.api.waitFor(id, finalStates)
 })
 afterAll(async () => {
@@ -40,6 +43,8 @@ const paths = (): readonly string[] => [
   '/',
   '/dags',
   '/dags/new',
+  `/dags/${dagId}`,
+  `/dags/${dagId}/runs`,
   '/runs',
   `/runs/${runId}`,
   `/compare?runs=${runId}.${otherId}`,
@@ -48,9 +53,17 @@ const paths = (): readonly string[] => [
   '/datasets',
   '/datasets/40',
   '/train',
+  '/experiments',
   '/models',
   '/predict',
+  '/examples',
   '/iris',
+  '/tasks',
+  '/queues',
+  '/queues?tab=parked',
+  '/pools',
+  '/notifications',
+  '/connections',
   '/workers',
   '/admin',
   '/profile',
@@ -58,9 +71,10 @@ const paths = (): readonly string[] => [
 
 // These tests mostly wait, each in a browser profile and a session of its own, so they run side by side.
 test.concurrent.each([
-  { language: 'en', theme: 'light' },
-  { language: 'zh', theme: 'dark' },
-] as const)('every page is sound and reachable by everybody: $language, $theme', async (look) => {
+  { language: 'en', theme: 'light', width: 1_280 },
+  { language: 'zh', theme: 'dark', width: 1_920 },
+  { language: 'en', theme: 'dark', width: 390 },
+] as const)('every page is sound and reachable by everybody: $language, $theme, $width px', async (look) => {
   const console = await open(look)
   const found: string[] = []
   for (const path of paths()) {
@@ -72,11 +86,95 @@ test.concurrent.each([
   await console.close()
 })
 
-test.concurrent('an address that is no page says so, and leads back', async () => {
+test.concurrent.each(['/runs/no/such/page', '/jobs'])(
+  '%s is no page, says so, and leads back',
+  async (path) => {
+    const console = await open()
+    const page = await console.goto(path)
+    await page.getByRole('heading', { name: 'Page not found' }).waitFor()
+    await page.getByRole('main').getByRole('link', { name: 'Home' }).click()
+    await page.waitForURL(`${server()}/`)
+    await console.close()
+  },
+)
+
+test.concurrent.each(['en', 'zh'] as const)(
+  'the first load is under 250 kB gzipped: %s',
+  async (language) => {
+    const console = await open({ language })
+    const bodies: Promise<Buffer>[] = []
+    console.page.on('response', (response) => {
+      if (!response.url().includes('/api/')) bodies.push(response.body())
+    })
+    const page = await console.goto('/')
+    await page.waitForLoadState('networkidle')
+    const bytes = (await Promise.all(bodies)).reduce((sum, body) => sum + gzipSync(body).length, 0)
+    expect(bytes).toBeGreaterThan(100_000)
+    expect(bytes).toBeLessThan(250_000)
+    await console.close()
+  },
+)
+
+test.concurrent('on a phone, the navigation opens as a menu and closes after a choice', async () => {
+  const console = await open({ width: 390 })
+  const page = await console.goto('/')
+  const examples = page.getByRole('navigation').getByRole('link', { name: 'Examples' })
+  expect(await examples.isVisible()).toBe(false)
+  await page.getByRole('button', { name: 'Menu' }).click()
+  await examples.click()
+  await examples.waitFor({ state: 'hidden' })
+  await page.getByRole('link', { name: 'Open Iris' }).click()
+  await page.waitForURL(`${server()}/iris`)
+  await console.close()
+})
+
+test.concurrent('a page whose code is gone after an upgrade offers a reload', async () => {
   const console = await open()
-  const page = await console.goto('/runs/no/such/page')
-  await page.getByRole('main').getByRole('link', { name: 'Home' }).click()
-  await page.waitForURL(`${server()}/`)
+  const page = await console.goto('/')
+  await page.route('**/assets/examples-page-*', (route) => route.fulfill({ status: 401 }))
+  await page.getByRole('link', { name: 'Examples' }).click()
+  await page.getByRole('heading', { name: 'This page could not be shown' }).waitFor()
+  const offer = page.getByRole('alert').filter({ hasText: 'may have been upgraded' })
+  await page.unrouteAll()
+  await offer.getByRole('button', { name: 'Reload' }).click()
+  await page.getByRole('heading', { name: 'Examples' }).waitFor()
+  await console.close()
+})
+
+test.concurrent('the error of one way to sign in does not stay for the next', async () => {
+  const console = await open()
+  const { page } = console
+  await page.goto(server())
+  await page.getByRole('button', { name: 'Sign in with a token' }).click()
+  await page.getByLabel('Access token').fill('wrong')
+  await page.getByRole('button', { name: 'Sign in', exact: true }).click()
+  await page.getByRole('alert').waitFor()
+  await page.getByRole('button', { name: /password/ }).click()
+  await page.getByRole('alert').waitFor({ state: 'detached' })
+  await console.close()
+})
+
+test.concurrent('a condition, a reference and a detour are drawn', async () => {
+  const at = (row: number) => `coordinate: { x: 0, y: ${120 * row} }`
+  const yaml = `name: drawn
+dag:
+  operator_rels: { read: [top, both], top: [{ target: both, target_index: 1 }] }
+  operator_details:
+    read: { algo_name: read_file, params: { dataset: 40 }, ${at(0)} }
+    top: { algo_name: pass_through, ${at(1)} }
+    both: { algo_name: append, ${at(2)} }
+    tell: { task: shop.tell, args: ['\${{ operators.both.rows }}'], when: read.rows > 5, ${at(3)} }`
+  await platform.api.json('POST', '/api/v1/dags', yaml, 'application/yaml')
+  const console = await open()
+  const page = await console.goto('/dags/drawn')
+  await page.getByTitle('Runs only if read.rows > 5').waitFor()
+  await page.locator('.react-flow__edgelabel-renderer').getByText('rows', { exact: true }).waitFor()
+  const pathOf = (edge: string) =>
+    page.locator(`.react-flow__edge[data-id="${edge}"] path`).first().getAttribute('d')
+  expect(await pathOf('read:0→top:0')).toContain('C')
+  expect(await pathOf('read:0→both:0')).toContain('Q')
+  expect(await pathOf('read:null→tell:null')).toContain('Q')
+  expect(await console.findings()).toEqual([])
   await console.close()
 })
 
