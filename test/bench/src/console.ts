@@ -1,8 +1,10 @@
 /**
  * The console benchmark: `npm run bench:console [-- options]`. The processor time that Chromium's renderer needs to
- * open a large DAG in the editor, and for each step of a pan, seen whole and at a scale of 1. JSON lines on standard output,
- * bars on standard error.
+ * open a large DAG in the editor, and for each step of a pan, seen whole and at a scale of 1; and the time to open
+ * the grid of a DAG's runs and the list of tasks. JSON lines on standard output, bars on standard error.
  *
+ *   --only editor,grid,tasks
+ *   --calls 1000000        rows of the task history, which needs PostgreSQL
  *   --operators 100,5000   sizes of the DAG
  *   --rounds 3             each in a new browser profile; the figures are medians
  *   --steps 100            of each pan
@@ -11,17 +13,22 @@ import { loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { chromium, type Browser, type CDPSession, type Page } from 'playwright-core'
 import { z } from 'zod'
+import { benchDagGrid } from './console/dag-grid.ts'
 import { gridDocument } from './console/grid-document.ts'
+import { benchTaskList } from './console/task-list.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
 
 const { values } = parseArgs({
   options: {
+    only: { type: 'string', default: 'editor,grid,tasks' },
+    calls: { type: 'string', default: '1000000' },
     operators: { type: 'string', default: '100,5000' },
     rounds: { type: 'string', default: '3' },
     steps: { type: 'string', default: '100' },
   },
 })
 const count = z.coerce.number().int().positive()
+const parts = z.array(z.enum(['editor', 'grid', 'tasks'])).parse(values.only.split(','))
 const sizes = values.operators.split(',').map((size) => count.parse(size))
 const [rounds, steps] = [count.parse(values.rounds), count.parse(values.steps)]
 
@@ -67,7 +74,7 @@ async function measure(browser: Browser, { url, post }: Standalone, operators: n
   page.setDefaultTimeout(120_000)
   const { link } = (await post('/api/v1/auth/session/links')) as { readonly link: string }
   await page.goto(`${url}/dags#link=${link}`)
-  const dag = page.getByRole('link', { name: `grid-${operators}`, exact: true })
+  const dag = page.getByRole('link', { name: `Edit grid-${operators}`, exact: true })
   await dag.waitFor()
   const session = await page.context().newCDPSession(page)
   await session.send('Performance.enable')
@@ -125,12 +132,14 @@ await withStandalone(async (platform) => {
     ],
   })
   try {
-    for (const operators of sizes) {
+    for (const operators of parts.includes('editor') ? sizes : []) {
       await platform.post('/api/v1/dags', gridDocument(operators))
       const measured: Figures[] = []
       while (measured.length < rounds) measured.push(await measure(browser, platform, operators))
       report(operators, measured)
     }
+    if (parts.includes('grid')) await benchDagGrid(browser, platform, rounds)
+    if (parts.includes('tasks')) await benchTaskList(browser, rounds, count.parse(values.calls))
   } finally {
     await browser.close()
   }
