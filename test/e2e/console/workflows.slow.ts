@@ -65,8 +65,14 @@ test('an approval and a for_each are built with the forms, run, approved and loo
   expect(await page.locator('.react-flow__edge').count()).toBe(2)
   expect(await console.findings()).toEqual([])
 
-  await press(page, 'Run')
-  await page.waitForURL(/\/runs\/[^/]+$/)
+  await publish(page, 1)
+  const { id } = await platform.api.json<{ id: string }>(
+    'POST',
+    '/api/v1/dags/built/runs',
+    '{}',
+    'application/json',
+  )
+  await console.goto(`/runs/${id}`)
   expect((await newestOf(platform.api, 'built')).source).toContain('${{ operators.sign_off.comment }}')
   await press(page, 'sign_off is waiting for approval')
   await page.getByText('Load <b>all</b> shops?').waitFor()
