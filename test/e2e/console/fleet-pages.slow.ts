@@ -102,6 +102,8 @@ test("a worker's running operator leads to its run", async () => {
 })
 
 test('parked messages are replayed one by one or together, and those that stay are reported', async () => {
+  // Only Celeriac parks messages, so their queue has been declared. Python declares none on Redis.
+  await send('mail')
   await fleet.park('mail', 3)
   await fleet.park('nowhere', 1)
   const console = await open()
