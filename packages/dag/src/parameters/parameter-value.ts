@@ -71,7 +71,7 @@ export function findRounding({ type }: Pick<Parameter, 'type'>, given: unknown):
   if (!tokens?.some((token) => /^\d+(?:\.0*)?$/.test(token) && !Number.isSafeInteger(Number(token))))
     return null
   const advice = type === 'list' ? 'write it in quotes' : 'declare the type string, and write it in quotes'
-  return `has a number that is too large to be represented exactly; ${advice}`
+  return `must be ${types[type][1]}; got a number that is too large to be represented exactly, so ${advice}`
 }
 
 /** Values as a request gives them. Whether they fit is known only together with the document. */
