@@ -226,7 +226,7 @@ test('the keys of a join are pairs, and Python is completed with the columns of 
   await suggestion(page, /embarked/).click()
   const text = await publishedText(page, 'pairs')
   expect(text).toContain('keys: [ticket, sibsp], right_keys: [ticket, parch]')
-  expect(text).toContain('inputs[0][["embarked"]]')
+  expect(text).toContain(String.raw`inputs[0][[\"embarked\"]]`)
   await console.close()
 })
 

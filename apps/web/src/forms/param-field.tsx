@@ -82,7 +82,14 @@ export function ParamField(props: ParamFieldProps) {
       faults={isText ? faults : faultsOutsideRows(faults, rowSchema, value)}
     >
       {(names) => {
-        const input = { schema: { ...spec, 'x-name': name }, label, names, value, faults, onChange: change }
+        const input = {
+          schema: { ...spec, 'x-name': name, 'x-required': isRequired },
+          label,
+          names,
+          value,
+          faults,
+          onChange: change,
+        }
         if (!isText) return control?.(input) ?? <Control {...props} input={input} />
         const isMultiline = (kind === 'any' || hasRows) && !isReference(value)
         return (

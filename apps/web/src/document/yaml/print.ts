@@ -161,7 +161,7 @@ export function printEntry(
     sample.node.kind !== 'scalar' &&
     /[\r\n]/.test(text.slice(sample.colonEnd, sample.node.outer))
   const isCollection = typeof value === 'object' && value !== null
-  return isOwnLine && isCollection
+  return isOwnLine && isCollection && Object.keys(value).length > 0
     ? [`${name}:`, `${indent}${printed.beside}`]
     : [`${name}: ${printed.beside}`]
 }

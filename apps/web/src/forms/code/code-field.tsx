@@ -36,7 +36,8 @@ export function CodeField({ schema, label, names, value, faults, onChange }: Val
   const tidy = (text: string): string => text.trimEnd() && text.trimEnd() + (code.endsWith('\n') ? '\n' : '')
   const type = (text: string): void => {
     setTyped(text)
-    if (tidy(text) !== code) onChange(tidy(text) || undefined)
+    // Required code keeps its key while it is empty, and with it the comment beside the key.
+    if (tidy(text) !== code) onChange(tidy(text) || (schema['x-required'] === true ? '' : undefined))
   }
   const box = {
     language,
