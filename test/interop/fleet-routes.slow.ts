@@ -203,6 +203,8 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
     expect((await api.listWorkers()).gone.map(({ name }) => name)).toContain('js@test')
     expect(await command('js@test', { method: 'pool_grow', n: 1 })).toMatchObject({ outcome: 'offline' })
 
+    if (kind === 'redis')
+      await fleet.broker.declare({ queues: [{ name: `${fleet.prefix}py`, type: 'classic' }] })
     await fleet.broker.publish([{ exchange: '', routingKey: `${fleet.prefix}py`, body: Buffer.from('x') }])
     await expect.poll(() => findQueue('py')).toMatchObject({ messages: 1, warning: 'no_consumer' })
   })
