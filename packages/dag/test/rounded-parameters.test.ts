@@ -20,6 +20,8 @@ test.each<[Parameter['type'], JsonValue]>([
   ['list', [id]],
   ['integer', Number.MAX_SAFE_INTEGER],
   ['number', '1e18'],
+  ['number', 1e18],
+  ['number', '2500000000000000000'],
   ['number', 1e30],
   ['number', '0.12345678901234567890'],
 ])('a value of the type %s that is a text, a safe integer or a float passes: %j', (type, given) =>

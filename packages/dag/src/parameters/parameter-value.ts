@@ -61,15 +61,17 @@ export function readValue(
 
 /**
  * Returns a fault if reading a given value as a number would round it, or may have rounded it already. A JSON number
- * arrives without its digits, so every integer between 2^53 and 1e21 is refused; larger ones are printed as floats.
+ * arrives without its digits, so integers between 2^53 and 1e21 are refused, except round ones such as 1e18. Larger
+ * ones are printed as floats.
  */
 export function findRounding({ type }: Pick<Parameter, 'type'>, given: unknown): string | null {
   if (type !== 'integer' && type !== 'number' && type !== 'list') return null
   const tokens = (typeof given === 'string' ? given : JSON.stringify(given)).match(
     /"(?:[^"\\]|\\.)*"|\d[\d.e+-]*/gi,
   )
-  if (!tokens?.some((token) => /^\d+(?:\.0*)?$/.test(token) && !Number.isSafeInteger(Number(token))))
-    return null
+  const isRounded = (token: string): boolean =>
+    /^\d{10,}[1-9]0*(?:\.0*)?$/.test(token) && !Number.isSafeInteger(Number(token))
+  if (tokens?.some(isRounded) !== true) return null
   const advice = type === 'list' ? 'write it in quotes' : 'declare the type string, and write it in quotes'
   return `must be ${types[type][1]}; got a number that is too large to be represented exactly, so ${advice}`
 }
