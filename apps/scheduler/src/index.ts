@@ -5,7 +5,8 @@ export { retentionPolicyOf } from './housekeeping/retention-policy.ts'
 export { openApiDocument } from './api/openapi.ts'
 export { routes } from './api/route-table.ts'
 export { schedulerMetrics } from './metrics.ts'
-export { startScheduler, type RunningScheduler, type SchedulerParts } from './start-scheduler.ts'
+export type { SchedulerParts } from './scheduler-parts.ts'
+export { startScheduler, type RunningScheduler } from './start-scheduler.ts'
 
 // These names were released here.
 export {

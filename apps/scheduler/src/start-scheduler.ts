@@ -1,7 +1,6 @@
-import { type ArtifactLayout, localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
-import { isRedisUrl, measureBroker, type Topology } from '@celeriac/broker'
-import type { Broker, CodeRole, Role, Store, TaskHistoryStore, WorkerGroup } from '@celeriac/core'
-import { checkFilledParams, type AlgorithmCatalog } from '@celeriac/dag'
+import { localDirectoryOf, withResolvedReferences } from '@celeriac/artifacts'
+import { isRedisUrl, measureBroker } from '@celeriac/broker'
+import { checkFilledParams } from '@celeriac/dag'
 import {
   Engine,
   createEngineMetrics,
@@ -16,9 +15,6 @@ import {
   ClockWatch,
   DiskGuard,
   type HttpServer,
-  type HttpServerOptions,
-  type Logger,
-  type MetricsRegistry,
   newId,
   reportArtifactStore,
   reportBuild,
@@ -26,7 +22,6 @@ import {
   type Service,
   startHttpServer,
   startServices,
-  type SteadyClock,
   systemClock,
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
@@ -38,7 +33,6 @@ import {
   Admission,
   DocumentDesk,
   Intake,
-  type RunLimits,
   StoreProbe,
   reportPools,
   PoolCatalog,
@@ -51,77 +45,27 @@ import {
   LiveFeed,
   LivePublisher,
 } from '@celeriac/workflows'
-import type { AttentionStore } from '@celeriac/core'
 import { hostname } from 'node:os'
 import { Accounts } from './accounts/accounts.ts'
 import { accountMetricTable } from './accounts/metrics.ts'
 import { OldTokens } from './accounts/old-tokens.ts'
 import { OidcProvider } from './accounts/sso/oidc-provider.ts'
-import type { FrontDoor } from './front-door.ts'
 import { requireOwnStore } from './fleet/require-own-store.ts'
 import { StoreAnnouncer } from './fleet/store-announcer.ts'
 import { Housekeeper } from './housekeeping/housekeeper.ts'
 import { retentionMetricTable } from './housekeeping/retention-metrics.ts'
-import type { RetentionPolicy } from './housekeeping/retention-policy.ts'
 import { Retention } from './housekeeping/retention.ts'
 import { notificationMetricTable } from './notifications/metrics.ts'
 import { Notifier } from './notifications/notifier.ts'
-import type { NotificationSettings } from './notifications/settings.ts'
 import { createApi } from './api/api.ts'
 import { httpMeter } from './http/metrics.ts'
 import { reportPlatform } from './platform-metrics.ts'
 import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'
+import type { SchedulerParts } from './scheduler-parts.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
-
-export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
-  readonly store: Store
-  readonly broker: Broker
-  /** Retention applies to it even while nothing is recorded. Default: none. */
-  readonly history?: TaskHistoryStore
-  /** Without it, `GET /attention` reports what the database holds as unknown. */
-  readonly attentionStore?: AttentionStore
-  /** Whether calls of plain tasks are recorded in `history`. Default: yes. */
-  readonly isHistoryOn?: boolean
-  /** The broker of plain tasks, if that is not `broker`. The scheduler opens and closes it. */
-  readonly taskBrokerUrl?: string | null
-  readonly topology: Topology
-  readonly algorithms: AlgorithmCatalog
-  readonly artifacts: ArtifactLayout
-  readonly logger: Logger
-  readonly clock: SteadyClock
-  readonly retention: RetentionPolicy
-  /** Without them there are no targets. */
-  readonly notifications?: NotificationSettings
-  readonly metrics: MetricsRegistry
-  readonly http: Pick<HttpServerOptions, 'host' | 'port' | 'early'>
-  readonly limits: RunLimits
-  /** Workers that an autoscaler starts on demand. Default: none. */
-  readonly workerGroups?: readonly WorkerGroup[]
-  /** Below it the artifact store counts as full; 0: it is not watched. */
-  readonly minFreeBytes: number
-  /** The configured admin token. */
-  readonly token: string
-  /** Whether anybody may make an account. */
-  readonly isRegistrationOpen: boolean
-  /** Role of those who do. */
-  readonly registeredRole: Role
-  /** The least role that may submit code. Default: admin. */
-  readonly codeRole?: CodeRole
-  /** Whether train and predict of the articles' system answer JSON inside of JSON. */
-  readonly isArticlesJsonDouble: boolean
-  /** Origins whose pages may use the API, or `*`. */
-  readonly corsOrigins: readonly string[]
-  /** Whether `X-Forwarded-For` comes from a proxy of ours. */
-  readonly isBehindProxy: boolean
-  /** The model that `/invocations` means: `name`, `name/version` or `name@alias`. Default: none. */
-  readonly invocationsModel?: string | null
-  readonly version: string
-  /** A worker starts in this process after the scheduler: it is ready when the worker is. Default: no. */
-  readonly hasWorker?: boolean
-}
 
 export interface RunningScheduler {
   /** Address of the API. */

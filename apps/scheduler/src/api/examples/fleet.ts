@@ -26,6 +26,12 @@ const parked = { id: '9f2c41d07be35a68', queue: 'mail' }
 const noAnswers = { stats: null, registered: null, active: null, reserved: null, scheduled: null }
 
 export const fleetExamples = {
+  Attention: {
+    items: [{ kind: 'paused_pool', subject: 'production', count: 40, since: '2026-01-05T09:30:00.000Z' }],
+    unknown: [{ source: 'queues', message: 'the task broker is unreachable' }],
+    cut: [],
+    at: '2026-01-05T10:00:00.000Z',
+  },
   Worker: worker,
   WorkerList: { items: [worker], gone: [], brokers },
   WorkerDetails: { state: 'not_answering', worker, ...noAnswers },

@@ -343,12 +343,6 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...irisExamples,
   ...bundleExamples,
   ...poolExamples,
-  Attention: {
-    items: [{ kind: 'paused_pool', subject: 'production', count: 40, since: '2026-01-05T09:30:00.000Z' }],
-    unknown: [{ source: 'queues', message: 'the task broker is unreachable' }],
-    cut: [],
-    at: '2026-01-05T10:00:00.000Z',
-  },
   ...previewExamples,
   ...taskExamples,
   Retention: {
@@ -402,10 +396,4 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   Firing: firing,
   FiringPage: { items: [firing], next_cursor: null },
   ...modelExamples,
-  PredictBody: { rows: [{ mean_radius: 11.42, mean_texture: 20.38 }] },
-  Predictions: {
-    model: { name: 'breast-cancer', version: 2, alias: null },
-    route: 'primary',
-    predictions: [{ predict_result: 'malignant', predict_probability: 0.996_351 }],
-  },
 }

@@ -4,6 +4,12 @@ const input = { name: 'mean_radius', shape: [2], datatype: 'FP64', data: [11.42,
 const noTime = { count: 0, ns: 0 }
 
 export const inferenceExamples: Readonly<Record<string, unknown>> = {
+  PredictBody: { rows: [{ mean_radius: 11.42, mean_texture: 20.38 }] },
+  Predictions: {
+    model: { name: 'breast-cancer', version: 2, alias: null },
+    route: 'primary',
+    predictions: [{ predict_result: 'malignant', predict_probability: 0.996_351 }],
+  },
   InferenceInput: input,
   InferenceRequest: {
     id: 'row-17',
