@@ -6,6 +6,7 @@ import amqp from 'amqplib'
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
 import { ownNames, StockCelery } from '../interop/stock-celery.ts'
+import { firstLine } from '../support/first-line.ts'
 import { inProcessCli, inProcessCommand } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
 import { PlatformProcess, root, runCommand } from '../support/processes.ts'
@@ -47,16 +48,6 @@ afterAll(() => platform?.destroy())
 
 const aDocument = (name: string, algorithm: string, params = '{}'): string =>
   `{name: ${name}, dag: {operator_list: [only], operator_rels: {}, operator_details: {only: {algo_name: ${algorithm}, params: ${params}}}}}`
-
-/** What a service printed up to its first line; it goes on. Also used in a hook, where expect.poll is not allowed. */
-const firstLine = (service: PlatformProcess): Promise<string> =>
-  vi.waitFor(
-    () => {
-      if (!service.stdout.includes('\n')) throw new Error(`not a line yet:\n${service.output}`)
-      return service.stdout
-    },
-    { timeout: 60_000, interval: 100 },
-  )
 
 /** Checks what a command printed against its documented shape: all of it, and nothing beside it. */
 function holds(name: Name, stdout: string): void {

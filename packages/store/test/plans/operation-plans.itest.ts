@@ -25,7 +25,7 @@ import { irisCases } from './iris-plan-cases.ts'
 import { partitionCases } from './partition-plan-cases.ts'
 import { fillRetention, retentionCases } from './retention-plan-cases.ts'
 import { runHistoryCases } from './run-history-plan-cases.ts'
-import { runViewCases } from './run-view-plan-cases.ts'
+import { runSearchCases, runViewCases } from './run-view-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 import { commitSomething } from './commit-something.ts'
 
@@ -151,19 +151,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ],
   listRuns: [
     { what: 'the first page', run: (store) => store.listRuns({ limit }), index: 'runs_list' },
-    {
-      what: 'by a part of the name of their DAG',
-      run: (store) => store.listRuns({ limit, dagSearch: 'G-777', cursor: runsCursor }),
-      index: 'runs_list_by_dag',
-      sorts: 'one page of each DAG that matches',
-      scans: { dags: 'a part of a name has no index' },
-    },
-    {
-      what: 'with a rare tag',
-      run: (store) => store.listRuns({ limit, tags: ['baseline'] }),
-      sorts: 'the runs with this tag',
-      scans: { run_tags: 'it is nearly empty here' },
-    },
+    ...runSearchCases(limit, runsCursor),
     {
       what: 'the children of a run',
       run: (store) => store.listRuns({ limit, parentId: runningRun }),

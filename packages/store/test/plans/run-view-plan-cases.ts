@@ -72,3 +72,19 @@ export const runViewCases = (runId: string) => ({
     },
   ],
 })
+
+export const runSearchCases = (limit: number, cursor: string) => [
+  {
+    what: 'by a part of the name of their DAG',
+    run: (store: Store) => store.listRuns({ limit, dagSearch: 'G-777', cursor }),
+    index: 'runs_list_by_dag',
+    sorts: 'one page of each DAG that matches',
+    scans: { dags: 'a part of a name has no index' },
+  },
+  {
+    what: 'with a rare tag',
+    run: (store: Store) => store.listRuns({ limit, tags: ['baseline'] }),
+    sorts: 'the runs with this tag',
+    scans: { run_tags: 'it is nearly empty here' },
+  },
+]
