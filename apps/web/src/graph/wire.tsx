@@ -18,7 +18,7 @@ import { operatorSize, type GraphOperator } from './graph-data.ts'
 import styles from './wire.module.css'
 
 export type WireFlowEdge = FlowEdge<
-  { readonly edge: Edge; readonly isDragged: boolean } & EdgeMeaning,
+  { readonly edge: Edge; readonly isDragged: boolean } & Pick<EdgeMeaning, 'values'>,
   'wire'
 >
 
