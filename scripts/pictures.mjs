@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { chromium } from 'playwright-core'
 import { ensureChromium } from './chromium.mjs'
@@ -17,7 +18,9 @@ const python = await ensurePython({ log: console.error })
 const directory = mkdtempSync(join(tmpdir(), 'celeriac-pictures-'))
 const command = join(root, 'apps', 'cli', 'bin', 'celeriac.mjs')
 const env = { ...process.env, ...python.env, CELERIAC_PYTHON: python.python, CELERIAC_DATA_DIR: directory }
-const platform = spawn(process.execPath, [command, 'standalone', '--http-port', '0', '--json'], {
+const tasks = join(root, 'scripts', 'pictures', 'tasks.mjs')
+const flags = ['--http-port', '0', '--import', tasks, '--json']
+const platform = spawn(process.execPath, [command, 'standalone', ...flags], {
   env,
   stdio: ['ignore', 'pipe', 'inherit'],
 })
@@ -50,10 +53,16 @@ async function takePictures(server, token) {
     split: 0.2,
     deploy: { name: 'credit' },
   }
-  const task = await call('POST', '/api/v1/train', JSON.stringify(training))
-  for (const id of [run.id, task.run_id])
-    while (!['succeeded', 'failed'].includes((await call('GET', `/api/v1/runs/${id}`)).state))
-      await new Promise((resolve) => setTimeout(resolve, 500))
+  await call('POST', '/api/v1/train', JSON.stringify(training))
+  const nightly = readFileSync(join(root, 'scripts', 'pictures', 'nightly.yaml'), 'utf8')
+  await call('POST', '/api/v1/dags', nightly, 'application/yaml')
+  await call('POST', '/api/v1/dags/nightly-limits/backfill', '{"from": "2026-10-01", "to": "2026-10-30"}')
+  for (let order = 1_041; order < 1_065; order++) {
+    const name = order % 3 === 0 ? 'mail.send_receipt' : 'billing.charge'
+    await call('POST', '/api/v1/task-calls', JSON.stringify({ name, kwargs: { order } }))
+  }
+  await call('PATCH', '/api/v1/pools/reports', '{"max_running": 0}')
+  while ((await call('GET', '/api/v1/runs?state=queued&state=running')).items.length > 0) await sleep(500)
   const browser = await chromium.launch({ executablePath: ensureChromium(), args: ['--disable-gpu'] })
   try {
     const context = await browser.newContext({
@@ -65,14 +74,17 @@ async function takePictures(server, token) {
     await page.goto(`${server}/#link=${link}`)
     await page.locator('main').waitFor()
     const pictures = {
-      editor: ['/dags/credit-default', 'gbdt'],
+      home: ['/'],
+      editor: [`/dags/credit-default?run=${run.id}`, 'gbdt'],
+      grid: ['/dags/nightly-limits/runs'],
+      tasks: ['/tasks'],
       run: [`/runs/${run.id}?view=outputs`, 'read_file'],
       model: ['/models/credit'],
     }
     for (const [name, [path, operator]] of Object.entries(pictures)) {
       await page.goto(server + path)
       if (operator !== undefined) await page.locator(`.react-flow__node[data-id*=${operator}]`).click()
-      await page.waitForLoadState('networkidle')
+      if (name === 'grid') await page.locator('[role=gridcell] [data-state=failed]').last().click()
       await page.waitForTimeout(3_000) // Charts and graphs are drawn after the last answer.
       writeFileSync(join(root, 'docs', 'images', `console-${name}.png`), await page.screenshot())
       console.log(`docs/images/console-${name}.png`)
