@@ -110,7 +110,7 @@ test.each([
   ],
 ])('models %j changes the model and shows it', async (args, request) => {
   const { code, out } = await server.run('models', ...args)
-  expect([code, asked()]).toEqual([0, [request]])
+  expect([code, asked().filter(([method]) => method !== 'GET')]).toEqual([0, [request]])
   expect(out.split('\n')).toEqual([
     'model       m, revision 7',
     'canary      version 3, 12.5 %',

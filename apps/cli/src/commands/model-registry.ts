@@ -62,10 +62,11 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     move: (client: Client) => Promise<ModelStateView>,
   ): Promise<void> => {
     const client = await connect(flags)
-    const before = await client.getModelRoute(name)
+    // It serves only the warning, so a failure must not prevent the move.
+    const before = await client.getModelRoute(name).catch(() => null)
     const state = await move(client)
     printState(state, flags)
-    const from = alias === championAlias ? before.primary?.version : before.aliases[alias]
+    const from = alias === championAlias ? before?.primary?.version : before?.aliases[alias]
     await warnOfMove(client, name, from, state.aliases[alias])
   }
 
