@@ -200,3 +200,26 @@ test.concurrent(
     await console.close()
   },
 )
+
+test.concurrent('a user ends all logins from the account menu', async () => {
+  const account = { username: 'on-call', password: 'correct horse battery' }
+  await platform.api.json(
+    'POST',
+    '/api/v1/users',
+    JSON.stringify({ ...account, role: 'viewer' }),
+    'application/json',
+  )
+  const logIn = () =>
+    platform.api.json('POST', '/api/v1/auth/login', JSON.stringify(account), 'application/json')
+  const [here, elsewhere] = [await logIn(), await logIn()]
+  const console = await Console.open(browser, { server: server(), token: here.token })
+  const page = await console.goto('/examples')
+  await page.getByRole('button', { name: /^Account of/ }).click()
+  await page.getByRole('menuitem', { name: 'End all my logins' }).click()
+  await page.getByRole('form', { name: 'Sign in' }).waitFor()
+  const answer = await fetch(`${server()}/api/v1/auth/me`, {
+    headers: { authorization: `Bearer ${elsewhere.token}` },
+  })
+  expect(answer.status).toBe(401)
+  await console.close()
+})

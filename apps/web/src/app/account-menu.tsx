@@ -13,8 +13,8 @@ export const nameOfCaller = ({ user, token, kind }: CallerView): string =>
 export function AccountMenu({ caller }: { readonly caller: CallerView }) {
   const { t } = useTranslation()
   const navigate = useNavigate()
-  const signOut = async (): Promise<void> => {
-    await api.closeSession()
+  const signOut = async (isEverywhere: boolean): Promise<void> => {
+    await (isEverywhere ? api.logoutAll() : api.closeSession())
     // What was read with the rights of one person is not for the next.
     queryClient.clear()
     window.location.assign(`${basePath}/`)
@@ -30,7 +30,10 @@ export function AccountMenu({ caller }: { readonly caller: CallerView }) {
           label: `${t('account.profile')} (${name}, ${caller.role})`,
           act: () => void navigate({ to: '/profile' }),
         },
-        { id: 'sign-out', label: t('account.signOut'), act: () => void signOut() },
+        { id: 'sign-out', label: t('account.signOut'), act: () => void signOut(false) },
+        ...(caller.user === null
+          ? []
+          : [{ id: 'end-all', label: t('account.endAll'), act: () => void signOut(true) }]),
       ]}
     />
   )
