@@ -186,3 +186,17 @@ def test_an_error_in_a_late_row_is_reported_like_any_other(workspace: Workspace)
     query = "SELECT if(range < 900000, '1', 'late')::INT AS v FROM range(1000000)"
     with pytest.raises(InvalidInput, match=r"query: .*late"):
         workspace.run("algo_local_sql", {"query": query})
+
+
+@pytest.mark.parametrize(
+    ("query", "advice"),
+    [
+        ('SELECT n FROM t1 WHERE s = "male"', "single quotes: 'male'$"),
+        ("SELECT n\uff0cs FROM t1", "full-width comma"),
+        ('SELECT "male" FROM t1', "^(?!.*single quotes)"),
+    ],
+)
+def test_an_unknown_column_is_explained_by_its_punctuation(workspace: Workspace, query: str, advice: str) -> None:
+    table = stored(workspace, pd.DataFrame({"n": [1], "s": ["male"]}))
+    with pytest.raises(InvalidInput, match=advice):
+        workspace.run("algo_local_sql", {"query": query}, table)

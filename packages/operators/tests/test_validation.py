@@ -73,6 +73,7 @@ def test_a_parallel_search_after_scaling_equals_a_grid_search_of_the_pipeline(wo
     expected = sorted(-direct.cv_results_["mean_test_score"])
     assert column(result.chart("trials", 1), "mae") == pytest.approx(expected, rel=1e-12)
     assert result.sidecar(1)["best_params"] == {"alpha": direct.best_params_["ridge__alpha"]}
+    assert result.metrics["best_alpha"] == direct.best_params_["ridge__alpha"]
     answers = [answer["predict_result"] for answer in served(workspace, result, wine())]
     assert answers == pytest.approx(direct.predict(xy(wine())[0]), rel=1e-12)
     assert {path.name for path in uris.to_path(result.out()["uri"]).parent.iterdir()} == {"0", "1", "_committed.json"}

@@ -38,6 +38,10 @@ def run(ctx: Context) -> None:
     ctx.compat(facts.get("compat") or [])
     charts = [trials_chart(ranked, metric), best.chart()]
     ctx.write_report(1, metrics, charts, model=uri, best_params=best.candidate)
+    # As metrics of the operator, the chosen numbers get columns in the table of experiments.
+    for name, value in best.candidate.items():
+        if type(value) in (int, float):
+            ctx.metric(f"best_{name}", value)
     ctx.progress(steps, steps, "trained")
 
 

@@ -30,7 +30,7 @@ def run(ctx: Context) -> None:
     memory = query_memory_bytes(ctx.reserved_memory_mib)
     tables = input_tables(ctx)
     schemas = {name: table.column_names for name, table in tables.items()}
-    with connect(memory) as database, with_unknown_names(schemas), explained("query"):
+    with connect(memory) as database, with_unknown_names(schemas, ctx.params["query"]), explained("query"):
         while tables:
             name, table = tables.popitem()
             require_distinct_names(table.column_names)

@@ -35,7 +35,7 @@ def explain_syntax(message: str, query: str, offset: int) -> InvalidParams:
 
 
 @contextlib.contextmanager
-def with_unknown_names(tables: dict[str, list[str]]) -> Iterator[None]:
+def with_unknown_names(tables: dict[str, list[str]], query: str) -> Iterator[None]:
     """Adds the unknown table, column or function to a failure of the query. `tables` has the columns by table."""
     try:
         yield
@@ -46,9 +46,20 @@ def with_unknown_names(tables: dict[str, list[str]]) -> Iterator[None]:
             missing = [next(filter(None, found.groups()))]
             known = [name for names in tables.values() for name in names]
             problem.details = {"missing": missing, "suggestions": suggest_names(missing, known)}
+            problem.message += _advise_on_column(missing[0], query)
+            problem.args = (problem.message,)
         elif found := _FUNCTION.search(problem.message):
             problem.details = {"word": found[1], "suggestions": {found[1]: found[2]}}
         raise
+
+
+def _advise_on_column(name: str, query: str) -> str:
+    """Explains two mistakes that DuckDB reports as an unknown column."""
+    if "\uff0c" in name:
+        return "; the name contains a full-width comma, but SQL separates columns with an ASCII comma (,)"
+    if re.search(rf'(?:=|<>|\bI?LIKE|\bIN\s*\()\s*"{re.escape(name)}"', query, re.IGNORECASE):
+        return f"; double quotes name a column, so write a text in single quotes: '{name}'"
+    return ""
 
 
 def _unknown_table(problem: InvalidInput, found: re.Match[str], tables: list[str]) -> InvalidInput:
