@@ -41,6 +41,7 @@ test('what a table can do without is left out of a narrow one', () => {
 test('runs fit, however long their names are', () => {
   const run = aRun({ dag_name: '夜间信用评分训练任务'.repeat(5), state: 'succeeded' })
   expect(widest(runListTable([run], Date.now(), io))).toBeLessThanOrEqual(80)
+  expect(runListTable([{ ...run, is_draft: true }], Date.now(), io)).toContain('(draft)')
 })
 
 test('a column that is wider than the terminal is still shown', () => {

@@ -122,6 +122,11 @@ describe('warnings', () => {
     })
     expect(warnings).toEqual(['CELERIAC_HTP_PORT is not a setting; did you mean CELERIAC_HTTP_PORT?'])
   })
+
+  test('CELERIAC_URL leads to CELERIAC_SERVER', () => {
+    const { warnings } = loadConfig(schema, { env: { CELERIAC_URL: 'x', CELERIAC_DATABASE_URL: 'x' } })
+    expect(warnings).toEqual(['CELERIAC_URL is not a setting; did you mean CELERIAC_SERVER?'])
+  })
 })
 
 test('the printable configuration hides secrets and passwords', () => {

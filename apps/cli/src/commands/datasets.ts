@@ -33,7 +33,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .description('upload CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip')
     .argument('<file>')
     .option('--id <number>', 'id that documents use as dataset (default: the next free one)', wholeNumber)
-    .option('--name <name>', 'default: the file name')
+    .option('--name <name>', 'default: the file name, also with --replace')
     .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
     .addOption(
       new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),

@@ -7,7 +7,7 @@ import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
-import { tagColumn } from '../output/run-table.ts'
+import { dagColumn, tagColumn } from '../output/run-table.ts'
 import { signColumn } from '../output/state-style.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
@@ -120,17 +120,7 @@ function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentF
       : { title: key, value, align: 'right' as const }
   })
   return renderTable<ExperimentView>(
-    [
-      signColumn(io),
-      { title: 'run', value: (run) => run.id },
-      {
-        title: 'dag',
-        value: (run) => `${run.dag_name} v${run.dag_version}${run.is_draft ? ' (draft)' : ''}`,
-        shrinksTo: 8,
-      },
-      ...columns,
-      tagColumn,
-    ],
+    [signColumn(io), { title: 'run', value: (run) => run.id }, dagColumn, ...columns, tagColumn],
     page.items,
     io,
   )

@@ -13,11 +13,19 @@ export const tagColumn = {
   shrinksTo: 4,
 }
 
+/** The mark comes first, because a narrow terminal cuts off the end. */
+export const dagColumn = {
+  title: 'dag',
+  value: (run: Pick<RunSummaryView, 'dag_name' | 'dag_version' | 'is_draft'>): string =>
+    `${run.is_draft ? '(draft) ' : ''}${run.dag_name} v${run.dag_version}`,
+  shrinksTo: 8,
+}
+
 export const runListTable = (runs: readonly RunSummaryView[], now: number, io: Io): string =>
   renderTable<RunSummaryView>(
     [
       { title: 'run', value: (run) => run.id },
-      { title: 'dag', value: (run) => `${run.dag_name} v${run.dag_version}`, shrinksTo: 8 },
+      dagColumn,
       stateColumn(io),
       { title: 'created', value: (run) => localTime(run.created_at), shrinksTo: 10 },
       {

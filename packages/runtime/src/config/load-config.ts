@@ -154,7 +154,8 @@ function unknownVariables(
     .filter((name) => name.startsWith('CELERIAC_') && !known.has(name) && !isConnectionVariable(name))
     .toSorted()
     .map((name) => {
-      const nearest = nearestName(name, [...known])
+      // The usual guess for the server's address is spelled too differently to be found.
+      const nearest = name === 'CELERIAC_URL' ? 'CELERIAC_SERVER' : nearestName(name, [...known])
       return `${name} is not a setting${nearest === undefined ? '' : `; did you mean ${nearest}?`}`
     })
 }
