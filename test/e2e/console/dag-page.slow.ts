@@ -223,6 +223,15 @@ test('the schedules page names DAGs, has one next time, schedules a task, and re
   await page.getByRole('link', { name: 'sweep', exact: true }).waitFor()
   expect(await get('schedules/sweep')).toMatchObject({ target: { task: 'app.sweep', kwargs: { shop: 7 } } })
 
+  await button(page, 'Start weekly now').click()
+  // Both clicks arrive before the button can render as disabled.
+  await button(page, 'Start now').evaluate((confirm: HTMLElement) => {
+    confirm.click()
+    confirm.click()
+  })
+  await page.getByRole('dialog').waitFor({ state: 'detached' })
+  expect(await get('schedules/weekly/firings')).toMatchObject({ items: [{ cause: 'manual' }] })
+
   await button(page, 'Pause sweep').press('Enter')
   await button(page, 'Resume sweep').dblclick()
   await button(page, 'Pause sweep').waitFor()

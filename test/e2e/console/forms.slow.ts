@@ -199,6 +199,8 @@ test("a search gets lists and ranges of the trainer's parameters, and runs", asy
   await field(page, 'Search space 2: From').fill('2')
   await field(page, 'Search space 2: To').fill('4')
   await press(page, 'Use random search')
+  // A long form scrolls by itself, and leaves the header in place.
+  expect(await page.locator('main').evaluate((main) => main.scrollHeight - main.clientHeight)).toBe(0)
   expect(await console.findings()).toEqual([])
   expect((await runTrial(page, platform.api, () => press(page, 'Run draft'))).state).toBe('succeeded')
   expect(await publishedText(page, 'search')).toMatch(

@@ -56,7 +56,7 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
         type="search"
         className={styles['search']}
         aria-label={t('palette.search')}
-        placeholder={t('palette.search')}
+        placeholder={t('palette.searchShort')}
         value={search}
         onChange={({ target }) => setSearch(target.value)}
         onKeyDown={({ key }) => {
@@ -68,7 +68,7 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
       {entries.length === 0 && <p className="hint">{t('palette.nothing')}</p>}
       {groups.map(({ category, items }) => (
         <section key={category} aria-label={t(`category.${category}`)}>
-          <h3>{t(`category.${category}`)}</h3>
+          <h2>{t(`category.${category}`)}</h2>
           {items.map((entry) => (
             <Entry
               key={idOfEntry(entry)}

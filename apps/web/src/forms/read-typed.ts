@@ -80,7 +80,9 @@ export function showTyped(value: JsonValue, types: readonly string[]): string {
 /** Reads items that are separated by commas. An item with a comma of its own is written in double quotes. */
 export function readItems(text: string, types: readonly string[]): Reading {
   const items: JsonValue[] = []
-  for (const part of text.match(/\s*"(?:[^"\\]|\\.)*"[^,]*|[^,]+/g) ?? []) {
+  // A Chinese keyboard types a full-width comma. In a text it may be meant, but never in a number.
+  const list = types.includes('string') || isReference(text) ? text : text.replaceAll('，', ',')
+  for (const part of list.match(/\s*"(?:[^"\\]|\\.)*"[^,]*|[^,]+/g) ?? []) {
     const item = part.trim()
     if (item === '') continue
     const value =

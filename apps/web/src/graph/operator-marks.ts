@@ -10,8 +10,8 @@ export interface OperatorMark {
 /** The outcome of an operator in a trial. */
 export interface OperatorResult {
   readonly task: Pick<OperatorTaskView, 'outputs' | 'error'>
-  /** Set if the operator, or one upstream, was edited since. */
-  readonly change: 'own' | 'upstream' | null
+  /** Set if the operator, or one upstream, was edited since, or its data set was replaced. */
+  readonly change: 'own' | 'data' | 'upstream' | null
 }
 
 export interface OperatorMarks {

@@ -1,5 +1,5 @@
 import type { LucideIcon } from 'lucide-react'
-import { useState, type ReactNode } from 'react'
+import { useRef, useState, type ReactNode } from 'react'
 import { useChange, type Resource } from '../api/queries.ts'
 import { useWhyNot, type Role } from '../api/session.ts'
 import { Button, IconButton } from '../ui/button.tsx'
@@ -38,7 +38,20 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
   const [isOpen, setOpen] = useState(false)
   const change = useChange(() => act(), changes)
   const reason = useWhyNot(role) ?? whyNot
+  // `isPending` renders too late for a quick second click, and is reset while the dialog is still closing.
+  const isSent = useRef(false)
+  const send = (): void => {
+    if (isSent.current) return
+    isSent.current = true
+    change.mutate(undefined, {
+      onSuccess: close,
+      onError() {
+        isSent.current = false
+      },
+    })
+  }
   const open = (): void => {
+    isSent.current = false
     props.onOpen?.()
     setOpen(true)
   }
@@ -63,7 +76,7 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
           children: props.confirm ?? label,
           look: isDangerous ? 'danger' : 'main',
           isDisabled: change.isPending || props.isIncomplete === true,
-          onPress: () => change.mutate(undefined, { onSuccess: close }),
+          onPress: send,
         }}
       >
         <Stack>

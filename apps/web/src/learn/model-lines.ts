@@ -9,9 +9,10 @@ export interface ModelLine {
   readonly versions: number
 }
 
-/** The same rule as the server's: the champion, else the newest that is not archived. */
+/** The same rule as the server's: the champion, else the newest that is neither archived nor held back, else a held one. */
 const servingOf = (versions: readonly ModelView[]): ModelView | null =>
   versions.find(({ aliases }) => aliases.includes('champion')) ??
+  versions.find(({ archived_at: archived, deployment }) => archived === null && !('held' in deployment)) ??
   versions.find(({ archived_at: archived }) => archived === null) ??
   null
 
@@ -35,3 +36,7 @@ export function deployedText({ deployment }: Pick<ModelView, 'deployment'>, key:
   const value = deployment[key]
   return typeof value === 'string' ? value : ''
 }
+
+/** The server holds back the versions that a trial run registers, and records that as the reason. */
+export const isFromTrial = ({ deployment }: Pick<ModelView, 'deployment'>): boolean =>
+  (deployment['held'] as { readonly reason?: string } | null | undefined)?.reason === 'draft'

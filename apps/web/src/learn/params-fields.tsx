@@ -1,8 +1,9 @@
 import type { AlgorithmManifest } from '@celeriac/dag'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { Select, TextField } from '../ui/fields.tsx'
 import styles from './params-fields.module.css'
-import { paramsOf, type ParamTexts } from './params.ts'
+import { findRoundedParams, paramsOf, type ParamTexts } from './params.ts'
 
 export interface ParamsFieldsProps {
   readonly manifest: AlgorithmManifest
@@ -11,12 +12,26 @@ export interface ParamsFieldsProps {
   readonly faultAt: (name: string) => string | null
 }
 
-export function ParamsFields({ manifest, texts, onChange, faultAt }: ParamsFieldsProps) {
+export function ParamsFields({ manifest, texts, onChange, faultAt: serverFaultAt }: ParamsFieldsProps) {
   const { t, i18n } = useTranslation('models')
   const params = paramsOf(manifest)
+  const { t: forms } = useTranslation('forms')
+  const rounded = findRoundedParams(manifest, texts)
+  const faultAt = (name: string): string | null => {
+    const number = rounded.get(name)
+    return number === undefined
+      ? serverFaultAt(name)
+      : forms(`unreadable.${number.reason}`, { text: number.text })
+  }
   const isFaulty = params.some(({ name }) => faultAt(name) !== null)
+  // A fault opens the section, and it stays open while the fault is being fixed.
+  const [isOpen, setOpen] = useState(false)
   return (
-    <details className={styles['fold']} {...(isFaulty && { open: true })}>
+    <details
+      className={styles['fold']}
+      open={isOpen || isFaulty}
+      onToggle={({ currentTarget }) => setOpen(currentTarget.open)}
+    >
       <summary>{t('train.params', { count: params.length })}</summary>
       <div>
         {params.map(({ name, title, cnTitle, description, usual, choices }) => {

@@ -1,5 +1,6 @@
 /** Parameters of an algorithm as fields of a form, made from its manifest. */
 import type { AlgorithmManifest } from '@celeriac/dag'
+import { readJson, Unreadable } from '../forms/read-typed.ts'
 
 interface ParamSchema {
   readonly type?: string | readonly string[]
@@ -65,9 +66,18 @@ function valueOf(text: string, { type, enum: allowed }: ParamSchema): unknown {
   if (text === '') return null
   const types = [type ?? []].flat()
   if (types.length === 1 && types[0] === 'string') return text
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return text
-  }
+  const value = readJson(text)
+  if (!(value instanceof Unreadable)) return value
+  if (value.reason === 'json') return text
+  const takesText = types.length === 0 || types.includes('string') || types.includes('object')
+  return takesText ? value : new Unreadable('tooLarge', value.text)
+}
+
+/** The parameters with a number that would lose digits. The form must not be sent while there are any. */
+export function findRoundedParams(
+  manifest: AlgorithmManifest,
+  texts: ParamTexts,
+): ReadonlyMap<string, Unreadable> {
+  const values = Object.entries(paramValues(manifest, texts))
+  return new Map(values.filter((entry): entry is [string, Unreadable] => entry[1] instanceof Unreadable))
 }

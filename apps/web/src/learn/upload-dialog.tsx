@@ -116,6 +116,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
         {replaces !== undefined && <p>{t('upload.replaceMeaning')}</p>}
         <DropZone
           className={styles['drop'] ?? ''}
+          aria-label={t('upload.drop')}
           isDisabled={isSending}
           getDropOperation={() => 'copy'}
           onDrop={(event) => void droppedFile(event).then(choose)}

@@ -1,4 +1,6 @@
-/** Which measures say most about a model, best known first. The others follow in the order of the alphabet. */
+import { metricRank } from '@celeriac/core'
+
+/** Which measures say most about a model, best known first. Other scores follow, and counts come last. */
 const known = [
   'accuracy',
   'auc',
@@ -27,5 +29,12 @@ export function measuresOf(metrics: Readonly<Record<string, unknown>>): readonly
   const placeOf = (name: string): number => (isKnownMeasure(name) ? known.indexOf(name) : known.length)
   return Object.entries(metrics)
     .filter((entry): entry is [string, number] => typeof entry[1] === 'number')
-    .toSorted(([a], [b]) => placeOf(a) - placeOf(b) || a.localeCompare(b))
+    .toSorted(([a], [b]) => placeOf(a) - placeOf(b) || metricRank(a) - metricRank(b) || a.localeCompare(b))
+}
+
+/** The few metrics that a list of versions has room for. Times and counts appear only if there is no score. */
+export function chooseLeadingMeasures(metrics: Readonly<Record<string, unknown>>): readonly string[] {
+  const names = measuresOf(metrics).map(([name]) => name)
+  const scores = names.filter((name) => metricRank(name) <= 1)
+  return (scores.length > 0 ? scores : names).slice(0, 4)
 }

@@ -1,7 +1,7 @@
-import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
+import type { DatasetView, OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
 import type { DagDocument, Operator } from '../document/document.ts'
-import { isEqual, objectIn } from '../document/json.ts'
+import { isEqual, objectIn, textIn } from '../document/json.ts'
 
 /** A run, with the document that it ran. */
 export interface Trial {
@@ -9,8 +9,8 @@ export interface Trial {
   readonly document: DagDocument
 }
 
-/** Why a result is out of date: the operator itself was edited, or one upstream. */
-export type Change = 'own' | 'upstream'
+/** Why a result is out of date: the operator was edited, its data set was replaced, or either happened upstream. */
+export type Change = 'own' | 'data' | 'upstream'
 
 export interface TrialResult {
   readonly run: RunView
@@ -24,11 +24,25 @@ export function definitionOf({ details }: Operator): JsonObject {
   return rest
 }
 
+/** The ids of the data sets that an operator reads. A reference to a value of the run is left out. */
+export function listDatasetIds({ algoName, params }: Operator, { manifests }: DagDocument): number[] {
+  return Object.entries(manifests.get(algoName ?? '')?.params.properties ?? {})
+    .filter(([, { format }]) => format === 'dataset-id')
+    .map(([name, spec]) => Number(params[name] ?? params[textIn(spec['x-plain-name']) ?? name]))
+    .filter((id) => Number.isInteger(id) && id > 0)
+}
+
 /** The newest result of each operator. A partial trial leaves the results of the operators that it did not run. */
-export function collectResults(trials: readonly Trial[], now: DagDocument): ReadonlyMap<string, TrialResult> {
+export function collectResults(
+  trials: readonly Trial[],
+  now: DagDocument,
+  datasets: readonly Pick<DatasetView, 'id' | 'created_at'>[] = [],
+): ReadonlyMap<string, TrialResult> {
   const results = new Map<string, TrialResult>()
   for (const { run, document } of trials.toReversed()) {
-    const changes = findChanges(document, now)
+    // A run pins its data sets when it is created, and replacing a data set renews its `created_at`.
+    const replaced = datasets.filter(({ created_at: at }) => Date.parse(at) > Date.parse(run.created_at))
+    const changes = findChanges(document, now, new Set(replaced.map(({ id }) => id)))
     for (const task of run.operators) {
       const { id, reuse } = task
       if (!now.operators.has(id) || reuse?.kind === 'left_out') continue
@@ -40,7 +54,11 @@ export function collectResults(trials: readonly Trial[], now: DagDocument): Read
   return results
 }
 
-function findChanges(then: DagDocument, now: DagDocument): ReadonlyMap<string, Change> {
+function findChanges(
+  then: DagDocument,
+  now: DagDocument,
+  replaced: ReadonlySet<number>,
+): ReadonlyMap<string, Change> {
   const [oldInputs, newInputs] = [inputsOf(then), inputsOf(now)]
   const hasOtherParameters = !isEqual(parametersOf(then), parametersOf(now))
   const changes = new Map<string, Change>()
@@ -52,6 +70,7 @@ function findChanges(then: DagDocument, now: DagDocument): ReadonlyMap<string, C
       isEqual(oldInputs.get(id)?.toSorted(), newInputs.get(id)?.toSorted()) &&
       !(hasOtherParameters && mayReadParameters(operator))
     if (!isSame) changes.set(id, 'own')
+    else if (listDatasetIds(operator, now).some((dataset) => replaced.has(dataset))) changes.set(id, 'data')
   }
   const targets = new Map<string, string[]>()
   for (const { source, target } of now.edges) append(targets, source, target)

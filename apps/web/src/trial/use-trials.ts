@@ -10,7 +10,7 @@ import { emptyDocumentWith, readDocument } from '../document/document.ts'
 import { isFinalRun } from '../run/run-changes.ts'
 import type { RunValues } from '../run/start/run-values.ts'
 import { storeTrials, type KeptTrials } from './kept-trials.ts'
-import { collectResults, type TrialResult } from './trial-results.ts'
+import { collectResults, listDatasetIds, type TrialResult } from './trial-results.ts'
 
 /** Each remembered trial costs two requests when the editor opens. */
 const mostTrials = 12
@@ -70,13 +70,23 @@ export function useTrials(key: string, initial: () => KeptTrials): Trials {
       ]),
     )
   }, [versions, algorithms])
+  const datasetIds = useMemo(() => {
+    const ids = [...documents.values()].flatMap((ran) =>
+      [...ran.operators.values()].flatMap((operator) => listDatasetIds(operator, ran)),
+    )
+    return [...new Set(ids)]
+  }, [documents])
+  const { loaded: datasets } = useQueries({
+    queries: datasetIds.map((id) => readQuery(requests.getDataset(id))),
+    combine,
+  })
   const results = useMemo(() => {
     const trials = runs.flatMap((run) => {
       const ran = documents.get(`${run.dag_id} ${run.dag_version}`)
       return ran === undefined ? [] : [{ run, document: ran }]
     })
-    return collectResults(trials, document)
-  }, [runs, documents, document])
+    return collectResults(trials, document, datasets)
+  }, [runs, documents, document, datasets])
 
   const [latestId] = kept.runs
   const latest = runs.find(({ id }) => id === latestId)

@@ -117,3 +117,8 @@ test('a row without a key survives an undo of other rows', () => {
     ['', 'kept'],
   ])
 })
+
+test('a full-width comma separates numbers, and stays in a text', () => {
+  expect(readItems('8，16', ['integer', 'null'])).toEqual([8, 16])
+  expect(readItems('甲，乙', ['string'])).toEqual(['甲，乙'])
+})

@@ -1,6 +1,7 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
+import { findRoundedParams } from '../../src/learn/params.ts'
 import { trainBody, usualTarget, type TrainingChoice } from '../../src/learn/training.ts'
 
 const column = (name: string, type: DatasetView['columns'][number]['type'], nulls = 0) => ({
@@ -96,4 +97,15 @@ it('holds out groups or the latest rows, and learns from neither column', () => 
 it('does not offer the index of pandas as a feature', () => {
   const indexed = { ...dataset, columns: [column('__index_level_0__', 'integer'), ...dataset.columns] }
   expect(trainBody(choice, indexed, trees).features).toEqual(['age', 'city'])
+})
+
+it('refuses a parameter with an integer that would be rounded', () => {
+  const long = '9007199254740993'
+  const seeded = manifest({ seed: { type: 'integer' }, extra: { type: 'object' }, note: { type: 'string' } })
+  const rounded = findRoundedParams(seeded, { seed: long, extra: `{"id": ${long}}`, note: long })
+  expect([...rounded].map(([name, { reason, text }]) => [name, reason, text])).toEqual([
+    ['seed', 'tooLarge', long],
+    ['extra', 'needsQuotes', long],
+  ])
+  expect(findRoundedParams(seeded, { seed: '9007199254740991', extra: `{"id": "${long}"}` }).size).toBe(0)
 })

@@ -42,6 +42,7 @@ test.each([
   ['auc<0.8 hyperlink', '#1'],
   ['depth>=3', '#1 #3'],
   ['metrics.depth = 30 depth!=10', '#3'],
+  ['AUC > 0.8', '#3'],
   ['007', '#2'],
   ['constructor!=1', ''],
   ['auc >', '#1 #2 #3'],
@@ -65,6 +66,23 @@ test('the best value is the highest score or the lowest loss', () => {
 test('the usual columns are scores, and parameters that vary within a DAG', () => {
   const ids = chooseUsualColumns(columns, runs).map(({ id }) => id)
   expect(ids).toEqual(['metrics.auc', 'metrics.loss', 'parameters.depth'])
+})
+
+test('a parameter that varies only in runs without scores has a column, unless its DAG has no scores at all', () => {
+  const partial = [aRun('#1', { auc: 0.7 }, { depth: 1 }), aRun('#2', {}, { depth: 2 })]
+  const daily = [1, 2].map((seed) => aRun(`day ${seed}`, {}, { seed }, { dag_id: 'daily' }))
+  const ids = chooseUsualColumns(columns, [...partial, ...daily]).map(({ id }) => id)
+  expect(ids).toEqual(['metrics.auc', 'parameters.depth'])
+})
+
+test.each([
+  ['auc = 0.8202', 1],
+  ['auc = 0.820187', 1],
+  ['auc != 0.8202', 0],
+  ['auc = 0.82', 0],
+  ['auc >= 0.8202', 0],
+])('%s finds %i runs with an auc that is shown as 0.8202', (search, count) => {
+  expect(searchRuns([aRun('#1', { auc: 0.820187 }, {})], columns, search).found).toHaveLength(count)
 })
 
 test('the export keeps texts from becoming formulas or numbers, and numbers as they are', () => {

@@ -56,6 +56,31 @@ test.each([
   expect(Object.fromEntries(changed.map(([id, { change }]) => [id, change]))).toEqual(expected)
 })
 
+test.each([
+  [1, '2026-03-02T00:00:00Z', ['data', 'upstream', 'upstream', 'upstream']],
+  [1, '2026-02-28T00:00:00Z', [null, null, null, null]],
+  [2, '2026-03-02T00:00:00Z', [null, null, null, null]],
+])('data set %i, stored at %s, gives the results of March 1 the marks %j', (id, at, expected) => {
+  const run = { ...whole, created_at: '2026-03-01T00:00:00Z' }
+  const results = collectResults([{ run, document }], document, [{ id, created_at: at }])
+  expect([...results.values()].map(({ change }) => change)).toEqual(expected)
+})
+
+test('after a partial trial on a replaced data set, the results that it left out stay outdated', () => {
+  const operators = [
+    anOperator({ id: 'read' }),
+    anOperator({ id: 'query' }),
+    leftOut('stats'),
+    leftOut('other'),
+  ]
+  const trials = [
+    { run: { ...part, operators, created_at: '2026-03-03T00:00:00Z' }, document },
+    { run: { ...whole, created_at: '2026-03-01T00:00:00Z' }, document },
+  ]
+  const results = collectResults(trials, document, [{ id: 1, created_at: '2026-03-02T00:00:00Z' }])
+  expect([...results.values()].map(({ change }) => change)).toEqual([null, null, 'upstream', 'upstream'])
+})
+
 test('a partial trial keeps the other results, and those after it stay outdated', () => {
   const edited = documentOf(source.replace('SELECT', 'SELECT 2,'))
   const results = collectResults(

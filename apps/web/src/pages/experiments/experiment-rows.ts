@@ -40,12 +40,12 @@ export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readon
   const runsWith = (column: ValueColumn) => runs.filter((run) => readCell(run, column) !== undefined)
   const metrics = columns.filter(({ kind }) => kind === 'metrics')
   const scores = metrics.filter(({ isTelling }) => isTelling)
-  // Otherwise the dates of a daily job would crowd out the parameters of models.
-  const scored = new Set(scores.flatMap(runsWith))
+  // Only DAGs with scores count, or the dates of a daily job would crowd out the parameters of models.
+  const scored = new Set(scores.flatMap(runsWith).map((run) => run.dag_id))
   const coverage = (column: ValueColumn): number => runsWith(column).length
   function variety(column: ValueColumn): number {
     if (column.name === 'algorithm') return Infinity
-    const having = runsWith(column).filter((run) => scored.size === 0 || scored.has(run))
+    const having = runsWith(column).filter((run) => scored.size === 0 || scored.has(run.dag_id))
     const values = new Set(having.map((run) => `${run.dag_id} ${String(readCell(run, column))}`))
     return values.size - new Set(having.map((run) => run.dag_id)).size
   }
@@ -77,6 +77,25 @@ const collator = new Intl.Collator('en', { numeric: true })
 const compareCells = (a: Cell, b: Cell): number =>
   typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(String(a), String(b))
 
+/** Scores get the same number of decimals, so that they line up. */
+export const hasFourDecimals = ({ better }: ValueColumn, value: number): boolean =>
+  better !== null && (value === 0 || (Math.abs(value) >= 0.01 && Math.abs(value) <= 1))
+
+function roundAsShown(column: ValueColumn, value: number): number {
+  if (hasFourDecimals(column, value)) return Number(value.toFixed(4))
+  return Math.abs(value) >= 1_000 ? Math.round(value) : Number(value.toPrecision(4))
+}
+
+/** Prefers the exact spelling. Parameters come last, and take precedence over a metric of the same name. */
+function findColumns(columns: readonly ValueColumn[], name: string): readonly ValueColumn[] {
+  for (const fold of [(text: string) => text, (text: string) => text.toLowerCase()]) {
+    const named = columns.findLast(({ id, key }) => fold(id) === fold(name) || fold(key) === fold(name))
+    const meant = named === undefined ? columns.filter((column) => fold(column.name) === fold(name)) : [named]
+    if (meant.length > 0) return meant
+  }
+  return []
+}
+
 const textOf = (run: ExperimentView): string =>
   [
     run.id,
@@ -97,15 +116,17 @@ export function searchRuns(runs: readonly ExperimentView[], columns: readonly Va
   const tests = terms.map((term): ((run: ExperimentView) => boolean) => {
     const [, name, sign = '', text = ''] = /^(.+?)([<>!]?=|[<>])(.*)$/.exec(term) ?? []
     if (name === undefined) return (run) => term === '' || textOf(run).includes(term.toLowerCase())
-    // Parameters come last, and take precedence over a metric of the same name.
-    const named = columns.findLast(({ id, key }) => id === name || key === name)
-    const meant = named === undefined ? columns.filter((column) => column.name === name) : [named]
+    const meant = findColumns(columns, name)
     if (meant.length === 0) unknown.push(name)
     const wanted = Number.isNaN(Number(text)) ? text : Number(text)
-    const holds = (cell: Cell): boolean =>
-      cell !== undefined &&
-      comparisons[sign]?.(compareCells(cell, typeof cell === 'number' ? wanted : text)) === true
-    return (run) => text === '' || meant.some((column) => holds(readCell(run, column)))
+    const holds = (cell: Cell, column: ValueColumn): boolean => {
+      if (cell === undefined) return false
+      // A metric also equals the rounded value that the table shows.
+      const isMetric = column.kind === 'metrics' && typeof cell === 'number'
+      if (isMetric && ['=', '!='].includes(sign) && roundAsShown(column, cell) === wanted) return sign === '='
+      return comparisons[sign]?.(compareCells(cell, typeof cell === 'number' ? wanted : text)) === true
+    }
+    return (run) => text === '' || meant.some((column) => holds(readCell(run, column), column))
   })
   return { found: runs.filter((run) => tests.every((test) => test(run))), unknown }
 }

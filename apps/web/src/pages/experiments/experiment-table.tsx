@@ -12,7 +12,7 @@ import { IconButton } from '../../ui/button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table, type Column, type Selection, type Sort } from '../../ui/table.tsx'
-import { findBest, readCell, type ValueColumn } from './experiment-rows.ts'
+import { findBest, hasFourDecimals, readCell, type ValueColumn } from './experiment-rows.ts'
 import styles from './experiments.module.css'
 
 export interface ExperimentTableProps {
@@ -34,11 +34,8 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
   const nameOf = (run: ExperimentView): string => `${run.dag_name}, ${instant(run.created_at)}`
   const valueColumn = (column: ValueColumn): Column<ExperimentView> => {
     const best = findBest(runs, column)
-    // Scores get the same number of decimals, so that they line up.
     const formatMetric = (value: number): string =>
-      column.better !== null && (value === 0 || (Math.abs(value) >= 0.01 && Math.abs(value) <= 1))
-        ? value.toFixed(4)
-        : number(value)
+      hasFourDecimals(column, value) ? value.toFixed(4) : number(value)
     return {
       title: (
         <span className={styles['heading']} data-kind={column.kind} title={column.id}>

@@ -1,11 +1,20 @@
 import type { ModelView } from '@celeriac/contracts/http'
+import { useTranslation } from 'react-i18next'
+import { isFromTrial } from '../../learn/model-lines.ts'
 import { Warnings } from '../../run/warnings.tsx'
+import { Note } from '../../ui/fault.tsx'
 
-/** The steps of the training DAG that this version cannot repeat when it serves. */
+/** Reasons not to serve this version: it comes from a trial run, or it cannot repeat steps of its training DAG. */
 export function ServingFindings({ model }: { readonly model: ModelView }) {
+  const { t } = useTranslation('models')
   const warnings = model.serving_check?.findings.map(({ is_mismatch: isMismatch, message }) => ({
     code: isMismatch ? 'serving_mismatch' : 'step_not_served',
     message,
   }))
-  return <Warnings warnings={warnings} />
+  return (
+    <>
+      {isFromTrial(model) && <Note tone="warn">{t('trial.note', { version: model.version })}</Note>}
+      <Warnings warnings={warnings} />
+    </>
+  )
 }

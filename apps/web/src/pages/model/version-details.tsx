@@ -2,8 +2,10 @@ import type { ModelView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { Measures } from '../../report/measure-list.tsx'
+import { isKnownMeasure } from '../../report/measures.ts'
 import { ReportCharts } from '../../report/report-chart.tsx'
 import { useReports } from '../../learn/use-reports.ts'
+import { Note } from '../../ui/fault.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { Drift } from './drift.tsx'
@@ -40,6 +42,7 @@ function Quality({ model }: { readonly model: ModelView }) {
   if ('imported' in model.deployment) return <p>{t('origin.imported')}</p>
   return (
     <Stack>
+      {!Object.keys(model.metrics).some(isKnownMeasure) && <Note>{t('notEvaluated')}</Note>}
       <Measures metrics={model.metrics} />
       <ReportCharts charts={charts} />
     </Stack>

@@ -132,6 +132,7 @@ function MetricsDiff({ before, after }: Pair) {
           { title: t('diff.change'), cell: change, align: 'end' },
         ]}
       />
+      {next.size > 0 && ![...next.keys()].some(isKnownMeasure) && <p className="hint">{t('notEvaluated')}</p>}
       {old.size > 0 && next.size > 0 && oldData !== newData && <p className="hint">{t('diff.otherData')}</p>}
     </>
   )

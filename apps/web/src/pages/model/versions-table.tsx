@@ -1,6 +1,7 @@
 import type { ModelView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
-import { measuresOf } from '../../report/measures.ts'
+import { isFromTrial } from '../../learn/model-lines.ts'
+import { chooseLeadingMeasures } from '../../report/measures.ts'
 import { Tag } from '../../learn/tag.tsx'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -19,7 +20,7 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
   const { number } = useFormats()
   // An imported version has no measures, and must not hide those of the others.
   const measured = versions.find(({ metrics }) => Object.keys(metrics).length > 0)
-  const measures = measuresOf(measured?.metrics ?? {}).slice(0, 4)
+  const measures = chooseLeadingMeasures(measured?.metrics ?? {})
   return (
     <Table
       label={t('versions')}
@@ -38,18 +39,19 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
         },
         {
           title: t('aliases'),
-          cell: ({ aliases, archived_at: archived }) => (
+          cell: (model) => (
             <>
-              {aliases.map((alias) => (
+              {model.aliases.map((alias) => (
                 <Tag key={alias} tone={alias === 'champion' ? 'good' : 'busy'}>
                   {alias}
                 </Tag>
               ))}
-              {archived !== null && <Tag>{t('archived')}</Tag>}
+              {isFromTrial(model) && <Tag tone="wait">{t('trial.mark')}</Tag>}
+              {model.archived_at !== null && <Tag>{t('archived')}</Tag>}
             </>
           ),
         },
-        ...measures.map(([name]): Column<ModelView> => ({
+        ...measures.map((name): Column<ModelView> => ({
           title: t(`measure.${name}` as 'measure.auc', { defaultValue: name }),
           cell: ({ metrics }) => (typeof metrics[name] === 'number' ? number(metrics[name]) : '–'),
           align: 'end',

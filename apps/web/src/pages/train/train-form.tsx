@@ -10,7 +10,7 @@ import { useWhyNot } from '../../api/session.ts'
 import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
 import { fieldFaults } from '../../learn/field-faults.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
-import { paramsOf } from '../../learn/params.ts'
+import { findRoundedParams, paramsOf } from '../../learn/params.ts'
 import { trainBody, usualTarget, type TrainingChoice } from '../../learn/training.ts'
 import { useRunKey } from '../../run/start/run-key.ts'
 import { Button } from '../../ui/button.tsx'
@@ -74,9 +74,11 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
     if (train.isError) train.reset()
   }
   const chosen = dataset === undefined ? choice : withDefaults(choice, dataset)
+  const isReady =
+    dataset !== undefined && manifest !== undefined && findRoundedParams(manifest, choice.params).size === 0
   const submit = (event: FormEvent): void => {
     event.preventDefault()
-    if (dataset === undefined || manifest === undefined || whyNot !== null) return
+    if (!isReady || whyNot !== null) return
     train.mutate(trainBody(chosen, dataset, manifest), {
       onSuccess: ({ task_id: task }) => {
         runKey.renewSoon()
@@ -116,7 +118,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           type="submit"
           look="main"
           icon={GraduationCap}
-          isDisabled={dataset === undefined || manifest === undefined || train.isPending}
+          isDisabled={!isReady || train.isPending}
           whyNot={whyNot}
         >
           {t('train.submit')}
