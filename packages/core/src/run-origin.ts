@@ -14,6 +14,15 @@ export interface RunOrigin {
   readonly movesAliases?: boolean
 }
 
+/** Marks a new run that stands in for a finished one, and so follows that run's rules. */
+export interface Replacement {
+  /** The run that began the series. A replacement of a replacement names the same one. */
+  readonly originalId: string
+  readonly trigger: RunTrigger
+  /** That of the original, so that a cycle of events still ends. */
+  readonly eventDepth: number | null
+}
+
 /** Why a model version was registered without its alias, and is not served by default. */
 export const holdReasons = ['backfill', 'draft', 'older_due_time', 'serving_mismatch'] as const
 export type HoldReason = (typeof holdReasons)[number]

@@ -63,7 +63,7 @@ export function addHistoryCommands(dags: Command, cli: Cli): void {
     .description('rerun the failed runs of a DAG, from the earliest due time on')
     .addOption(stateOption('which runs to rerun (default: failed)', ['failed', 'cancelled']))
     .option('--newest', 'replace runs of older versions with new runs of the newest version')
-    .option('--superseded', 'also rerun runs whose due time has a later run')
+    .option('--superseded', 'also rerun runs that were replaced, or whose due time has a later run')
     .action((dag: string, flags: ChangeFlags) => change('rerun', dag, [flags.state ?? 'failed'], flags, cli))
 
   withChange(dags.command('cancel'))

@@ -22,6 +22,12 @@ export const withSelection = (command: Command): Command =>
       '--reuse <run>',
       'run to take upstream outputs from (default: the compatible run that was due last)',
     )
+    .addOption(
+      new Option(
+        '--replaces <run>',
+        'stand in for this finished run: keep its due time, values and trigger',
+      ).conflicts(['reuse', 'draft']),
+    )
     .option('--no-cache', 'recompute everything and overwrite the cached outputs')
     .option('--draft', 'a trial run: schedules and aliases stay as they are, and nobody is notified')
     .option('--move-aliases', 'move aliases even in a draft, or with outputs for an older due time')
@@ -32,12 +38,13 @@ export const withSelection = (command: Command): Command =>
 /** What was not asked for is left out, so that the request also suits a server without these fields. */
 export const selectionOf = async (
   client: Client,
-  { from, to, only, reuse, cache, draft, moveAliases }: SelectionFlags,
+  { from, to, only, reuse, replaces, cache, draft, moveAliases }: SelectionFlags,
 ) => ({
   ...(from && { from }),
   ...(to && { to }),
   ...(only && { only }),
   ...(reuse !== undefined && { reuse: await runIdOf(client, reuse) }),
+  ...(replaces !== undefined && { replaces: await runIdOf(client, replaces) }),
   ...(cache === false && { cache }),
   ...(draft === true && { draft }),
   ...(moveAliases === true && { move_aliases: true }),

@@ -1,5 +1,5 @@
 import type { DagGridView, ChangedRunsView, ChangedRunView } from '@celeriac/contracts/http'
-import { mergeOperatorLists, stateOfGridLetter } from '@celeriac/core'
+import { mergeOperatorLists, stateOfGridLetter, type OperatorTaskState } from '@celeriac/core'
 import type { Io } from '../io.ts'
 import { durationText, localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
@@ -10,6 +10,14 @@ type Run = DagGridView['items'][number]
 
 /** Up to this many operators get a sign each in the line of a run. */
 const mostSigns = 60
+
+const dueColumn = () => ({
+  title: `due (${Intl.DateTimeFormat().resolvedOptions().timeZone})`,
+  value: ({ at }: { readonly at: string | null }) => localTime(at),
+})
+
+/** Without colour, the usual sign of `upstream_failed` cannot be told from a failure. */
+const cellSign = (state: OperatorTaskState): string => (state === 'upstream_failed' ? '↑' : stateSign(state))
 
 /** One line per run, so that each has room for its id. The signs are in the order of the list above them. */
 export function gridLines({ versions, items, next_cursor: cursor }: DagGridView, io: Io): string[] {
@@ -22,7 +30,7 @@ export function gridLines({ versions, items, next_cursor: cursor }: DagGridView,
       .map((id) => stateOfGridLetter(run.cells?.states[idsOf(run).indexOf(id)]))
       .map((state) => {
         if (state === undefined) return '_'
-        return isPainted ? io.paint(stateStyle(state), stateSign(state)) : stateSign(state)
+        return isPainted ? io.paint(stateStyle(state), cellSign(state)) : cellSign(state)
       })
       .join('')
   const notesOf = (run: Run): string => {
@@ -40,7 +48,7 @@ export function gridLines({ versions, items, next_cursor: cursor }: DagGridView,
   const hasSigns = operators.length <= mostSigns
   const table = renderTable<Run>(
     [
-      { title: 'due', value: ({ at }) => localTime(at) },
+      dueColumn(),
       stateColumn(io),
       ...(hasSigns ? [signs] : []),
       {
@@ -72,14 +80,24 @@ const reasons: Record<NonNullable<ChangedRunView['reason']>, string> = {
   time_limit: 'the request ran out of time; repeat the command',
 }
 
+const valuesText = ({ parameters = {} }: ChangedRunView): string =>
+  Object.entries(parameters)
+    .map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
+    .join(' ')
+
+const aboutReplacements =
+  'a replacement runs the whole DAG on the current data sets, keeps the trigger of its run, and starts its followers'
+
 export function runChangeLines({ items, dry_run: isPlan }: ChangedRunsView, io: Io): string[] {
   if (items.length === 0) return ['no runs match']
   const noteOf = ({ reason, error, other_run_id: other }: ChangedRunView): string =>
     [error?.message ?? (reason && reasons[reason]), other].filter(Boolean).join(': ')
+  const hasOtherValues = new Set(items.map(valuesText)).size > 1
   const table = renderTable<ChangedRunView>(
     [
-      { title: 'due', value: ({ at }) => localTime(at) },
+      dueColumn(),
       { title: 'run', value: ({ run_id: id }) => id, shrinksTo: 14 },
+      ...(hasOtherValues ? [{ title: 'values', value: valuesText, shrinksTo: 16 }] : []),
       { title: 'outcome', value: ({ outcome }) => outcome },
       { title: 'note', value: noteOf, shrinksTo: 20 },
     ],
@@ -89,5 +107,6 @@ export function runChangeLines({ items, dry_run: isPlan }: ChangedRunsView, io: 
   const counts = [...new Set(items.map(({ outcome }) => outcome))].map(
     (outcome) => `${items.filter((item) => item.outcome === outcome).length} ${outcome}`,
   )
-  return [table, `${isPlan ? 'plan (nothing was changed): ' : ''}${counts.join(', ')}`]
+  const notes = isPlan && items.some(({ outcome }) => outcome === 'replaced') ? [aboutReplacements] : []
+  return [table, ...notes, `${isPlan ? 'plan (nothing was changed): ' : ''}${counts.join(', ')}`]
 }

@@ -76,7 +76,7 @@ async function planned(run: SelectedRun, request: SelectionRequest, deps: RunPla
   const selection = selectionOf(request) ?? {}
   const plan = await planSelection(
     deps.newId(),
-    { ...run, ...(request.draft === true && { isDraft: true }) },
+    { ...run, replaces: request.replaces, ...(request.draft === true && { isDraft: true }) },
     selection,
     deps,
   )

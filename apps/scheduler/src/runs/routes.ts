@@ -202,9 +202,10 @@ async function submit(
   deps: RunDeps,
 ): Promise<RouteAnswer> {
   const selection = selectionOf(request)
-  const submission: Submission = {
+  const submission = {
     ...asked,
-    ...(request.draft === true && { isDraft: true }),
+    replaces: request.replaces,
+    ...(request.draft === true && { isDraft: true as const }),
     ...(request.move_aliases === true && { movesAliases: true }),
   }
   const { head, isNew, sourceId } = selection

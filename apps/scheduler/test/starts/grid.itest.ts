@@ -119,6 +119,98 @@ test('a rerun on the newest version keeps the due time and the values, and happe
   ])
 })
 
+/** Registers a version whose second operator works. */
+async function fix(name: string, top: object = {}, operator: object = {}): Promise<void> {
+  await register(name, top, { params: { query: 'SELECT 2' }, ...operator })
+  site.scripts.delete(name)
+}
+const replace = async (name: string, replaces: string, more: object = {}): Promise<string> =>
+  (await site.call('POST', `dags/${name}/runs`, { replaces, ...more })).id
+
+/** Whether each view of the history still asks for the failed run of January 1 to be done. */
+async function stillOpen(name: string, id: string) {
+  const range = { from: '2024-01-01', to: '2024-01-01', reprocess: 'failed', dry_run: true }
+  const find = async (path: string) => (await site.call('GET', path)).items.find((run) => run.id === id)
+  const { groups } = await site.attentionStore.groupFailedRuns({ since: 0, limit: 100 })
+  return [
+    (await find(`dags/${name}/grid`)).superseded_by === undefined,
+    (await find(`runs?dag=${name}&counts=true`)).superseded_by === undefined,
+    (await change('rerun', [id], { dry_run: true }))[0].outcome === 'rerun',
+    (await site.call('POST', `dags/${name}/backfill`, range)).items[0].action === 'run',
+    groups.some(({ subject }) => subject === name),
+  ]
+}
+
+test('the replacement of a backfill run is a backfill run, and covers it unless it leaves an operator out', async () => {
+  const top = { parameters: { region: 'us' } }
+  await register('mail', top)
+  fail('mail')
+  const [old] = await backfill('mail', [1, 1], 'failed')
+  await fix(
+    'mail',
+    { parameters: { region: 'us', added: 1 } },
+    { params: { query: 'SELECT ${{ run.is_backfill }}' } },
+  )
+  await site.waitFor(await replace('mail', old, { only: ['first'] }), 'succeeded')
+  expect(await stillOpen('mail', old)).toEqual([true, true, true, true, true])
+  const id = await replace('mail', old, { from: ['mail'], parameters: { region: 'jp' } })
+  expect(await site.waitFor(id, 'succeeded')).toMatchObject({ trigger: 'backfill', pool: 'backfill' })
+  expect(site.attempts(id, 'mail')).toMatchObject([{ params: { query: expect.stringMatching(/true/i) } }])
+  expect(await stillOpen('mail', old)).toEqual([false, false, false, false, false])
+  await expect(replace('mail', old, { draft: true })).rejects.toThrow('a trial run')
+  await expect(replace('mail', old, { reuse: id })).rejects.toThrow('the same run')
+  await register('other')
+  await expect(replace('other', old)).rejects.toThrow('another DAG')
+})
+
+test('a backfill covers a failed run although its version has another parameter', async () => {
+  await register('grown')
+  fail('grown')
+  const [old] = await backfill('grown', [1, 1], 'failed')
+  await fix('grown', { parameters: { added: 1 } })
+  await backfill('grown', [1, 1], 'succeeded', { reprocess: 'failed' })
+  expect(await stillOpen('grown', old)).toEqual([false, false, false, false, false])
+})
+
+test('a replacement takes the branches beside the operators that it runs', async () => {
+  const step = { algo_name: 'algo_local_pass_through', retries: 0 }
+  const dag = { operator_details: { beside: step, forked: step } }
+  await site.call('POST', 'dags', JSON.stringify({ name: 'forked', schedule: '0 2 * * *', dag }))
+  fail('forked')
+  const [old] = await backfill('forked', [1, 1], 'failed')
+  site.scripts.delete('forked')
+  const id = await replace('forked', old, { from: ['forked'] })
+  await site.waitFor(id, 'succeeded')
+  expect(site.attempts(id, 'beside')).toEqual([])
+  expect(await stillOpen('forked', old)).toEqual([false, false, false, false, false])
+})
+
+test.each([
+  ['continued', (name: string, id: string) => replace(name, id, { from: [name] })],
+  [
+    'bulk',
+    async (_name: string, id: string) => (await change('rerun', [id], { newest: true }))[0].other_run_id,
+  ],
+])('a scheduled run that is %s releases its schedule and starts its followers', async (name, start) => {
+  const top = { schedule: { every: 1, after: 'previous' } }
+  const follower = `after_${name}`
+  fail(name)
+  await register(name, top)
+  await register(follower, { schedule: { after: [{ dag: name }] } })
+  await expect.poll(async () => (await grid(name, 'state=failed')).items.length, patience).toBe(1)
+  const [{ id: old, at }] = (await grid(name)).items
+  await register(name, top, { params: { query: 'SELECT 3' } })
+  const failedAgain = await start(name, old)
+  await site.waitFor(failedAgain, 'failed')
+  await fix(name, top)
+  expect(await site.waitFor(await start(name, failedAgain), 'succeeded')).toMatchObject({
+    trigger: 'schedule',
+  })
+  await expect.poll(async () => (await grid(follower)).items.at(-1)?.at, patience).toBe(at)
+  await expect.poll(async () => (await grid(name)).items[0].at, patience).not.toBe(at)
+  await register(name)
+})
+
 test('a bulk cancel starts none of the waiting runs, and ends the progress of their backfill', async () => {
   const operators = { ask: { wait: 'approval' }, each: { wait: '0s', for_each: [1, 2, 3] } }
   await site.call(

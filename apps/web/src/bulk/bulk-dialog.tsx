@@ -7,6 +7,7 @@ import { api } from '../api/client.ts'
 import { refresh } from '../api/queries.ts'
 import { Progress } from '../learn/progress.tsx'
 import { Tag } from '../learn/tag.tsx'
+import { valuesText } from '../run/parameters.ts'
 import { errorText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
@@ -69,7 +70,8 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   const confirm = {
     children: t(`bulk.${action}.confirm`, { count: wanted.length - done.size }),
     look: action === 'cancel' ? ('danger' as const) : ('main' as const),
-    isDisabled: work.isPending || plan.isPlaceholderData || wanted.length === 0,
+    isPending: work.isPending,
+    isDisabled: plan.isPlaceholderData || wanted.length === 0,
     onPress: () => work.mutate(),
   }
   return (
@@ -78,15 +80,18 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
       onClose={close}
       actions={
         <>
-          <Button isDisabled={work.isPending} onPress={close}>
-            {t(work.isSuccess ? 'bulk.done' : 'bulk.back')}
-          </Button>
-          {!work.isSuccess && <Button {...confirm} />}
+          {!work.isSuccess && (
+            <Button isDisabled={work.isPending} onPress={close}>
+              {t('bulk.back')}
+            </Button>
+          )}
+          {/* One button confirms, waits and closes. If it were disabled or removed, it would lose the keyboard's focus. */}
+          <Button {...(work.isSuccess ? { children: t('bulk.done'), onPress: close } : confirm)} />
         </>
       }
     >
       <Stack>
-        {work.isIdle && <p>{t(`bulk.${action}.meaning`)}</p>}
+        {work.isIdle && <p>{t(options.newest ? 'bulk.rerun.order' : `bulk.${action}.meaning`)}</p>}
         {work.isIdle && action === 'rerun' && outdated > 0 && (
           <div>
             <Checkbox
@@ -135,6 +140,7 @@ function Outcomes({ planned, done }: OutcomesProps) {
   const { t } = useTranslation('dags')
   const items = planned.map((item) => done.get(item.run_id) ?? item)
   const hasSeveralDags = new Set(items.map((item) => item.dag_name)).size > 1
+  const hasOtherValues = new Set(items.map(({ parameters }) => valuesText(parameters))).size > 1
   const outcomeOf = ({ run_id: id, outcome, reason, error, other_run_id: other }: ChangedRunView) => (
     <>
       <Tag
@@ -161,11 +167,14 @@ function Outcomes({ planned, done }: OutcomesProps) {
           {
             title: t('due'),
             width: '45%',
-            cell: ({ run_id: run, at, dag_name: dag }) => (
-              <Link to="/runs/$run" params={{ run }}>
-                {hasSeveralDags && `${dag ?? ''} · `}
-                <When at={at} otherwise={run} />
-              </Link>
+            cell: ({ run_id: run, at, dag_name: dag, parameters }) => (
+              <>
+                <Link to="/runs/$run" params={{ run }}>
+                  {hasSeveralDags && `${dag ?? ''} · `}
+                  <When at={at} otherwise={run} />
+                </Link>
+                {hasOtherValues && <div className="hint">{valuesText(parameters)}</div>}
+              </>
             ),
           },
           { title: t('bulk.outcome'), cell: outcomeOf },

@@ -88,3 +88,9 @@ export const valueText = (value: unknown): string =>
       : Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'string')
         ? value.join(', ')
         : JSON.stringify(value)
+
+/** The values of a run in one line. */
+export const valuesText = (values: Readonly<Record<string, unknown>> = {}): string =>
+  Object.entries(values)
+    .map(([name, value]) => `${name} = ${valueText(value)}`)
+    .join(' · ')

@@ -2,7 +2,10 @@ import type { ExperimentView, RunSummaryView } from '@celeriac/contracts/http'
 import { useTranslation } from 'react-i18next'
 import { Tag } from '../learn/tag.tsx'
 
-type MarkedRun = Pick<RunSummaryView, 'is_draft' | 'is_partial' | 'cached_operators'> &
+type MarkedRun = Pick<
+  RunSummaryView,
+  'is_draft' | 'is_partial' | 'is_backfill' | 'superseded_by' | 'cached_operators'
+> &
   Pick<ExperimentView, 'is_training'>
 
 /** Says how a run differs from an ordinary run of the whole DAG. */
@@ -14,6 +17,8 @@ export function RunMarks({ run }: { readonly run: MarkedRun }) {
       {run.is_draft === true && <Tag tone="wait">{t('marks.trial')}</Tag>}
       {run.is_training === true && <Tag>{t('marks.training')}</Tag>}
       {run.is_partial === true && <Tag tone="warn">{t('marks.partial')}</Tag>}
+      {run.is_backfill === true && <Tag>{t('origin.backfill')}</Tag>}
+      {run.superseded_by !== undefined && <Tag>{t('marks.superseded')}</Tag>}
       {cached > 0 && <Tag tone="busy">{t('marks.cached', { count: cached })}</Tag>}
     </>
   )

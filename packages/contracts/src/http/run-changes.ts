@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { instantSchema } from './common.ts'
+import { instantSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
 export const maxChangedRuns = 1_000
@@ -13,12 +13,14 @@ export const changeRunsBodySchema = named(
       .boolean()
       .default(false)
       .describe(
-        'True: a run of an older version is replaced by a new run of the newest, with its times and values.',
+        'True: a run of an older version is replaced by a new run of the newest, with its times, values and trigger.',
       ),
     superseded: z
       .boolean()
       .default(false)
-      .describe('True: also rerun runs whose due time has a later run with the same values.'),
+      .describe(
+        'True: also rerun runs that were replaced, or whose due time has a later run with the same values.',
+      ),
     dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
   }),
 )
@@ -29,6 +31,7 @@ const changedRunSchema = z.object({
   dag_name: z.string().nullable().describe('Null if there is no such run.'),
   at: instantSchema.nullable().describe('Its due time, or else the time of its submission.'),
   is_outdated: z.boolean().describe('Whether its version is not the newest.'),
+  parameters: jsonObjectSchema.optional().describe('Its values, if it has any.'),
   outcome: z
     .enum(['rerun', 'replaced', 'cancelled', 'skipped', 'refused'])
     .describe('`skipped`: the action does not apply to this run. `refused`: it applies, but failed.'),

@@ -27,6 +27,11 @@ export const selectionFields = {
     .describe(
       'Id of the run to take upstream outputs from. Default: the compatible run with the latest due time.',
     ),
+  replaces: textSchema(36)
+    .optional()
+    .describe(
+      'Id of a finished run that the new one stands in for. Implies `reuse`. The new run keeps its trigger, pool and alias rules.',
+    ),
   cache: z.boolean().optional().describe(aboutCache),
   draft: z.boolean().optional().describe(aboutDraft),
   move_aliases: z.boolean().optional().describe(aboutAliases),

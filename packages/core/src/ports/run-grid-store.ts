@@ -23,7 +23,16 @@ export interface GridRun {
   readonly isDraft: boolean
   readonly isPartial: boolean
   readonly isChild: boolean
-  /** For a failed or cancelled run: the latest later run of the whole DAG for the same times and values, unless cancelled. */
+  readonly backfillLimit: number | null
+  readonly eventDepth: number | null
+  /** Its own id, unless it is a replacement. */
+  readonly originalId: string
+  /** It is a replacement that runs or reuses every operator. */
+  readonly coversOriginal: boolean
+  /**
+   * For a failed or cancelled run: its latest replacement, or else the latest later run of the whole DAG for the same times
+   * and values. Cancelled runs do not count.
+   */
   readonly supersededBy: string | null
 }
 

@@ -20,7 +20,7 @@ import type { Page } from './page.ts'
 import type { PartitionStore } from './partition-store.ts'
 import type { RetentionStore } from './retention-store.ts'
 import type { ScheduleStore } from './schedule-store.ts'
-import type { RunOrigin } from '../run-origin.ts'
+import type { Replacement, RunOrigin } from '../run-origin.ts'
 import type { PlacementStore } from './placement-store.ts'
 import type { RunGridStore } from './run-grid-store.ts'
 import type { RunHistoryStore } from './run-history-store.ts'
@@ -100,6 +100,7 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly backfillLimit?: number | undefined
   /** Shared by the runs of one backfill request, whose failures are notified once. */
   readonly backfillId?: string | undefined
+  readonly replacement?: Replacement | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null
   /** Who asks for it: the name of a user or a token, `schedule:<name>`. Left out: nobody knows. */

@@ -36,4 +36,5 @@ export const migrationNames: readonly string[] = [
   '0033_attention',
   '0034_run_annotations',
   '0035_task_call_groups',
+  '0036_replacement_runs',
 ]

@@ -10,6 +10,7 @@ import { sql } from 'drizzle-orm'
 import type { Database, Statement } from '../database.ts'
 import { epochMsText } from '../schema/columns.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
+import { haveSameValues, latestReplacement } from './replacements.ts'
 
 const since = `to_timestamp($1::float8 / 1000)`
 const latest = (column: string): string => `(array_agg(${column} order by at desc, id desc))[1]`
@@ -25,10 +26,10 @@ const isTakenOver = `exists (
   where o.dag_id = r.dag_id and o.context is not null and o.context ->> 'due_at' = r.context ->> 'due_at'
     and o.context ->> 'interval_start' = r.context ->> 'interval_start'
     and o.id <> r.id and o.state <> 'cancelled' and not o.is_draft and o.parent_id is null
-    and not coalesce(o.selection ?| array['to', 'only'], false)
+    and not coalesce(o.selection ?| array['to', 'only'], false) and o.covers_original is not false
     and (o.finished_at is null or o.finished_at > r.finished_at)
     and (
-      o.context -> 'parameters' = r.context -> 'parameters'
+      ${haveSameValues('o')}
       or (o.created_at >= r.finished_at and o.backfill_limit is null)
     )
   offset 0
@@ -58,11 +59,12 @@ const failedRuns: Statement = {
   name: 'group_failed_runs',
   text: `
     with recent as materialized (
-      select id, dag_id, dag_version, context, backfill_limit, created_at, finished_at from runs
+      select id, dag_id, dag_version, state, context, original_id, backfill_limit, created_at, finished_at from runs
       where state = 'failed' and not is_draft and parent_id is null and finished_at >= ${since}
       order by finished_at desc limit $2
     ), unfixed as materialized (
-      select id, dag_id, dag_version, finished_at as at from recent r where not (${isTakenOver} or ${isRepeatedByHand})
+      select id, dag_id, dag_version, finished_at as at from recent r
+      where not ((select id from (${latestReplacement}) n) is not null or ${isTakenOver} or ${isRepeatedByHand})
     ), plans as materialized (
       select v.dag_id, v.dag_version, o.ids, o.allowed from (select distinct dag_id, dag_version from unfixed) v
       cross join lateral (

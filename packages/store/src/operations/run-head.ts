@@ -12,9 +12,10 @@ import type {
 } from '@celeriac/core'
 import type { StoredParent } from '../schema/runs.ts'
 
-/** What started the run `r`, or the run that it descends from. */
+/** What started the run `r`, or the run that it descends from or replaces. */
 export const triggerOfRun = `coalesce(
-  r.parent ->> 'trigger', case when r.event_depth is not null then 'event' end, run_trigger(r.backfill_limit, r.submitted_by)
+  r.parent ->> 'trigger', r.original_trigger, case when r.event_depth is not null then 'event' end,
+  run_trigger(r.backfill_limit, r.submitted_by)
 )`
 
 /** Columns of a run's head in a hand-written statement; the table must be called `r`. */

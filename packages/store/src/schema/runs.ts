@@ -75,6 +75,10 @@ export const runs = pgTable(
     /** No foreign key, because a child may outlive its parent. */
     parentId: uuid('parent_id'),
     parent: jsonb('parent').$type<StoredParent>(),
+    /** These three are set for a run that replaces another; see `Replacement`. It may outlive the original. */
+    originalId: uuid('original_id'),
+    originalTrigger: text('original_trigger').$type<RunTrigger>(),
+    coversOriginal: boolean('covers_original'),
   },
   (table) => [
     foreignKey({
@@ -128,6 +132,9 @@ export const runs = pgTable(
       .where(
         sql`${table.state} = 'queued' and ${table.admittedAt} is null and ${table.backfillLimit} is not null`,
       ),
+    index('runs_replacements')
+      .on(table.originalId, table.createdAt, table.id)
+      .where(sql`${table.coversOriginal}`),
     // For retention: final runs in the order in which they ended.
     index('runs_finished')
       .on(table.finishedAt, table.id)

@@ -1,7 +1,6 @@
 /** Reruns or cancels many runs. One that fails does not stop the others, and each gets its own outcome. */
 import type { ChangeRunsBody, ChangedRunsView, ChangedRunView } from '@celeriac/contracts'
 import {
-  backfillPoolChoice,
   isAppError,
   type CodeRole,
   type DagVersionRecord,
@@ -14,6 +13,7 @@ import type { BackfillDeps } from '../backfill/backfill.ts'
 import { findDag } from '../dags/register-document.ts'
 import { refuseImportRerun } from '../models/import-model.ts'
 import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
+import { inheritOrigin } from '../runs/replacement.ts'
 import { inputsOf, submitRun } from '../runs/submit-run.ts'
 import { planChanges, type PlannedChange } from './plan-changes.ts'
 
@@ -26,8 +26,6 @@ export interface ChangeRunsRequest extends ChangeRunsBody {
 
 /** Each change waits for the engine. If that is slow, the request answers in time and names the runs that are left. */
 const timeLimitMs = 25_000
-/** The default of a backfill. */
-const activeReplacements = 4
 
 export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDeps): Promise<ChangedRunsView> {
   const ids = [...new Set(request.runs.map((id) => id.toLowerCase()))]
@@ -43,11 +41,13 @@ export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDep
     const { run, ...decision } = change
     const dag = dags.get(run.dagId) as DagVersionRecord
     const done = decision.outcome === 'skipped' ? {} : await apply(change, dag, shared, deps).catch(refusalOf)
+    const parameters = run.context?.parameters ?? {}
     items.push({
       run_id: run.id,
       dag_name: dag.name,
       at: isoOf(run.at),
       is_outdated: isOutdated(run),
+      ...(Object.keys(parameters).length > 0 && { parameters }),
       ...decision,
       ...done,
     })
@@ -77,10 +77,7 @@ async function apply(
   return {}
 }
 
-/**
- * Starts the newest version with the times and values of the run. A scheduled run is replaced by a backfill run, so that
- * old due times run in order, a few at a time, and leave the served models alone.
- */
+/** Starts the newest version as a replacement, with the times and values of the run. */
 async function replace(
   run: GridRun,
   dag: DagVersionRecord,
@@ -100,13 +97,10 @@ async function replace(
   )
   const inputs = await inputsOf(runId, { dag, parameters, times: run.context ?? undefined }, deps)
   if (request.dry_run) return {}
-  const { pool, priority } = (await deps.store.findRunHead(run.id)) ?? {}
-  const turn = isScheduled
-    ? { ...backfillPoolChoice(dag.plan), backfillLimit: activeReplacements, backfillId: request.backfillId }
-    : { pool, priority }
+  const origin = await inheritOrigin(run, dag.plan, { ...deps, newId: () => request.backfillId })
   const { submittedBy } = request
   await submitRun(
-    { runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true, ...turn },
+    { ...origin, runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true },
     deps,
   )
   return { other_run_id: runId }

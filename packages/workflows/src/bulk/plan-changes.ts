@@ -23,7 +23,9 @@ export function planChanges(
     if (!isFinalRunState(run.state)) return { run, ...skip('open') }
     if (run.state === 'succeeded') return { run, ...skip('succeeded') }
     // The store ignores a later run that was cancelled, but this request may be about to rerun it.
-    const later = run.supersededBy ?? ordered.findLast((each, at) => at > index && repeats(each, run))?.id
+    const later =
+      run.supersededBy ??
+      ordered.findLast((each, at) => at > index && (replaces(each, run) || repeats(each, run)))?.id
     if (later !== undefined && !request.superseded) return { run, ...skip('superseded'), other_run_id: later }
     if (!request.newest || !isOutdated(run)) return { run, outcome: 'rerun' }
     return isWhole(run) ? { run, outcome: 'replaced' } : { run, ...skip('not_replaceable') }
@@ -36,7 +38,11 @@ function decideCancel({ state }: GridRun): Decision {
   return state === 'cancelling' ? skip('cancelling') : { outcome: 'cancelled' }
 }
 
-const isWhole = ({ isDraft, isPartial, isChild }: GridRun): boolean => !isDraft && !isPartial && !isChild
+const isWhole = ({ isDraft, isPartial, isChild, coversOriginal }: GridRun): boolean =>
+  coversOriginal || (!isDraft && !isPartial && !isChild)
+
+const replaces = (later: GridRun, { originalId }: GridRun): boolean =>
+  later.coversOriginal && later.originalId === originalId
 
 const repeats = (later: GridRun, { dagId, at, context }: GridRun): boolean =>
   later.at === at &&

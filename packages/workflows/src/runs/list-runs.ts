@@ -40,13 +40,24 @@ export async function listRuns(query: RunsQuery, deps: Deps) {
   const { store } = deps
   const { items, cursor } = await findRuns(query, deps)
   const ids = items.map(({ id }) => id)
-  const [annotations, counts, hits] = await Promise.all([
+  const [annotations, counts, hits, placed] = await Promise.all([
     store.findRunAnnotations(ids),
     query.counts ? store.countOperatorTasks(ids) : null,
     query.counts ? store.countCacheHits(ids) : null,
+    query.counts ? store.findGridRuns(ids) : [],
   ])
+  const marks = new Map(
+    placed.map(({ id, trigger, supersededBy }) => [
+      id,
+      {
+        ...(trigger === 'backfill' && { is_backfill: true }),
+        ...(supersededBy !== null && { superseded_by: supersededBy }),
+      },
+    ]),
+  )
   const view = (run: RunSummary): RunSummaryView => ({
     ...listedRunView(run, annotations.get(run.id)),
+    ...marks.get(run.id),
     ...(counts && { operator_counts: counts.get(run.id) ?? {} }),
     ...(hits?.has(run.id) === true && { cached_operators: hits.get(run.id) }),
   })

@@ -7,6 +7,7 @@ import {
   type PoolChoice,
   type JsonObject,
   type NewRun,
+  type Replacement,
   type RunHead,
   type RunOrigin,
   type RunTimes,
@@ -45,6 +46,7 @@ export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
   readonly times?: RunTimes | undefined
   readonly backfillLimit?: number
   readonly backfillId?: string
+  readonly replacement?: Replacement
   readonly part?: Pick<NewRun, 'selection' | 'settled'>
   /** Given when they are inherited from the run that outputs are taken from. */
   readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
@@ -78,13 +80,15 @@ export async function submitRun(
     context,
     backfillLimit: submission.backfillLimit,
     backfillId: submission.backfillId,
+    replacement: submission.replacement,
     ...(submission.isDraft && { isDraft: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
     idempotencyKey,
     submittedBy,
     pool: submission.pool,
     priority: submission.priority,
-    gate: deps.admission.gate(),
+    // Only the admission counts the active runs of a backfill.
+    gate: { ...deps.admission.gate(), ...(submission.backfillLimit !== undefined && { isAdmitted: false }) },
     ...submission.part,
   })
   if (span !== undefined)

@@ -4,6 +4,7 @@ import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
+import { usePreferences } from '../../app/preferences.ts'
 import { Progress } from '../../learn/progress.tsx'
 import { Tag } from '../../learn/tag.tsx'
 import { dagRequest } from '../../run/start/run-values.ts'
@@ -15,7 +16,7 @@ import { useFormats, When } from '../../ui/format.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
-import { sourcesOf } from '../schedules/schedule-times.ts'
+import { sourcesOf, zoneOf } from '../schedules/schedule-times.ts'
 import { BackfillFields } from './backfill-fields.tsx'
 import { backfillBodyOf, newBackfillForm, scheduleNameOf, type BackfillForm } from './backfill-form.ts'
 import styles from './dag.module.css'
@@ -105,7 +106,10 @@ export function BackfillDialog({ dag, schedules, onClose }: BackfillDialogProps)
           {shown === undefined ? (
             <p className={styles['empty']}>{t('backfill.noPlan')}</p>
           ) : (
-            <Plan view={shown} />
+            <Plan
+              view={shown}
+              ownZone={schedule ? zoneOf(schedule.when) : form.times === 'cron' ? form.timezone : null}
+            />
           )}
         </Stack>
       </div>
@@ -115,8 +119,27 @@ export function BackfillDialog({ dag, schedules, onClose }: BackfillDialogProps)
 
 const rowsAtOnce = 200
 
-function Plan({ view }: { readonly view: BackfillView }) {
+interface PlanProps {
+  readonly view: BackfillView
+  /** The zone in which the days of the range were read. Null is UTC. */
+  readonly ownZone: string | null
+}
+
+function Plan({ view, ownZone }: PlanProps) {
   const { t } = useTranslation(['dags', 'common'])
+  const { zone } = useFormats()
+  const { language } = usePreferences()
+  const timeZone = ownZone ?? 'UTC'
+  const inOwnZone = new Intl.DateTimeFormat(language, {
+    dateStyle: 'medium',
+    timeStyle: 'short',
+    hourCycle: 'h23',
+    timeZone,
+  })
+  const ownColumn = {
+    title: `${t('due')} (${timeZone})`,
+    cell: ({ due_at: due }: BackfillView['items'][number]) => inOwnZone.format(new Date(due)),
+  }
   const [limit, setLimit] = useState(rowsAtOnce)
   const { items, dag_version: version, pool, max_active: active } = view
   const [run, keep, leave] = [countOf(view, 'run'), countOf(view, 'keep'), countOf(view, 'leave')]
@@ -139,7 +162,11 @@ function Plan({ view }: { readonly view: BackfillView }) {
           keyOf={({ due_at: due }) => due}
           empty={t('backfill.noTimes')}
           columns={[
-            { title: t('due'), cell: ({ due_at: due }) => <When at={due} /> },
+            ...(timeZone === zone ? [] : [ownColumn]),
+            {
+              title: timeZone === zone ? t('due') : `${t('due')} (${zone})`,
+              cell: ({ due_at: due }) => <When at={due} />,
+            },
             {
               title: t('backfill.existing'),
               cell: ({ state }) => (state === null ? '–' : <State state={state} />),

@@ -1,4 +1,4 @@
-import type { OperatorTaskView } from '@celeriac/contracts/http'
+import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { ExternalLink, RotateCw, X } from 'lucide-react'
@@ -11,6 +11,7 @@ import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { LogView } from '../../run/log/log-view.tsx'
+import { valuesText } from '../../run/parameters.ts'
 import { isFinalRun, needsWorker } from '../../run/run-changes.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Note } from '../../ui/fault.tsx'
@@ -18,6 +19,7 @@ import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Facts, Row } from '../../ui/page.tsx'
 import { State, type AnyState } from '../../ui/state.tsx'
+import { OperatorWait } from '../run/operator-wait.tsx'
 import styles from './dag.module.css'
 import type { GridModel, GridRun } from './grid-model.ts'
 import { useGridWords } from './grid-words.ts'
@@ -73,6 +75,7 @@ export function GridPanel({ grid, place, onOpen }: GridPanelProps) {
         )}
         {run !== undefined && marksOf(run).map((mark) => <Tag key={mark}>{mark}</Tag>)}
       </Row>
+      <RunValues key={place.run} id={place.run} />
       {run?.superseded_by !== undefined && (
         <Note>
           {t('panel.superseded')}{' '}
@@ -94,6 +97,18 @@ export function GridPanel({ grid, place, onOpen }: GridPanelProps) {
       )}
     </aside>
   )
+}
+
+function RunValues({ id }: { readonly id: string }) {
+  const { t } = useTranslation('dags')
+  // The values of a run never change.
+  const { data } = useQuery<RunView>({
+    ...readQuery(requests.getRun(id)),
+    queryKey: ['run-values', id],
+    staleTime: Infinity,
+  })
+  const text = valuesText(data?.context?.parameters)
+  return text !== '' && <Facts facts={[[t('panel.values'), text]]} />
 }
 
 const mostFailures = 20
@@ -158,11 +173,14 @@ function CellDetails({ place, state, version }: CellDetailsProps) {
             {operator.error !== null && <Failure error={operator.error} />}
             {isReused && <Note>{t(`marks.${reuse}`)}</Note>}
             {operator.skipped !== null && !isReused && <Note>{operator.skipped}</Note>}
+            <OperatorWait run={place.run} operator={operator} />
             <Facts facts={factsOf(operator)} />
             {needsWorker(operator) && operator.attempt > 0 ? (
               <LogView run={place.run} operator={operator} />
             ) : (
-              <p className="muted">{t(operator.items === undefined ? 'panel.noLog' : 'panel.itemLogs')}</p>
+              (operator.wait === undefined || operator.items !== undefined) && (
+                <p className="muted">{t(operator.items === undefined ? 'panel.noLog' : 'panel.itemLogs')}</p>
+              )
             )}
           </>
         )

@@ -5,7 +5,7 @@ import { CalendarClock } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
-import { Took, When } from '../../ui/format.tsx'
+import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Loaded, type LoadedProps } from '../../ui/loaded.tsx'
 import { Card } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
@@ -31,8 +31,13 @@ interface RunsProps {
   readonly states: RunSummaryView['state'][]
 }
 
+/** Backfill runs and replacements are created together, so only their due times tell them apart. */
+const isDueEarlier = (run: RunSummaryView): run is RunSummaryView & { due_at: string } =>
+  run.due_at !== undefined && Date.parse(run.created_at) - Date.parse(run.due_at) > 60_000
+
 function Runs({ part, states }: RunsProps) {
   const { t } = useTranslation('home')
+  const { short } = useFormats()
   const isOpen = part === 'open'
   const runs = useRead(requests.listRuns({ state: states, limit: maxRows }), { everyMs: 5_000 })
   const all = (
@@ -52,6 +57,9 @@ function Runs({ part, states }: RunsProps) {
                   <State state={run.state} isShort />
                   <Link to="/runs/$run" params={{ run: run.id }} title={run.dag_name}>
                     {run.dag_name}
+                    {isDueEarlier(run) && (
+                      <span className="hint">{` · ${t('dueAt', { at: short(run.due_at) })}`}</span>
+                    )}
                   </Link>
                   <span>
                     {!isOpen && <When at={run.created_at} />}

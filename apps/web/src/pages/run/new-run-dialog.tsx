@@ -5,6 +5,7 @@ import { useId, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests, type ApiError } from '../../api/client.ts'
 import { useChange, useRead } from '../../api/queries.ts'
+import { isFinalRun } from '../../run/run-changes.ts'
 import folding from '../../run/run-options.module.css'
 import {
   areValidOptions,
@@ -44,7 +45,9 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
   const dag = read.data?.version === version ? read.data : undefined
   const declared = dag?.parameters ?? []
   const parameters = editedValues(run, declared, edits)
-  const body = { version, reuse: run.id, draft: run.is_draft, parameters }
+  const isReplacing = isFinalRun(run.state) && run.is_draft !== true && run.parent === undefined
+  const source = isReplacing ? { replaces: run.id } : { reuse: run.id, draft: run.is_draft }
+  const body = { version, ...source, parameters }
   // Values decide which outputs are out of date. A run of everything needs its plan only for the inherited values.
   const planBody = scope.kind === 'all' ? { ...body, parameters: {} } : body
   const planned = useQuery<PlannedRun, ApiError>({
@@ -62,6 +65,8 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
   }, 'experiments')
   const isPlanned = scope.kind === 'all' ? !planned.isPending : planned.isSuccess
   const isReady = isPlanned && !planned.isPlaceholderData && !start.isPending && areValidOptions(options)
+  const isWhole =
+    scope.kind === 'all' || planned.data?.plan.operators.every(({ action }) => action !== 'leave_out')
   const inherited = (planned.data?.plan.context ?? run.context)?.['parameters'] as RunValues | undefined
   return (
     <Dialog
@@ -81,6 +86,12 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
             {t(run.is_draft === true ? 'part.aboutTrial' : 'part.about', { version })}{' '}
             {run.context !== undefined && t('part.due', { at: instant(run.context.due_at) })}
           </p>
+          {run.is_draft !== true && (
+            <p className="hint">
+              {t(isReplacing ? `part.keeps.${run.trigger ?? 'hand'}` : 'part.separate')}{' '}
+              {isReplacing && isWhole !== undefined && t(isWhole ? 'part.covers' : 'part.coversNot')}
+            </p>
+          )}
           {newer !== null && scope.kind !== 'rest' && (
             <Select
               label={t('part.version')}
@@ -123,9 +134,12 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
 
 function PlanLines({ plan }: { readonly plan: RunPlanView }) {
   const { t } = useTranslation('runs')
+  const actions = new Map(plan.operators.map(({ id, action }) => [`${id}.when`, action]))
+  const isSilentGuard = ({ id, action, changes }: RunPlanView['operators'][number]): boolean =>
+    actions.get(id) === action && changes.length === 0
   return (['run', 'take', 'leave_out'] as const).map((action) => {
     const names = plan.operators
-      .filter((operator) => operator.action === action)
+      .filter((operator) => operator.action === action && !isSilentGuard(operator))
       .map(({ id, changes }) =>
         changes.length === 0
           ? id

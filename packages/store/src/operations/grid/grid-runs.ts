@@ -3,13 +3,11 @@ import type { Operation, Statement } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMsText } from '../../schema/columns.ts'
 import { isUuid } from '../../uuid.ts'
+import { haveSameValues, latestReplacement } from '../replacements.ts'
 import { triggerOfRun } from '../run-head.ts'
 
-/**
- * Index: `runs_due`. Two sets of values agree in all parameters that both have if the order of merging makes no
- * difference. A partial run has done the whole work only if it left no operator out.
- */
-const supersededBy = `
+/** Index: `runs_due`. A partial run has done the whole work only if it left no operator out. */
+const repeatedBy = `
   case when r.state in ('failed', 'cancelled') and r.context is not null then (
     select later.id from (
       select * from runs l
@@ -18,8 +16,7 @@ const supersededBy = `
     where (later.created_at, later.id) > (r.created_at, r.id) and later.state <> 'cancelled'
       and not later.is_draft and later.parent_id is null
       and later.context ->> 'interval_start' = r.context ->> 'interval_start'
-      and (later.context -> 'parameters') || (r.context -> 'parameters')
-        = (r.context -> 'parameters') || (later.context -> 'parameters')
+      and ${haveSameValues('later')}
       and (later.selection is null or not exists (
         select 1 from operator_tasks t where t.run_id = later.id and t.result #>> '{reuse,kind}' = 'left_out' offset 0
       ))
@@ -33,7 +30,10 @@ const columns = `
   ${epochMsText(placeOf)} as at, ${epochMsText('r.created_at')} as "createdAt",
   ${epochMsText('r.started_at')} as "startedAt", ${epochMsText('r.finished_at')} as "finishedAt",
   ${triggerOfRun} as trigger, r.is_draft as "isDraft", r.parent_id is not null as "isChild",
-  coalesce(r.selection ?| array['from', 'to', 'only'], false) as "isPartial", ${supersededBy} as "supersededBy"`
+  coalesce(r.selection ?| array['from', 'to', 'only'], false) as "isPartial",
+  r.backfill_limit as "backfillLimit", r.event_depth as "eventDepth", coalesce(r.original_id, r.id) as "originalId",
+  r.covers_original is true as "coversOriginal",
+  coalesce((select id from (${latestReplacement}) n), ${repeatedBy}) as "supersededBy"`
 
 /** `$3` is the earliest time. `$4` to `$6` are the key that all listed runs lie before. */
 const matches = `

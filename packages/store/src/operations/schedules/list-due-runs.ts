@@ -1,10 +1,12 @@
 import type { DueRun } from '@celeriac/core'
 import type { Operation, Statement } from '../../database.ts'
 import { isUuid } from '../../uuid.ts'
+import { latestReplacement } from '../replacements.ts'
 
 /**
  * Each due time is looked up by itself, in `runs_due` and by primary keys, so the cost does not grow with the history. A
- * partial run, or one for another interval, may have the same due time, but has not done its work.
+ * partial run, or one for another interval, may have the same due time, but has not done its work. A run that was
+ * replaced keeps its values here, and has the id and the state of its replacement.
  */
 const statement: Statement = {
   name: 'list_due_runs',
@@ -12,10 +14,13 @@ const statement: Statement = {
     select found.id, d."dueAt", found.state, coalesce(found.parameters, '{}') as parameters, found."isBackfill"
     from jsonb_to_recordset($2::jsonb) as d("dueAt" text, "intervalStart" text, "firingId" uuid)
     cross join lateral (
-      select id, state, created_at, context -> 'parameters' as parameters, backfill_limit is not null as "isBackfill"
-      from runs where dag_id = $1 and context is not null and context ->> 'due_at' = d."dueAt"
-        and (context ->> 'interval_start' = d."intervalStart" or id = d."firingId")
-        and parent_id is null and (selection is null or backfill_limit is not null)
+      select coalesce(n.id, r.id) as id, coalesce(n.state, r.state) as state,
+        coalesce(n.created_at, r.created_at) as created_at, r.context -> 'parameters' as parameters,
+        r.backfill_limit is not null as "isBackfill"
+      from runs r left join lateral (${latestReplacement}) n on true
+      where r.dag_id = $1 and r.context is not null and r.context ->> 'due_at' = d."dueAt"
+        and (r.context ->> 'interval_start' = d."intervalStart" or r.id = d."firingId")
+        and r.parent_id is null and coalesce(r.covers_original, r.selection is null or r.backfill_limit is not null)
       union all
       select id, state, created_at, null, false from runs where id = d."firingId" and context is null
       union all

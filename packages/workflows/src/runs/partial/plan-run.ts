@@ -28,6 +28,8 @@ export interface PlanRequest {
   readonly selection: RunSelection
   /** Only a draft takes outputs from a draft that it does not name, or trial values would reach production. */
   readonly isDraft: boolean
+  /** A replacement also takes the branches beside the selected operators, so that it stands for the whole DAG. */
+  readonly isReplacement?: boolean
   /** The context and the data sets that the run has if it takes outputs from `source`. */
   readonly givenAfter: (source: RunRecord | null) => Promise<Omit<RunSetting['head'], 'id'>>
 }
@@ -91,7 +93,7 @@ async function* sourcesOf(
 async function planAfter(
   source: RunRecord,
   choice: Choice,
-  { dagId, plan, isDraft, givenAfter }: PlanRequest,
+  { dagId, plan, selection, isDraft, isReplacement, givenAfter }: PlanRequest,
   { algorithms }: PlanDeps,
 ): Promise<RunPlan> {
   const given = await givenAfter(source)
@@ -99,7 +101,10 @@ async function planAfter(
   const present = { plan, head: { id: source.id, ...given } }
   const mayTakeApprovals = source.head.dagId === dagId && (isDraft || source.head.isDraft !== true)
   const byId = new Map(withoutItems(source.plan).operators.map((operator) => [operator.id, operator]))
-  const settled = settleTasks(plan, choice, (operator) => {
+  // With `to` or `only`, the other operators may be downstream of a running one, and their outputs would be out of date.
+  const takesAll = isReplacement === true && (selection.to ?? selection.only) === undefined
+  const before = takesAll ? new Set(plan.operators.map(({ ordinal }) => ordinal)) : choice.before
+  const settled = settleTasks(plan, { ...choice, before }, (operator) => {
     const earlier = byId.get(operator.id)
     const task = earlier && source.tasks[earlier.ordinal]
     if (task === undefined || earlier === undefined || !isSameShape(earlier, operator)) return null

@@ -1,7 +1,16 @@
 import { openFolder } from '@celeriac/artifacts'
-import { isAppError, type DagPlan, type JsonObject, type RunContext, type RunSelection } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  type DagPlan,
+  type GridRun,
+  type JsonObject,
+  type RunContext,
+  type RunSelection,
+} from '@celeriac/core'
 import { bindParameters } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
+import { findReplacedRun, inheritOrigin } from '../replacement.ts'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
 import { takeOutputs } from './take-outputs.ts'
@@ -12,23 +21,31 @@ export interface SelectedRun {
   readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
   readonly parameters?: JsonObject | undefined
   readonly isDraft?: true
+  /** The id of the finished run that this one stands in for. It is also the source of outputs. */
+  readonly replaces?: string | undefined
 }
 
 /** The run inherits the times of its source, and the values that are not given. */
-export const planSelection = (
+export async function planSelection(
   runId: string,
-  { dag, parameters, isDraft }: SelectedRun,
+  run: SelectedRun,
   selection: RunSelection,
   deps: Deps,
-): Promise<RunPlan> =>
-  planRun(
+): Promise<RunPlan & { readonly replaced: GridRun | null }> {
+  const { dag, parameters, isDraft, replaces } = run
+  if (replaces !== undefined && replaces !== selection.reuse)
+    throw new AppError('VALIDATION_BODY_INVALID', 'reuse and replaces must name the same run')
+  const replaced = replaces === undefined ? null : await findReplacedRun(replaces, run, deps)
+  const trigger = replaced?.trigger ?? 'hand'
+  const origin = { ...(isDraft && { isDraft }), ...(trigger !== 'hand' && { trigger }) }
+  const planned = await planRun(
     {
       dagId: dag.dagId,
       plan: dag.plan,
       selection,
       isDraft: isDraft === true,
+      isReplacement: replaced !== null,
       async givenAfter(source) {
-        const origin = isDraft && { isDraft }
         if (source?.head.context === undefined)
           return { ...origin, ...(await inputsOf(runId, { dag, parameters }, deps)) }
         const { parameters: _values, ...times } = source.head.context
@@ -43,6 +60,8 @@ export const planSelection = (
     },
     deps,
   )
+  return { ...planned, replaced }
+}
 
 /** A value that was only the default is not inherited, or an edit of that default would have no effect. */
 function inheritedValues(
@@ -64,13 +83,20 @@ function inheritedValues(
 
 /** As `submitRun`. The files are taken first, since the engine may start the run as soon as it exists. */
 export async function submitSelection(
-  submission: Submission,
+  submission: Submission & Pick<SelectedRun, 'replaces'>,
   selection: RunSelection,
   deps: Deps,
 ): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
   const runId = deps.newId()
-  const { sourceId, isSourceHeld, given, settled } = await planSelection(runId, submission, selection, deps)
+  const { sourceId, isSourceHeld, given, settled, replaced } = await planSelection(
+    runId,
+    submission,
+    selection,
+    deps,
+  )
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
+  const origin = replaced === null ? {} : await inheritOrigin(replaced, submission.dag.plan, deps)
+  const { pool = origin.pool, priority = origin.priority } = submission
   // If this process dies before the run is stored, retention finds the folder by this note.
   await deps.store.noteLooseFile({ kind: 'run', key: runId })
   let mayExist = false
@@ -79,7 +105,10 @@ export async function submitSelection(
     mayExist = true
     const part = { selection, settled: taken }
     const inherited = isSourceHeld === true && { movesAliases: false }
-    const submitted = await submitRun({ ...inherited, ...submission, runId, part, inputs: given }, deps)
+    const submitted = await submitRun(
+      { ...inherited, ...origin, ...submission, pool, priority, runId, part, inputs: given },
+      deps,
+    )
     mayExist = submitted.head.id === runId
     return submitted.isNew ? { ...submitted, sourceId } : submitted
   } catch (error) {

@@ -3,7 +3,8 @@ import type { DagPlan, RunSelection } from '@celeriac/core'
 import type { RunPlan } from './plan-run.ts'
 
 /** Returns undefined if the request asks for the whole DAG as its document says. */
-export function selectionOf({ from, to, only, reuse, cache }: SelectionRequest): RunSelection | undefined {
+export function selectionOf(request: SelectionRequest): RunSelection | undefined {
+  const { from, to, only, replaces, reuse = replaces, cache } = request
   const selection = {
     ...(from && { from }),
     ...(to && { to }),

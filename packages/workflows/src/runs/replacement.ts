@@ -1,0 +1,55 @@
+/** A replacement is a new run that stands in for a finished one, usually with a fixed version or other values. */
+import {
+  AppError,
+  backfillPoolChoice,
+  isFinalRunState,
+  type DagPlan,
+  type GridRun,
+  type Store,
+} from '@celeriac/core'
+import { runNotFound } from './change-run.ts'
+import type { Submission } from './submit-run.ts'
+
+interface ReplacementDeps {
+  readonly store: Pick<Store, 'findGridRuns' | 'findRunHead'>
+  readonly newId: () => string
+}
+
+interface ReplacementRequest {
+  readonly dag: { readonly dagId: string | null }
+  readonly isDraft?: true
+}
+
+/** Throws NOT_FOUND_RUN, and VALIDATION_BODY_INVALID if the new run cannot stand in for this one. */
+export async function findReplacedRun(
+  id: string,
+  { dag, isDraft }: ReplacementRequest,
+  { store }: ReplacementDeps,
+): Promise<GridRun> {
+  const [run] = await store.findGridRuns([id])
+  if (run === undefined) throw runNotFound(id)
+  const refusal = (reason: string): AppError =>
+    new AppError('VALIDATION_BODY_INVALID', `run ${id} cannot be replaced: ${reason}`)
+  if (run.dagId !== dag.dagId) throw refusal('it belongs to another DAG')
+  if (run.isChild) throw refusal('it is a child run; replace the run that started it')
+  if (run.isDraft || isDraft) throw refusal('a trial run neither replaces a run nor is replaced')
+  if (!isFinalRunState(run.state)) throw refusal('it has not finished')
+  return run
+}
+
+/** The fields that make a submission behave as `run` would have. */
+export async function inheritOrigin(
+  { id, originalId, trigger, eventDepth, backfillLimit }: GridRun,
+  plan: DagPlan,
+  deps: ReplacementDeps,
+): Promise<Partial<Submission>> {
+  const { pool, priority, movesAliases } = (await deps.store.findRunHead(id)) ?? {}
+  return {
+    replacement: { originalId, trigger, eventDepth },
+    ...(movesAliases !== undefined && { movesAliases }),
+    // Failures are notified once per backfill id, so the original's id would hide a new failure.
+    ...(backfillLimit === null
+      ? { pool, priority }
+      : { ...backfillPoolChoice(plan), backfillLimit, backfillId: deps.newId() }),
+  }
+}
