@@ -74,6 +74,13 @@ test.each(parametrised)('%s %s takes nothing for {%s} that is not one', async (m
       { authorization: `Bearer ${token}`, ...body },
       method === 'post' ? '{}' : '',
     )
+    // Any name may be that of a worker that has stopped, and the task history still links to it.
+    if (name === 'worker' && answer.status === 200) {
+      expect(JSON.parse(answer.body)).toMatchObject(
+        path.endsWith('/settings') ? { items: null } : { state: 'offline', worker: null },
+      )
+      continue
+    }
     expect([what, answer.status >= 400 && answer.status < 500], `${target}\n${answer.body}`).toEqual([
       what,
       true,
