@@ -176,6 +176,11 @@ test.each([
   [['--every', '1h', '--dag', 'd', '--task', 't'], /--dag or --task/],
   [['--every', '1h', '--dag', 'd', '--args', '[]'], /--args only applies to --task/],
   [['--every', '1h', '--task', 't', '--args', '[1'], /--args is not JSON/],
+  [
+    ['--every', '1h', '--task', 't', '--args', '[1234567890123456789]'],
+    /--args: 1234567890123456789 .* in quotes/,
+  ],
+  [['--every', '1h', '--task', 't', '--kwargs', '{"a": -9007199254740993}'], /--kwargs: .* in quotes/],
   [['--every', '1h', '--dag', 'd', '--timezone', 'UTC'], /--timezone only applies to --cron/],
   [['--solar', 'sunset', '--dag', 'd'], /--solar needs --at/],
   [['--solar', 'sunset', '--at', 'here', '--dag', 'd'], /--solar needs --at/],

@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import type { putScheduleBodySchema } from '@celeriac/contracts'
+import { findRoundedNumber } from '@celeriac/core'
 import { usageFault } from '../cli-fault.ts'
 import type { ParamFlags } from './options.ts'
 import { jsonOption } from './read-input.ts'
@@ -95,12 +96,19 @@ function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }
   if (dag === undefined)
     return {
       task,
-      args: jsonOption('--args', args),
-      kwargs: jsonOption('--kwargs', kwargs),
+      args: parseArguments('--args', args),
+      kwargs: parseArguments('--kwargs', kwargs),
       queue,
       expires_s: expires,
     }
   for (const [name, value] of Object.entries({ args, kwargs, queue, expires }))
     if (value !== undefined) throw usageFault(`--${name} only applies to --task`)
   return { dag, version: dagVersion, parameters: param }
+}
+
+function parseArguments(option: string, text: string | undefined): unknown {
+  const value = jsonOption(option, text)
+  const rounded = findRoundedNumber(text ?? '')
+  if (rounded === undefined) return value
+  throw usageFault(`${option}: ${rounded} is too large to be represented exactly; write it in quotes`)
 }

@@ -27,6 +27,9 @@ import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 
+const exactArguments = {
+  needsExactNumbers: ({ target = {} }: { readonly target?: object | undefined }) => 'task' in target,
+}
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
 const shown = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
@@ -65,7 +68,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'The first due time is in the future; intervals are counted from now. Only later events count.',
     access: 'editor',
     audit: { action: 'schedule.create', target: (_params, { name }) => name },
-    body: jsonBody(createScheduleBodySchema),
+    body: jsonBody(createScheduleBodySchema, exactArguments),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
     handle: async ({ body: { name, ...body } }, deps) =>
@@ -110,7 +113,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     access: 'editor',
     audit: { action: 'schedule.put', target: ({ name }) => name },
     params: scheduleParams,
-    body: jsonBody(putScheduleBodySchema),
+    body: jsonBody(putScheduleBodySchema, exactArguments),
     answers: { 200: described('The schedule was replaced'), 201: created },
     errors: [
       'CONFLICT_SCHEDULE_OWNED',
@@ -135,7 +138,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     access: 'editor',
     audit: { action: 'schedule.update', target: ({ name }) => name },
     params: scheduleParams,
-    body: jsonBody(patchScheduleBodySchema),
+    body: jsonBody(patchScheduleBodySchema, exactArguments),
     answers: { 200: described('The updated schedule') },
     errors: [
       'NOT_FOUND_SCHEDULE',

@@ -69,6 +69,28 @@ test.each([
   expect(`${path}: ${message}`).toMatch(reason)
 })
 
+test('an argument that would lose digits is refused, unlike a quoted or a round one', async () => {
+  const name = aName()
+  const write = (method: string, args: string) =>
+    api.call(method, `/api/v1/schedules${method === 'POST' ? '' : `/${name}`}`, {
+      type: 'application/json',
+      body: `{${method === 'POST' ? `"name": "${name}",` : ''} "when": {"every": "1h"}, "target": {"task": "t", "args": ${args}}}`,
+    })
+  const exact = await write(
+    'POST',
+    '["1234567890123456789", 1e18, 1000000000000000000, 0.12345678901234567890]',
+  )
+  expect(exact.body.target.args).toEqual(['1234567890123456789', 1e18, 1e18, 0.12345678901234568])
+  for (const method of ['POST', 'PUT', 'PATCH'])
+    for (const number of ['1234567890123456789', '1000000000000000001', '1e999'])
+      expect(await write(method, `[{"id": ${number}}]`)).toMatchObject({
+        status: 400,
+        body: {
+          problems: [{ message: `${number} is too large to be represented exactly; write it in quotes` }],
+        },
+      })
+})
+
 test('a name that is too long is refused, wherever it stands', async () => {
   const name = 'n'.repeat(201)
   expect((await send('PUT', `/${name}`, hourly)).status).toBe(400)

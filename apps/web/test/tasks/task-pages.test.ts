@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { argumentFaultOf, newForm } from '../../src/pages/schedules/schedule-form.ts'
 import { buildTree } from '../../src/pages/task/workflow-tree.ts'
 import { planIntervals } from '../../src/pages/tasks/stats-series.ts'
 import { fromLocalText, toLocalText } from '../../src/pages/tasks/zoned-time.ts'
@@ -47,4 +48,11 @@ test.each([
 ])('the time %j in Berlin, around a change of the clocks, is %s', (text, instant) => {
   expect(fromLocalText(text, 'Europe/Berlin')).toBe(instant)
   expect(toLocalText(Date.parse(instant ?? ''), 'Europe/Berlin')).toBe(text)
+})
+
+test.each([
+  ['[1234567890123456789]', 'digits'],
+  ['["1234567890123456789", 1e18, 1000000000000000000]', null],
+])('the arguments %s of a scheduled task have the fault %s', (args, fault) => {
+  expect(argumentFaultOf({ ...newForm('UTC'), starts: 'task', args }, 'args')).toBe(fault)
 })
