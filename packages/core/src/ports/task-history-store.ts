@@ -56,6 +56,8 @@ export interface CallReport {
   readonly kwargs?: string | undefined
   readonly result?: string | undefined
   readonly error?: CallError | undefined
+  /** For events. `found`: the arguments had secrets. `masked`: those were masked in `error`. */
+  readonly secrets?: 'found' | 'masked' | undefined
   readonly reason?: string | undefined
   /** The original message as JSON text, or why it is not kept. The store does not read it. */
   readonly message?: string | undefined
@@ -217,7 +219,10 @@ export interface TaskHistoryStore {
    * their worker reports it.
    */
   revokeCalls(taskIds: readonly string[]): Promise<readonly string[]>
-  /** Returns the ids of revoked calls whose end no worker has reported, latest revocation first. */
+  /**
+   * Returns the ids of revoked calls whose end no worker has reported, latest revocation first. Those that may be operators
+   * stay listed after a worker has discarded or terminated them.
+   */
   listRevocations(limit: number): Promise<readonly string[]>
 
   /**

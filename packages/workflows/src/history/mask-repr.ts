@@ -5,14 +5,41 @@ import { maskedValue, secretKeyPattern } from '@celeriac/contracts'
  * anywhere, and Celery does not escape backslashes, so this does not parse it. In doubt, it masks too much.
  */
 export function maskRepr(repr: string): string {
-  const keys = /['"]([^'"]{1,100})['"]: ?|\b(\w{1,100})=/g
   let [masked, from] = ['', 0]
-  for (let match = keys.exec(repr); match !== null; match = keys.exec(repr)) {
-    if (!secretKeyPattern.test(match[1] ?? match[2] ?? '')) continue
-    masked += `${repr.slice(from, keys.lastIndex)}'${maskedValue}'`
-    from = keys.lastIndex = findEndOfValue(repr, keys.lastIndex)
+  for (const [start, end] of findSecretSpans(repr)) {
+    masked += `${repr.slice(from, start)}'${maskedValue}'`
+    from = end
   }
   return masked + repr.slice(from)
+}
+
+/** As in a worker's records: masking a shorter value everywhere would garble the text and hide nothing. */
+const shortestValue = 3
+const literal = /b?'([^']*)'(:)?|(-?\d[\d.e+-]*)|None|True|False|[()[\]{},: ]/gy
+/** A cut value is not known in full, and an error would spell these characters in another way. */
+const cutOrEscaped = /\.\.\.|\\|(?! )[\p{C}\p{Z}]/u
+
+/** Returns the strings and numbers that `maskRepr` hides, or null if some of them cannot be read exactly. */
+export function findMaskedValues(repr: string): string[] | null {
+  const values: string[] = []
+  for (const [start, end] of findSecretSpans(repr)) {
+    const text = repr.slice(start, end)
+    const tokens = [...text.matchAll(literal)]
+    if (cutOrEscaped.test(text) || tokens.map(([token]) => token).join('') !== text) return null
+    for (const [, string, colon, number] of tokens)
+      if (colon === undefined) values.push(string ?? number ?? '')
+  }
+  return values.filter((value) => value.length >= shortestValue && value !== maskedValue)
+}
+
+function* findSecretSpans(repr: string): Generator<readonly [start: number, end: number]> {
+  const keys = /['"]([^'"]{1,100})['"]: ?|\b(\w{1,100})=/g
+  for (let match = keys.exec(repr); match !== null; match = keys.exec(repr)) {
+    if (!secretKeyPattern.test(match[1] ?? match[2] ?? '')) continue
+    const start = keys.lastIndex
+    keys.lastIndex = findEndOfValue(repr, start)
+    yield [start, keys.lastIndex]
+  }
 }
 
 function findEndOfValue(repr: string, start: number): number {

@@ -2,6 +2,7 @@ import { historyEventQueue, historyQueue, parkMalformed, type Topology } from '@
 import type { Broker, Clock, Consumer, TaskHistoryStore } from '@celeriac/core'
 import { Loop, within, type Logger, type Service } from '@celeriac/runtime'
 import { hasRecordsInstead, readEvents } from './event-reports.ts'
+import { EventSecrets } from './event-secrets.ts'
 import type { HistoryMetrics } from './metrics.ts'
 import { readRecords } from './record-reports.ts'
 import { RecorderBuffer } from './recorder-buffer.ts'
@@ -135,6 +136,7 @@ function createBuffers(
   writer: RecorderWriter,
 ): { records: RecorderBuffer; events: RecorderBuffer } {
   const { taskBroker, topology, clock, logger, metrics } = deps
+  const secrets = new EventSecrets()
   const common = { write: writer.write.bind(writer), clock, logger, metrics }
   return {
     records: new RecorderBuffer({
@@ -150,7 +152,7 @@ function createBuffers(
     events: new RecorderBuffer({
       ...common,
       capacity: bufferedEvents,
-      decode: readEvents,
+      decode: (delivery) => readEvents(delivery, secrets),
       async giveUp(delivery, err) {
         logger.warn({ err }, 'task events cannot be recorded, and are dropped')
         metrics.dropped.inc({ reason: 'invalid' })

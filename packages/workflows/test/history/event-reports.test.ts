@@ -1,14 +1,21 @@
+import { hideUnmaskedErrors } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { readEvents } from '../../src/history/event-reports.ts'
+import { EventSecrets } from '../../src/history/event-secrets.ts'
 import { maskRepr } from '../../src/history/mask-repr.ts'
 
 const read = (...events) =>
-  readEvents({
-    contentType: 'application/json',
-    body: Buffer.from(
-      JSON.stringify(events.map((event) => event && { uuid: 'a', hostname: 'py', timestamp: 1.5, ...event })),
-    ),
-  })
+  readEvents(
+    {
+      contentType: 'application/json',
+      body: Buffer.from(
+        JSON.stringify(
+          events.map((event) => event && { uuid: 'a', hostname: 'py', timestamp: 1.5, ...event }),
+        ),
+      ),
+    },
+    new EventSecrets(),
+  )
 
 test.each([
   ["{'user': 'ann', 'password': 'a, b}', 'n': 1}", "{'user': 'ann', 'password': '***', 'n': 1}"],
@@ -50,8 +57,45 @@ test('the arguments of a caller’s event are not read', () => {
 test('an invalid event is counted and spoils no other', () => {
   const events = [null, { type: 'task-custom' }, { type: 'task-started', uuid: 7 }, { type: 'task-started' }]
   expect(read(...events)).toMatchObject({ reports: [{ state: 'running' }], invalid: 1 })
-  expect(readEvents({ contentType: 'application/json', body: Buffer.from('{') })).toMatchObject({
+  expect(
+    readEvents({ contentType: 'application/json', body: Buffer.from('{') }, new EventSecrets()),
+  ).toMatchObject({
     reports: [],
     invalid: 1,
   })
+})
+
+const frame = '  File "shop.py", line 3, in login'
+const received = (kwargs: string) => ({ type: 'task-received', name: 'login', args: "('ann',)", kwargs })
+const failed = (text: string, type = 'task-failed') => ({
+  type,
+  exception: `ValueError('bad ann ${text}')`,
+  traceback: `${frame}\nValueError: bad ann ${text}`,
+})
+const errorsOf = (reports) => hideUnmaskedErrors(reports).flatMap(({ error }) => error ?? [])
+const hidden = { type: 'ValueError', message: '***', traceback: frame }
+
+test.each([
+  ["{'password': 'SECRETpw'}", 'SECRETpw', '***'],
+  ["{'token': 'abc', 'secret': 'abcdef'}", 'abcdef abc', '*** ***'],
+  ["{'credentials': {'bad': [123456, b'k.*y']}}", '123456 k.*y', '*** ***'],
+  ["{'password': None, 'city': 'Oslo'}", 'None Oslo', 'None Oslo'],
+])('the secrets of %s are masked in errors and tracebacks', (kwargs, text, shown) => {
+  const { reports } = read(received(kwargs), failed(text, 'task-retried'), failed(text))
+  const error = { type: 'ValueError', message: `bad ann ${shown}`, traceback: failed(shown).traceback }
+  expect(errorsOf(reports)).toEqual([error, error])
+})
+
+test.each([
+  "{'token': 'SEC...'}",
+  "{'token': 'SEC\\RET'}",
+  "{'token': 'SEC\nRET'}",
+  "{'token': <Key SECRET>}",
+])('the message is hidden if the secret of %j cannot be read', (kwargs) => {
+  expect(errorsOf(read(received(kwargs), failed('SECRET')).reports)).toEqual([hidden])
+})
+
+test('the message is hidden if another scheduler read the arguments', () => {
+  const reports = [received("{'token': 'SECRET'}"), failed('SECRET')].flatMap((event) => read(event).reports)
+  expect(errorsOf(reports)).toEqual([hidden])
 })

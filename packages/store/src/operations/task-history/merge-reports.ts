@@ -2,7 +2,7 @@
  * A call's row keeps the set of its reports, and everything else is derived from that set. Adding to a set is idempotent
  * and commutative, so reports may repeat and arrive in any order.
  */
-import { callStates, type CallReport } from '@celeriac/core'
+import { callStates, hideUnmaskedErrors, type CallReport } from '@celeriac/core'
 
 export type StoredReport = { -readonly [Key in keyof CallReport as Exclude<Key, 'taskId'>]: CallReport[Key] }
 
@@ -47,7 +47,9 @@ export const decidesArguments = ({ source, worker, args, message }: StoredReport
 
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
-  const reports = given.map((report) => ({ ...report })).sort(compareByTime)
+  const reports = hideUnmaskedErrors(given)
+    .map((report) => ({ ...report }))
+    .sort(compareByTime)
   if (reports.length === 1) return reports
   const hasRecord = reports.some(decidesArguments)
   const seen = new Set<string>()
