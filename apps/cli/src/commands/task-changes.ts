@@ -114,6 +114,11 @@ async function change(ids: readonly string[], how: Change, flags: ChangeFlags, c
           `${matched} calls match, but workers remember only ${revocationsPerWorker} revocations; narrow the filter, or use celeriac purge`,
         )
       if (isDryRun || matched === 0) return report(preview, verb, flags, cli)
+      const hasOperators = preview.items.some(({ message }) => message?.startsWith('it is an operator'))
+      if (verb === 'revoke' && hasOperators)
+        cli.io.err(
+          'warning: some calls are operators of DAG runs, which may wait for them until their timeout',
+        )
       if (flags.yes !== true) await confirm(`${verb} ${matched} ${matched === 1 ? 'call' : 'calls'}`)
       // The calls that change from now on were not confirmed. The retries themselves are among them.
       const filter = { ...toFilter(flags), until: until ?? undefined }

@@ -2,7 +2,11 @@ import type { TaskCallFilter } from '@celeriac/contracts/http'
 import { callStates, type CallState } from '@celeriac/core'
 import { InvalidArgumentError, type Command } from 'commander'
 
-export interface FilterFlags extends Omit<TaskCallFilter, 'root_id' | 'parent_id' | 'group_id'> {
+export interface FilterFlags extends Omit<
+  TaskCallFilter,
+  'root_id' | 'parent_id' | 'group_id' | 'error_type'
+> {
+  readonly errorType?: string
   readonly group?: string
   readonly root?: string
 }
@@ -44,6 +48,7 @@ export const withFilters = (command: Command): Command =>
       collectStates,
     )
     .option('--error <text>', 'only calls whose error type or message contains this text')
+    .option('--error-type <class>', 'only calls whose error has exactly this class')
     .option(
       '--search <text>',
       'only calls whose task name or error contains this text, or whose id begins with it',
@@ -59,6 +64,7 @@ export const toFilter = ({
   until,
   state,
   error,
+  errorType,
   search,
   root,
   group,
@@ -70,6 +76,7 @@ export const toFilter = ({
   until,
   state,
   error,
+  error_type: errorType,
   search,
   root_id: root,
   group_id: group,

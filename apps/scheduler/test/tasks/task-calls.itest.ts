@@ -328,3 +328,48 @@ test("the call of an operator's attempt names its run and operator", async () =>
     operator_id: 'report',
   })
 })
+
+test('an operator’s call without a message is retried only if detached, and revoked with a warning', async () => {
+  const document = { type: 'text/yaml', body: chainDocument(['charge'], 'billing') }
+  const { id: rootId } = (await api.call('POST', '/api/v1/runs', document)).body
+  await api.engine.apply(rootId, { type: 'run_created' })
+  const [{ attemptId }] = (await api.store.findRunOutline(rootId)).tasks
+  const event = { source: 'event', rootId, kwargs: '{}', message: undefined }
+  await record(
+    failure('earlier', 'charge', event),
+    failure('sent-by-it', 'charge', { ...event, parentId: 'earlier' }),
+    failure(attemptId, 'charge', { ...event, state: 'running' }),
+  )
+  const retry = async (options: object) =>
+    (
+      await post('task-retries', {
+        ids: ['earlier', 'sent-by-it'],
+        from_repr: true,
+        dry_run: true,
+        ...options,
+      })
+    ).items
+  expect(await retry({})).toMatchObject([{ reason: 'part_of_run' }, { outcome: 'retried' }])
+  expect(await retry({ detach: true })).toMatchObject([{ outcome: 'retried' }, { outcome: 'retried' }])
+  const { items } = await post('task-revocations', { ids: [attemptId], terminate: true, dry_run: true })
+  expect(items).toMatchObject([{ outcome: 'revoked', message: expect.stringMatching(/^it is an operator/) }])
+})
+
+test('error_type selects exactly one class', async () => {
+  const ofType = (type: string) => failure(type, 'card', { error: { type, message: 'no', traceback: null } })
+  await record(ofType('Exception'), ofType('CardException'))
+  expect((await get('task-calls?error_type=Exception')).items).toMatchObject([{ id: 'Exception' }])
+  const filter = { name: 'card', error_type: 'Exception' }
+  expect((await post('task-retries', { filter, dry_run: true })).matched).toBe(1)
+})
+
+test('an error that was not masked is hidden, whether it arrives before or after the secret arguments', async () => {
+  const failed = (id: string) => failure(id, 'login', { source: 'event', message: undefined })
+  const received = (id: string) => ({ ...failed(id), state: 'waiting', error: undefined, secrets: 'found' })
+  for (const report of [failed('early'), received('early'), received('late'), failed('late')])
+    await record(report)
+  for (const id of ['early', 'late'])
+    expect((await get(`task-calls/${id}`)).attempts).toMatchObject([
+      { error: { message: '***', traceback: null } },
+    ])
+})

@@ -8,6 +8,7 @@ export type Age = keyof typeof ages
 export const filterKeys = [
   'search',
   'name',
+  'error_type',
   'state',
   'retried',
   'queue',

@@ -11,7 +11,7 @@ import { Checkbox } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Stack } from '../ui/page.tsx'
 import { isChanged, previewChange, sendChange, type CallChange, type ChangeOptions } from './change-calls.ts'
-import { OutcomeGroups, RetryWarnings } from './outcome-groups.tsx'
+import { OutcomeGroups, RetryWarnings, RevokeWarning } from './outcome-groups.tsx'
 import { QueueField } from './suggest-field.tsx'
 
 export interface ChangeCallsProps {
@@ -86,6 +86,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
             })}
           </Note>
           <OutcomeGroups items={done} isPreview={false} />
+          <RevokeWarning items={done} />
           <Fault error={work.error} />
         </Stack>
       </Dialog>
@@ -113,6 +114,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
         <p>{t(`${action}.meaning`)}</p>
         <OutcomeGroups items={items} isPreview />
         <RetryWarnings items={items} />
+        <RevokeWarning items={items} />
         {action === 'retry' ? (
           <RetryOptions
             items={items}

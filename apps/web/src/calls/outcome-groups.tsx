@@ -2,6 +2,7 @@ import type { TaskCallOutcomeView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { Tag } from '../learn/tag.tsx'
+import { Note } from '../ui/fault.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { useReasonText } from './call-state.tsx'
 import styles from './calls.module.css'
@@ -26,6 +27,15 @@ export function RetryWarnings({ items }: { readonly items: readonly TaskCallOutc
       {text}
     </p>
   ))
+}
+
+export function RevokeWarning({ items }: { readonly items: readonly TaskCallOutcomeView[] }) {
+  const { t } = useTranslation('tasks')
+  const { number } = useFormats()
+  const count = items.filter(
+    ({ outcome, message }) => outcome === 'revoked' && message?.startsWith('it is an operator') === true,
+  ).length
+  return count > 0 && <Note tone="warn">{t('revoke.operators', { count, number: number(count) })}</Note>
 }
 
 export interface OutcomeGroupsProps {

@@ -80,6 +80,11 @@ export const runSummarySchema = named(
       .describe('Present when a schedule or a backfill started the run, or its document has parameters.'),
     is_draft: z.boolean().optional().describe('Present for a trial run.'),
     is_partial: partialField,
+    is_backfill: z.boolean().optional().describe('Present for a backfill run; with `counts=true`.'),
+    superseded_by: z
+      .string()
+      .optional()
+      .describe('For a failed or cancelled run: the later run that covers it; with `counts=true`.'),
     tags: z.array(z.string()).readonly().optional().describe('Present when the run has tags.'),
   }),
 )
@@ -173,6 +178,7 @@ export const operatorTaskSchema = named(
     id: z.string(),
     algo_name: z.string().describe('Empty for a plain task, and for the executor `engine`.'),
     task: z.string().nullable().describe('Name of the Celery task, when the operator is one.'),
+    call_id: z.string().exactOptional().describe("For a plain task: the id of its latest attempt's call."),
     executor: z.string().describe('`celery` for a plain task.'),
     state: operatorStateSchema,
     attempt: z.number().int().describe('Number of the current or last attempt; 0 before the first.'),

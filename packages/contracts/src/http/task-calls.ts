@@ -115,6 +115,7 @@ const filterFields = {
     .optional()
     .describe('Only the members of this group, and the workflows that began with them.'),
   error: textSchema(300).optional().describe('A part of `type: message` of the error, in any case.'),
+  error_type: name.optional().describe('The exact class of the error.'),
   search: name.optional().describe('A part of the task name or of the error, or the beginning of the id.'),
 }
 

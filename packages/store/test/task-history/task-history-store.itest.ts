@@ -324,6 +324,18 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
     expect((await history.listRevocations(10)).toSorted()).toEqual(['retrying', 'running'])
   })
 
+  test('the revocation of an operator outlasts its termination, because the engine may send it again', async () => {
+    const calls = {
+      operator: { rootId: 'run' },
+      alone: { rootId: 'alone' },
+      step: { rootId: 'run', parentId: 'p' },
+    }
+    await history.recordCalls(Object.entries(calls).map(([id, fields]) => record(id, 'running', 0, fields)))
+    await history.revokeCalls(Object.keys(calls))
+    await history.recordCalls(Object.keys(calls).map((id) => record(id, 'revoked', 1)))
+    expect(await history.listRevocations(10)).toEqual(['operator'])
+  })
+
   test.each([
     [{ succeededBefore: t0 + 7, othersBefore: t0 + 2 }, '9 8 7 6 4 2'],
     [{ maxCalls: 7 }, '9 8 7 6 4 2 0'],

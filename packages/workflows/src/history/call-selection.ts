@@ -74,6 +74,7 @@ export const toCallFilter = (given: TaskCallFilter): CallFilter => ({
   rootId: given.root_id,
   parentId: given.parent_id,
   groupId: given.group_id,
+  errorType: given.error_type,
   errorText: given.error,
   searchText: given.search,
 })

@@ -18,6 +18,7 @@ import {
   type CallDeps,
 } from './call-selection.ts'
 import { hasNewArguments } from './given-arguments.ts'
+import { findOperatorRuns } from './operator-calls.ts'
 import { publishCalls } from './publish-calls.ts'
 import { planRetry, type RetryPlan } from './retry-plan.ts'
 import { retryRefusals, type RetryRefusal } from './retry-refusals.ts'
@@ -63,9 +64,11 @@ async function retryBatch(
   await prepareCompression()
   const outcomes = new Map<string, TaskCallOutcomeView>()
   const planned = new Map<string, PlannedRetry>()
-  for (const call of await requireHistory(deps).findCalls(ids)) {
+  const calls = await requireHistory(deps).findCalls(ids)
+  const runs = await findOperatorRuns(calls, deps)
+  for (const call of calls) {
     const { taskId: id, name, retriedAs } = call
-    const plan = retriedAs === null ? planRetry(call, options, deps.topology.prefix) : null
+    const plan = retriedAs === null ? planRetry(call, options, deps.topology.prefix, runs.has(id)) : null
     if (plan === null) {
       const message = `it was already retried as ${retriedAs}`
       outcomes.set(id, {

@@ -56,6 +56,7 @@ export function planRetry(
   call: RecordedCallDetails,
   options: RetryTaskCallBody,
   prefix: string,
+  isOperator = false,
 ): RetryPlan | RetryRefusal {
   if (unfinishedStates.includes(call.state)) return 'unfinished'
   const { taskId } = call
@@ -69,6 +70,8 @@ export function planRetry(
     (name.startsWith('celery.') && (hasNewArguments(options) || typeof stored === 'string'))
   )
     return 'built_in'
+  // Without the message, only the run shows that the call is an operator.
+  if (isOperator && !options.detach) return 'part_of_run'
   const content = typeof stored === 'string' ? rebuild(call, stored, options) : reuse(stored, options)
   if (typeof content === 'string') return content
   const queue = options.queue ?? call.queue

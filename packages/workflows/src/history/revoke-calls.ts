@@ -11,6 +11,10 @@ import {
   unfinishedStates,
   type CallDeps,
 } from './call-selection.ts'
+import { findOperatorRuns } from './operator-calls.ts'
+
+const runMayWait =
+  'it is an operator of a DAG run, which may wait for it until its timeout; stop the run with celeriac cancel'
 
 /** @throws AppError BROKER_UNAVAILABLE */
 export async function revokeCalls(
@@ -25,7 +29,14 @@ export async function revokeCalls(
     const calls = new Map((await history.findCalls(batch)).map((call) => [call.taskId, call]))
     const ends = await findStoredEnds(batch, deps)
     unknown.push(...batch.filter((id) => !calls.has(id) && !ends.has(id)))
-    return batch.map((id) => decide(id, calls.get(id), ends.get(id), terminate))
+    const runs = await findOperatorRuns(calls.values(), deps)
+    return batch.map((id) => {
+      const item = decide(id, calls.get(id), ends.get(id), terminate)
+      const run = runs.get(id)
+      const isAwaited = run?.finishedAt === null && run.tasks.some(({ attemptId }) => attemptId === id)
+      if (item.outcome !== 'revoked' || !isAwaited) return item
+      return { ...item, message: [runMayWait, item.message].filter(Boolean).join('; ') }
+    })
   })
   const revoked = items.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))
   if (isDryRun || revoked.length === 0) return { ...page, items }

@@ -99,6 +99,7 @@ function taskView(
     id: operator.id,
     algo_name: operator.algoName,
     task: operator.task?.name ?? null,
+    ...(operator.task && task.attemptId !== null && { call_id: task.attemptId }),
     executor: operator.executor,
     kind: operatorKindOf(operator),
     ...taskStateView(operator, task, itemCounts),

@@ -61,10 +61,11 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   failed_tasks: {
     icon: ListX,
     tone: 'bad',
-    next: ({ subject, since }) => ({
+    next: ({ subject, code, since }) => ({
       to: '/tasks',
       search: {
         name: subject ?? undefined,
+        error_type: code,
         state: 'failed,rejected',
         retried: 'false',
         since: since ?? undefined,

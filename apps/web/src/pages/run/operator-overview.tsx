@@ -16,6 +16,7 @@ import { Note } from '../../ui/fault.tsx'
 import { Facts, Row } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table } from '../../ui/table.tsx'
+import { OperatorCall } from './operator-call.tsx'
 import { JsonText, OperatorValues } from './operator-values.tsx'
 import { OperatorWait } from './operator-wait.tsx'
 import styles from './run.module.css'
@@ -41,6 +42,7 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
         <Facts facts={[[t('items.value'), <JsonText key="item" value={operator.item.value} />]]} />
       )}
       {error !== null && <Failure error={error} />}
+      {error?.exc_type === null && operator.call_id !== undefined && <OperatorCall id={operator.call_id} />}
       {children}
       {state === 'failed' && operator.allow_failure === true && (
         <Note tone="warn">{t('failure.isAllowed')}</Note>

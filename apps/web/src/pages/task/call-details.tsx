@@ -156,7 +156,7 @@ function Failure({ call }: OfCall) {
       </p>
       {traceback && <CodeBlock label={t('call.traceback')} text={traceback} />}
       <p>
-        <Link to="/tasks" search={{ name: call.name ?? undefined, search: call.error.type }}>
+        <Link to="/tasks" search={{ name: call.name ?? undefined, error_type: call.error.type }}>
           {t('call.sameError', { type: call.error.type })}
         </Link>
       </p>

@@ -37,19 +37,25 @@ export function RetryDialog({ call, onClose }: RetryDialogProps) {
   const reasonText = useReasonText('refusal')
   const preview = useQuery({
     queryKey: ['task-retry-preview', call.id],
-    queryFn: () =>
-      previewChange(
-        { action: 'retry', ids: [call.id] },
-        { fromRepr: false, detach: false, terminate: false, queue: call.queue ?? 'any' },
-      ),
+    async queryFn() {
+      const check = async (detach: boolean) => {
+        const options = { fromRepr: false, detach, terminate: false, queue: call.queue ?? 'any' }
+        return (await previewChange({ action: 'retry', ids: [call.id] }, options)).items[0]
+      }
+      const first = await check(false)
+      // A call that must be detached may need its arguments too.
+      return needDetach.includes(first?.reason ?? '')
+        ? { outcome: await check(true), detachReason: first?.reason }
+        : { outcome: first, detachReason: null }
+    },
     staleTime: Infinity,
     gcTime: 0,
   })
-  const [outcome] = preview.data?.items ?? []
+  const { outcome, detachReason } = preview.data ?? {}
   const reason = outcome?.reason ?? null
   const isRebuilt = needArguments.includes(reason ?? '')
-  const mustDetach = needDetach.includes(reason ?? '')
-  const isPossible = outcome !== undefined && (reason === null || isRebuilt || mustDetach)
+  const mustDetach = Boolean(detachReason)
+  const isPossible = outcome !== undefined && (reason === null || isRebuilt)
 
   const [isEditing, setEditing] = useState(false)
   const [texts, setTexts] = useState(toArgumentTexts(call))
@@ -97,6 +103,7 @@ export function RetryDialog({ call, onClose }: RetryDialogProps) {
     >
       <Stack>
         <p>{t('retry.oneMeaning')}</p>
+        {detachReason && <Note tone="warn">{reasonText(detachReason)}</Note>}
         <Loaded from={preview}>{() => explanation && <Note tone="warn">{explanation}</Note>}</Loaded>
         {isPossible && (
           <>
@@ -111,7 +118,9 @@ export function RetryDialog({ call, onClose }: RetryDialogProps) {
               onChange={setQueue}
               fault={isAboutQueue ? refusal : queueFault}
             />
-            {!isRebuilt && <Checkbox label={t('retry.detach')} isSelected={detach} onChange={setDetach} />}
+            {(mustDetach || !isRebuilt) && (
+              <Checkbox label={t('retry.detach')} isSelected={detach} onChange={setDetach} />
+            )}
             {isRebuilt ? <p className="hint">{t('retry.alone')}</p> : <RetryWarnings items={[outcome]} />}
           </>
         )}

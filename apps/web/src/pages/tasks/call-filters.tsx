@@ -28,7 +28,10 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
   const [suggests, setSuggests] = useState(false)
   const queues = useTaskQueues(!suggests).map(({ queue }) => queue)
   const workers = useRead(requests.listWorkers(), { isOff: !suggests }).data?.items.map(({ name }) => name)
-  const field = (key: 'search' | 'name' | 'queue' | 'worker', suggestions?: readonly string[]) => (
+  const field = (
+    key: 'search' | 'name' | 'error_type' | 'queue' | 'worker',
+    suggestions?: readonly string[],
+  ) => (
     <div className={styles[key === 'search' ? 'search' : 'field']}>
       <DelayedField
         label={t(`filter.${key}`)}
@@ -48,6 +51,7 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
     <FilterBar label={t('filter.label')}>
       {!isForStats && field('search')}
       {(isForStats || filter.name !== undefined) && field('name')}
+      {filter.error_type !== undefined && field('error_type')}
       {field('queue', queues)}
       {field('worker', workers ?? [])}
       <Period filter={filter} unset={isForStats ? '24h' : 'any'}>

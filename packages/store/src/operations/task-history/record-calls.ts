@@ -119,6 +119,10 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
   if (owner !== undefined) owner.message = ''
   const { call, dueAt, expiresAt, hasEnded, waitMs } = summarizeCall(reports, isRevoked)
   const rootId = toKey(call.rootId)
+  // The engine may take a revoked operator for lost and send it again, so its revocation must outlast the reported end.
+  const mayBeOperator =
+    rootId !== null && rootId !== taskId && (call.parentId ?? call.groupId ?? call.retryOf) === null
+  const keepsRevocation = isRevoked && call.state === 'revoked' && mayBeOperator
   const row = {
     task_id: taskId,
     at: added.reduce((latest, { at }) => Math.max(latest, at), 0),
@@ -134,7 +138,7 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
     group_id: toKey(call.groupId),
     runtime_ms: call.runtimeMs,
     wait_ms: waitMs,
-    has_ended: hasEnded,
+    has_ended: hasEnded && !keepsRevocation,
     due_at: toIso(dueAt),
     expires_at: toIso(expiresAt),
     reports: JSON.stringify(reports),
