@@ -13,7 +13,13 @@ test('validation looks up the DAGs that a document runs', async () => {
   const validate = () => site.call('POST', 'dags/validate', documentWith('caller', { run: 'called' }))
   expect(await validate()).toMatchObject({ valid: false, problems: [{ code: 'unknown_dag', line: 1 }] })
   await site.call('POST', 'dags', documentWith('called', { wait: '1s' }))
-  expect(await validate()).toEqual({ valid: true, name: 'caller', operator_count: 1, problems: [] })
+  expect(await validate()).toEqual({
+    parameters: [],
+    valid: true,
+    name: 'caller',
+    operator_count: 1,
+    problems: [],
+  })
 })
 
 test('an item that does not fit the manifest fails without a retry, and names the reference', async () => {
