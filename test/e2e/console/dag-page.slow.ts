@@ -94,6 +94,7 @@ test('the 16 failed days among 54 are found and rerun in three clicks', async ()
   expect(await console.findings()).toEqual([])
   await button(page, 'Rerun 16 runs').dblclick()
   await page.getByText('16 runs were started again.').waitFor()
+  await page.locator('button:focus', { hasText: 'Done' }).waitFor()
   await page.keyboard.press('Escape')
   await expect.poll(() => countStates('sales'), patience).toEqual({ succeeded: 54 })
   await page

@@ -64,14 +64,14 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   const close = (): void => {
     if (!work.isPending) onClose(done.size > 0)
   }
+  const hasEnded = work.isSuccess || work.isError
   const changed = [...done.values()].filter(isChanged).length
   const outdated = planned.filter((item) => item.is_outdated).length
   const hasSuperseded = options.superseded || planned.some(({ reason }) => reason === 'superseded')
   const confirm = {
     children: t(`bulk.${action}.confirm`, { count: wanted.length - done.size }),
     look: action === 'cancel' ? ('danger' as const) : ('main' as const),
-    isPending: work.isPending,
-    isDisabled: plan.isPlaceholderData || wanted.length === 0,
+    isDisabled: work.isPending || plan.isPlaceholderData || wanted.length === 0,
     onPress: () => work.mutate(),
   }
   return (
@@ -80,13 +80,11 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
       onClose={close}
       actions={
         <>
-          {!work.isSuccess && (
-            <Button isDisabled={work.isPending} onPress={close}>
-              {t('bulk.back')}
-            </Button>
-          )}
-          {/* One button confirms, waits and closes. If it were disabled or removed, it would lose the keyboard's focus. */}
-          <Button {...(work.isSuccess ? { children: t('bulk.done'), onPress: close } : confirm)} />
+          {/* The confirming button loses the focus when it is disabled. The key mounts this one again, to take it. */}
+          <Button key={work.status} autoFocus={hasEnded} isDisabled={work.isPending} onPress={close}>
+            {t(work.isSuccess ? 'bulk.done' : 'bulk.back')}
+          </Button>
+          {!work.isSuccess && <Button {...confirm} />}
         </>
       }
     >

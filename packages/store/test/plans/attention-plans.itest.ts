@@ -29,7 +29,8 @@ afterAll(async () => {
 })
 
 test.each([
-  ['groupFailedRuns', 'runs_failed', 1_000],
+  // It reads twice as many pages if another transaction keeps PostgreSQL from pruning the rows updated above.
+  ['groupFailedRuns', 'runs_failed', 1_200],
   ['groupFailedCalls', 'task_calls_failed', 40],
   ['groupUndeliveredNotifications', 'notifications_list_by_state', 40],
 ])('%s reads the latest failures from %s, and reports the cut', async (name, index, maxPages) => {
