@@ -1,7 +1,7 @@
 import type { ChangedRunsView, ChangedRunView } from '@celeriac/contracts/http'
 import { useMutation, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { useState } from 'react'
+import { useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../api/client.ts'
 import { refresh } from '../api/queries.ts'
@@ -44,6 +44,8 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   })
   const planned = plan.data?.items ?? []
   const wanted = planned.filter(isChanged)
+  // `work.isPending` arrives a moment later, which is too late for the second half of a double click.
+  const isWorking = useRef(false)
   const work = useMutation({
     async mutationFn() {
       // After a lost connection, only the runs without an outcome are sent again.
@@ -57,12 +59,15 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
         setDone((before) => new Map([...before, ...items.map((item) => [item.run_id, item] as const)]))
       }
     },
-    onSettled: () => void refresh('runs', 'dags', 'schedules'),
+    onSettled() {
+      isWorking.current = false
+      void refresh('runs', 'dags', 'schedules')
+    },
     // Without this, a change would wait for the network and start at a time that nobody chose.
     networkMode: 'always',
   })
   const close = (): void => {
-    if (!work.isPending) onClose(done.size > 0)
+    if (!isWorking.current) onClose(done.size > 0)
   }
   const hasEnded = work.isSuccess || work.isError
   const changed = [...done.values()].filter(isChanged).length
@@ -72,7 +77,11 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
     children: t(`bulk.${action}.confirm`, { count: wanted.length - done.size }),
     look: action === 'cancel' ? ('danger' as const) : ('main' as const),
     isDisabled: work.isPending || plan.isPlaceholderData || wanted.length === 0,
-    onPress: () => work.mutate(),
+    onPress: (): void => {
+      if (isWorking.current) return
+      isWorking.current = true
+      work.mutate()
+    },
   }
   return (
     <Dialog
