@@ -15,7 +15,7 @@ applyPreferences(preferences.getState())
 preferences.subscribe(applyPreferences)
 ignoreComposingKeys()
 enterBasePath()
-await Promise.all([loadTexts(preferences.getState().language), finishSso()])
+await Promise.all([loadTexts(preferences.getState().language, 'first'), finishSso()])
 createRoot(root).render(
   <StrictMode>
     <App />

@@ -132,11 +132,19 @@ test.concurrent('a page whose code is gone after an upgrade offers a reload', as
   const console = await open()
   const page = await console.goto('/')
   await page.route('**/assets/examples-page-*', (route) => route.fulfill({ status: 401 }))
-  await page.getByRole('link', { name: 'Examples' }).click()
+  const link = page.getByRole('link', { name: 'Examples' })
+  // Pointing at a link loads its page ahead.
+  await link.hover()
+  await page
+    .getByRole('alert')
+    .filter({ hasText: 'may have been upgraded' })
+    .getByRole('button', { name: 'Reload' })
+    .waitFor()
+  // The router reloads once by itself. The file is still missing then.
+  await Promise.all([page.waitForEvent('load'), link.click()])
   await page.getByRole('heading', { name: 'This page could not be shown' }).waitFor()
-  const offer = page.getByRole('alert').filter({ hasText: 'may have been upgraded' })
   await page.unrouteAll()
-  await offer.getByRole('button', { name: 'Reload' }).click()
+  await page.getByRole('main').getByRole('button', { name: 'Reload' }).click()
   await page.getByRole('heading', { name: 'Examples' }).waitFor()
   await console.close()
 })
@@ -158,10 +166,10 @@ test.concurrent('a condition, a reference and a detour are drawn', async () => {
   const at = (row: number) => `coordinate: { x: 0, y: ${120 * row} }`
   const yaml = `name: drawn
 dag:
-  operator_rels: { read: [top, both], top: [{ target: both, target_index: 1 }] }
+  operator_rels: { read: [{ target: top, target_index: 0 }, { target: both, target_index: 0 }], top: [{ target: both, target_index: 1 }] }
   operator_details:
     read: { algo_name: read_file, params: { dataset: 40 }, ${at(0)} }
-    top: { algo_name: pass_through, ${at(1)} }
+    top: { algo_name: sql, params: { query: FROM t1 }, ${at(1)} }
     both: { algo_name: append, ${at(2)} }
     tell: { task: shop.tell, args: ['\${{ operators.both.rows }}'], when: read.rows > 5, ${at(3)} }`
   await platform.api.json('POST', '/api/v1/dags', yaml, 'application/yaml')

@@ -17,7 +17,7 @@ export function App() {
   const { language } = usePreferences()
   const [shown, setShown] = useState(language)
   useEffect(() => {
-    void loadTexts(language).then(() => setShown(language))
+    void loadTexts(language, 'first').then(() => setShown(language))
   }, [language])
   return (
     <I18nProvider locale={locales[shown]}>

@@ -10,17 +10,27 @@ import {
 } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { basePath } from '../api/base-path.ts'
+import { loadTexts } from '../text/texts.ts'
 import { Page } from '../ui/page.tsx'
 import { PageFailure } from './load-failure.tsx'
+import { preferences } from './preferences.ts'
 import { readSearch } from './search.ts'
 import { Shell } from './shell.tsx'
 
 const root = createRootRoute({ component: Shell, notFoundComponent: NotFound, validateSearch: readSearch })
 
 type Module = Readonly<Record<string, React.ComponentType>>
-/** A page is loaded when it is opened first. */
-const page = <const Path extends string>(path: Path, load: () => Promise<Module>, name: string) =>
-  createRoute({ getParentRoute: () => root, path, component: lazyRouteComponent(load, name) })
+/** A page is loaded when it is opened first, together with the texts that Home does not need. */
+function page<const Path extends string>(path: Path, load: () => Promise<Module>, name: string) {
+  const loadWithTexts = async (): Promise<Module> => {
+    const [module] = await Promise.all([
+      load(),
+      loadTexts(preferences.getState().language, path === '/' ? 'first' : 'all'),
+    ])
+    return module
+  }
+  return createRoute({ getParentRoute: () => root, path, component: lazyRouteComponent(loadWithTexts, name) })
+}
 
 export const routeTree = root.addChildren([
   page('/', () => import('../pages/home/home-page.tsx'), 'HomePage'),

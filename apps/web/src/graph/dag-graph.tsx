@@ -219,7 +219,7 @@ function Graph(props: DagGraphProps) {
                 <ConditionGate key={id} condition={operator.condition} at={position} />
               ),
             )}
-            <ViewControls view={view} operators={operators} />
+            {operators.length > 0 && <ViewControls view={view} operators={operators} />}
           </ReactFlow>
         </EdgeRouterContext>
       </div>

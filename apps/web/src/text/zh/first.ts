@@ -1,0 +1,6 @@
+import common from './common.json'
+import home from './home.json'
+import server from './server.json'
+import signIn from './sign-in.json'
+
+export const texts = { common, home, server, signIn }
