@@ -2,7 +2,11 @@
 name: nightly-limits
 schedule: 0 2 * * *
 dag:
-  operator_rels: { read: [active], active: [check], check: [by_education, by_age], by_age: [describe] }
+  operator_rels:
+    read: [{ target: active, target_index: 0 }]
+    active: [{ target: check, target_index: 0 }]
+    check: [{ target: by_education, target_index: 0 }, { target: by_age, target_index: 0 }]
+    by_age: [describe]
   operator_details:
     read: { algo_name: read_file, params: { dataset: 40 } }
     active: { algo_name: sql, params: { query: 'SELECT * FROM t1 WHERE BILL_AMT1 > 0' } }

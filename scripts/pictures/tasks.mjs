@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Celeriac } from 'celeriac'
 import { z } from 'zod'
 
-export const app = new Celeriac()
+// `standalone` runs them on its own broker.
+export const app = new Celeriac({ broker: 'amqp://127.0.0.1' })
 
 const anOrder = z.object({ order: z.int() })
 
