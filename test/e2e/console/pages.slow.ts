@@ -32,6 +32,9 @@ beforeAll(async () => {
   ] as const
   ;[runId, otherId] = [runs[0].id, runs[1].id]
   dagId = runs[0].dag_id
+  const training = { algorithm: 'gbdt', dataset: 40, target: 'next_month', deploy: { name: 'credit' } }
+  const task = await platform.api.json('POST', '/api/v1/train', JSON.stringify(training), 'application/json')
+  await platform.api.waitFor(task.run_id, finalStates)
   for (const { id } of runs) await platform.api.waitFor(id, finalStates)
 })
 afterAll(async () => {
@@ -55,6 +58,7 @@ const paths = (): readonly string[] => [
   '/train',
   '/experiments',
   '/models',
+  '/models/credit',
   '/predict',
   '/examples',
   '/iris',
