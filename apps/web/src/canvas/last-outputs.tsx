@@ -33,7 +33,7 @@ const sortedText = (value: unknown): string =>
       : part,
   )
 
-/** What an operator wrote when it last succeeded. `dag` is null while nothing is published. */
+/** Shows the outputs of an operator's last success. `dag` is null while nothing is published. */
 export function LastOutputs({ dag, operator }: { readonly dag: string | null; readonly operator: Operator }) {
   const { t } = useTranslation('editor')
   const { short } = useFormats()

@@ -1,5 +1,5 @@
 /**
- * What the forms know about built-in algorithms beyond their manifests. The hints stay out of the manifests, where
+ * Hints for the forms of built-in algorithms. They stay out of the manifests, where
  * `x-columns` also changes how features are chosen.
  */
 import type { JsonObject } from '@celeriac/core'

@@ -11,7 +11,7 @@ export interface FormInput {
   readonly columns: readonly ColumnChoice[] | null
 }
 
-/** What the fields of one operator can suggest. */
+/** The suggestions that the fields of one operator can offer. */
 export interface FormScope {
   readonly inputs: readonly FormInput[]
   /** The columns of the first input, or of the data set that the operator reads. */

@@ -1,4 +1,4 @@
-/** What the code editors suggest. This module knows nothing of CodeMirror, so forms can import its types cheaply. */
+/** Completions for the code editors. This module knows nothing of CodeMirror, so forms can import its types cheaply. */
 import type { ColumnChoice } from '../columns-at.ts'
 import type { FormInput } from '../form-scope.ts'
 import {
@@ -86,7 +86,7 @@ export function suggestSql(
   const before = text.slice(0, at)
   const references = suggestReferences(before, scope)
   if (references !== null) return references
-  // What is left of the text after all complete strings, names and comments is the one that the cursor is in.
+  // Skip the complete strings, names and comments. The cursor is in the unfinished one that remains.
   const [open = ''] =
     /['"].*$|--.*$|\/\*.*$/s.exec(
       before.replaceAll(/'[^']*'|"[^"]*"|--[^\n]*\n|\/\*.*?\*\/|(['"].*$|--.*$|\/\*.*$)/gs, '$1'),

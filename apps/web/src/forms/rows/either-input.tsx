@@ -28,7 +28,7 @@ function startWith(form: JsonObject, old: JsonValue | undefined): JsonValue {
 export function EitherInput(props: NestingProps) {
   const { schema, label, names, value, onChange, renderValue } = props
   const { t, i18n } = useTranslation('forms')
-  // What was entered for a form comes back when that form is chosen again.
+  // Keep each form's input, and restore it when that form is chosen again.
   const [left, setLeft] = useDraft<Readonly<Record<number, JsonValue>>>('forms')
   const forms = alternativesOf(schema)
   const at = value === undefined || value === null ? -1 : forms.findIndex((form) => canShow(form, value))
