@@ -69,6 +69,13 @@ export const schedulerConfigSchema = {
       "Maximum number of active runs. Further runs wait in the database as `queued` and start oldest first; 0 = no limit. Child runs and runs that only wait do not count. A document's `max_active_runs` limits one DAG. Use the same value for all schedulers.",
   }),
   workerGroups: workerGroupsSetting,
+  tableViews: setting({
+    type: choiceSetting(['auto', 'always', 'never']),
+    env: 'CELERIAC_TABLE_VIEWS',
+    default: 'auto',
+    description:
+      'Whether preparation steps may commit large tables as views. `auto`: only while every worker that may run local operators reports that it reads views, which stock Celery workers never do. `always`: whatever the workers report.',
+  }),
   registration: setting({
     type: choiceSetting(['open', 'closed']),
     env: 'CELERIAC_REGISTRATION',

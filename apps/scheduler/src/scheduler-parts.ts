@@ -11,7 +11,7 @@ import type {
 } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { HttpServerOptions, Logger, MetricsRegistry, SteadyClock } from '@celeriac/runtime'
-import type { RunLimits } from '@celeriac/workflows'
+import type { RunLimits, TableViewMode } from '@celeriac/workflows'
 import type { FrontDoor } from './front-door.ts'
 import type { RetentionPolicy } from './housekeeping/retention-policy.ts'
 import type { NotificationSettings } from './notifications/settings.ts'
@@ -41,6 +41,8 @@ export interface SchedulerParts extends Partial<Omit<FrontDoor, 'publicUrl'>> {
   readonly limits: RunLimits
   /** Workers that an autoscaler starts on demand. Default: none. */
   readonly workerGroups?: readonly WorkerGroup[]
+  /** Default: auto. */
+  readonly tableViews?: TableViewMode
   /** Below it the artifact store counts as full; 0: it is not watched. */
   readonly minFreeBytes: number
   /** The configured admin token. */

@@ -37,6 +37,7 @@ import {
   reportPools,
   PoolCatalog,
   createTaskBroker,
+  createViewPorts,
   Fleet,
   listConnections,
   historyMetricTable,
@@ -141,6 +142,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
     checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
+    viewPorts: createViewPorts(parts.algorithms, parts.tableViews ?? 'auto', workers),
     createChildren: childCreator({ store, algorithms: parts.algorithms, admission }),
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs

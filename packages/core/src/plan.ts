@@ -102,6 +102,8 @@ export interface PlanOperator extends PoolChoice {
   readonly inputs: readonly PlanInput[]
   /** Present when the operator may take the outputs of an equal earlier one. */
   readonly cache?: true
+  /** Present when its tables are always written as files, never committed as views. */
+  readonly materialize?: true
   /** Distinct upstream and downstream operators, ascending. */
   readonly upstream: readonly number[]
   readonly downstream: readonly number[]

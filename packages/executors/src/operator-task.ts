@@ -15,9 +15,11 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.context !== undefined && { context: attempt.context }),
   ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   ...(attempt.cache && { cache: attempt.cache }),
+  ...(attempt.viewPorts && { view_ports: attempt.viewPorts }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.trace && { trace_context: attempt.trace }),
   ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
   ...(attempt.preview && { preview: attempt.preview }),
+  ...(attempt.materialize === undefined ? {} : { materialize: attempt.materialize }),
 })

@@ -71,6 +71,7 @@ export function schedulerService(
         registeredRole: config.registrationRole,
         codeRole: config.codeRole,
         workerGroups: config.workerGroups ?? [],
+        tableViews: config.tableViews,
         isArticlesJsonDouble: config.compatDoubleJson,
         corsOrigins: config.corsOrigins,
         isBehindProxy: config.trustProxy,

@@ -22,6 +22,8 @@ const workerEventSchema = z.looseObject({
   concurrency: z.number().int().optional(),
   /** Ours: present when the worker declares resources or keeps local copies. */
   offer: workerOfferSchema.optional(),
+  /** Ours: true if its operators can read tables that are views. */
+  reads_views: z.boolean().optional(),
   /** Ours: why it takes no operators, such as a full disk. It is left out while it takes them. */
   paused: z.string().optional(),
   /** Ours: executor → attempts that run, and attempts that could run besides; none while the worker stops. */

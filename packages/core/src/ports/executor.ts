@@ -16,6 +16,8 @@ export interface OperatorAttempt {
   readonly inputs: Readonly<Record<string, readonly JsonObject[]>>
   /** Present when the operator asks for the cache. An executor may ignore it. */
   readonly cache?: CacheRequest
+  /** The output ports on which a table may be committed as a view. An executor may ignore it. */
+  readonly viewPorts?: readonly number[]
   readonly outputPrefix: string
   readonly artifactRoot: string
   readonly datasets: Readonly<Record<string, JsonValue>>
@@ -47,6 +49,8 @@ export interface OperatorAttempt {
   readonly spark?: JsonObject
   /** Makes it a step of a preview, which Python runs on a sample. A worker adds it; it is in no message. */
   readonly preview?: JsonObject
+  /** The URI of a view whose file Python is to write, in place of running an algorithm. It is in no message. */
+  readonly materialize?: string
 }
 
 /** What a worker has set aside for one attempt. No other attempt has these GPUs while it runs. */

@@ -41,6 +41,7 @@ export function compilePlan(
       ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
       ...(cached.has(operator) && { cache: true }),
+      ...(operator.materializes && { materialize: true }),
       upstream: upstream[ordinal] ?? [],
       downstream: downstream[ordinal] ?? [],
       triggerRule: operator.triggerRule,

@@ -58,6 +58,7 @@ export const operatorKeys: KnownKeys = {
     'retries',
     'retry_delay',
     'cache',
+    'materialize',
     'timeout',
     'trigger_rule',
     'when',

@@ -56,6 +56,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   }
   const key = { runId, operatorId: operator.id, attempt }
   const poll = state.wait?.polls === undefined ? '' : `.${state.wait.polls}`
+  const viewPorts = deps.viewPorts?.(run, operator)
   const message = operatorTaskMessage(
     {
       attemptId,
@@ -73,6 +74,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(operator.cache && {
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
+      ...(viewPorts && { viewPorts }),
       ...(operator.resources && { resources: operator.resources }),
       ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),

@@ -13,6 +13,8 @@ const missedBeats = 4
 const defaultBeatS = 2
 /** A lost worker is remembered long enough for an alert, and is then taken for a machine that was retired. */
 const forgetAfterMs = 600_000
+/** By then our workers have answered the request for heartbeats, and Celery's have beaten. */
+const allHeardAfterMs = 3_000
 
 /** A worker as its heartbeats show it. */
 export interface WorkerInfo {
@@ -28,6 +30,7 @@ export interface WorkerInfo {
   /** Why it takes no operators, such as a full disk. */
   readonly paused?: string | undefined
   readonly offer?: WorkerEvent['offer']
+  readonly readsViews?: boolean | undefined
   readonly lastSeenAt: Instant
 }
 
@@ -72,6 +75,8 @@ export class WorkerRegistry {
   readonly #deps: WorkerRegistryDeps
   readonly #workers = new Map<string, KnownWorker>()
   #isListening = false
+  #hasHeardViewReader = false
+  #noViewsUntil: Instant = 0
 
   constructor(deps: WorkerRegistryDeps) {
     this.#deps = deps
@@ -82,6 +87,14 @@ export class WorkerRegistry {
     return this.#isListening
   }
 
+  /**
+   * Whether every worker that may take local operators can read views. One that cannot counts for ten minutes after its
+   * last event, even a farewell, because it may only be restarting.
+   */
+  get readViews(): boolean {
+    return this.#isListening && this.#hasHeardViewReader && this.#deps.clock.now() >= this.#noViewsUntil
+  }
+
   async start(): Promise<void> {
     const { broker, topology, name } = this.#deps
     const binding = { exchange: topology.eventExchange, routingKey: 'worker.#' }
@@ -90,6 +103,8 @@ export class WorkerRegistry {
       onDelivery: (delivery) => this.#onEvent(delivery),
       onState: (state) => {
         this.#isListening = state === 'active'
+        // No other process can join a broker inside this one.
+        if (broker.isDurable) this.#forbidViews(allHeardAfterMs)
         if (this.#isListening) this.#askForHeartbeats()
       },
     })
@@ -151,6 +166,17 @@ export class WorkerRegistry {
     broker.publish([encodeHeartbeatRequest(topology.controlExchange)]).catch(() => undefined)
   }
 
+  #forbidViews(forMs: number): void {
+    this.#noViewsUntil = Math.max(this.#noViewsUntil, this.#deps.clock.now() + forMs)
+  }
+
+  /** Celery's workers do not report their queues, so any of them may take operators. */
+  #noteViewSupport({ queues, reads_views: readsViews }: WorkerEvent): void {
+    if (queues?.includes(this.#deps.topology.executorQueue('local')) === false) return
+    if (readsViews === true) this.#hasHeardViewReader = true
+    else this.#forbidViews(forgetAfterMs)
+  }
+
   #alive(): KnownWorker[] {
     const now = this.#deps.clock.now()
     for (const [name, { lostAt }] of this.#workers)
@@ -161,6 +187,7 @@ export class WorkerRegistry {
   #onEvent(delivery: Delivery): void {
     try {
       const event = decodeWorkerEvent(delivery)
+      this.#noteViewSupport(event)
       if (event.type === 'worker-offline') this.#workers.delete(event.hostname)
       else {
         // The receiver's clock counts: a worker's own may be off.
@@ -191,6 +218,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     processed: event.processed ?? null,
     paused: event.paused,
     offer: event.offer,
+    readsViews: event.reads_views,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

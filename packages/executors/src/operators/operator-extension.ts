@@ -99,6 +99,7 @@ export class OperatorExtension implements WorkerExtension {
     }
     return {
       slots,
+      ...(this.consumers.length > 0 && { reads_views: true }),
       offer: this.#assignments?.offer,
       paused: this.#pauseReason,
       leases: leases.map(({ id }) => id),

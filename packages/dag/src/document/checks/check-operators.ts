@@ -8,7 +8,7 @@ import { checkSchema } from '../problems/schema-problems.ts'
 import { asMapping, type DagShape } from '../read-shape.ts'
 import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedOperator, OperatorKind } from './operator.ts'
-import { readKind, readOutcomeSettings, refuseIdleSettings } from './operator-kinds.ts'
+import { readKind, readMaterialize, readOutcomeSettings, refuseIdleSettings } from './operator-kinds.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import {
   type OperatorContext,
@@ -110,6 +110,7 @@ function checkOperator(
     wait,
     skipsOnTimeout,
     allowsFailure,
+    materializes: readMaterialize(kind, site),
     algoName: work.algoName ?? '',
     executor,
     params: work.params ?? {},
@@ -155,6 +156,7 @@ const unreadOperator = {
   forEach: null,
   skipsOnTimeout: false,
   allowsFailure: false,
+  materializes: false,
   algoName: '',
   executor: '',
   platform: null,

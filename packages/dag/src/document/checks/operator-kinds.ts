@@ -90,6 +90,19 @@ export function reportSetting(key: string, fault: string, { path, context, probl
   problems.add({ code: isError ? 'invalid_value' : 'ignored_key', message, path: [...path, key] })
 }
 
+/** A fault is only a warning, because registered documents may use the key for purposes of their own. */
+export function readMaterialize(kind: OperatorKind, { details, path, problems }: OperatorSite): boolean {
+  const node = present(details, 'materialize')
+  if (node === undefined) return false
+  const value = yaml11Value(node.value, ['boolean'])
+  if (value === false || (value === true && kind === 'algo_name')) return value
+  const fault =
+    value === true ? 'only an algorithm writes tables' : `it must be true or false; got ${show(value)}`
+  const message = `materialize is ignored: ${fault}`
+  problems.add({ code: 'ignored_key', message, path: [...path, 'materialize'], atKey: true })
+  return false
+}
+
 /** Reads `on_timeout` and `allow_failure`. */
 export function readOutcomeSettings(
   site: OperatorSite,

@@ -34,6 +34,7 @@ export interface CheckedOperator {
   readonly forEach: Omit<PlanForEach, 'tablePorts'> | null
   readonly skipsOnTimeout: boolean
   readonly allowsFailure: boolean
+  readonly materializes: boolean
   /** As it was written. The manifest has the canonical name. */
   readonly algoName: string
   readonly executor: string

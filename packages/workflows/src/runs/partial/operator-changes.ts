@@ -12,9 +12,8 @@ import {
   type RunHead,
 } from '@celeriac/core'
 import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/dag'
-import { builtinAlgorithmsDir } from '@celeriac/runtime'
-import { readdirSync } from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
+import { isBuiltinAlgorithm } from '../../dags/builtin-algorithms.ts'
 import { listModelPinKeys } from '../../inputs/model-pins.ts'
 
 export interface RunSetting {
@@ -26,11 +25,8 @@ type Definition = ReadonlyMap<string, unknown>
 
 const longestValue = 60
 
-let builtinFiles: ReadonlySet<string> | undefined
 const isOwnAlgorithm = ({ task, algoName }: PlanOperator): boolean =>
-  task === undefined &&
-  algoName !== '' &&
-  !(builtinFiles ??= new Set(readdirSync(builtinAlgorithmsDir()))).has(`${algoName}.json`)
+  task === undefined && algoName !== '' && !isBuiltinAlgorithm(algoName)
 
 /** What the scheduler knows of all that decides an operator's outcome in a run, by the names that users see. */
 export function definitionOf(

@@ -1,0 +1,79 @@
+/** Decides on which output ports an operator may commit a view instead of writing its table (ADR 0037). */
+import type { DagPlan, PlanOperator, Run } from '@celeriac/core'
+import type { AlgorithmCatalog, AlgorithmManifest } from '@celeriac/dag'
+import { isBuiltinAlgorithm } from '../dags/builtin-algorithms.ts'
+
+export type TableViewMode = 'auto' | 'always' | 'never'
+
+/** A Python step is the user's code, and may run in an environment that cannot evaluate a view. */
+const isOurCode = ({ algo_name: name, executor }: AlgorithmManifest): boolean =>
+  executor === 'local' && name !== 'algo_local_python' && isBuiltinAlgorithm(name)
+
+const isPreparation = ({ category }: AlgorithmManifest): boolean =>
+  category === 'preprocess' || category === 'feature'
+
+/** A Model stands for the table that it was fitted on, and writers and test operators pass their input on. */
+const forwardsInput = ({ outputs, category }: AlgorithmManifest, port: number): boolean =>
+  outputs[port]?.type === 'Model' ||
+  (outputs[port]?.type === 'Table' && (category === 'deploy' || category === 'test'))
+
+/**
+ * Lists, by ordinal, the output ports whose table must be a file, because its operator says so or because it reaches an
+ * operator that is not known to read views. Each item of a `for_each` would evaluate a view again, so those get files too.
+ */
+export function findWrittenPorts({ operators }: DagPlan, algorithms: AlgorithmCatalog): Set<number>[] {
+  const written = operators.map(() => new Set<number>())
+  const waiting = operators.filter((operator) => {
+    const manifest = algorithms.get(operator.algoName)
+    if (manifest === undefined) return true
+    const ports = manifest.outputs.map(({ index }) => index)
+    if (operator.materialize) written[operator.ordinal] = new Set(ports)
+    if (operator.materialize && ports.some((port) => forwardsInput(manifest, port))) return true
+    return operator.executor !== 'local' || operator.forEach !== undefined || !isOurCode(manifest)
+  })
+  const seen = new Set(waiting)
+  for (let reader = waiting.pop(); reader !== undefined; reader = waiting.pop())
+    for (const { from, fromPort } of reader.inputs) {
+      const source = operators[from]
+      const manifest = algorithms.get(source?.algoName ?? '')
+      written[from]?.add(fromPort)
+      if (source === undefined || seen.has(source) || !manifest || !forwardsInput(manifest, fromPort))
+        continue
+      seen.add(source)
+      waiting.push(source)
+    }
+  return written
+}
+
+/** Lists, by ordinal, the Table ports that some operator reads and that need not be files. */
+export function findViewPorts(plan: DagPlan, algorithms: AlgorithmCatalog): (readonly number[])[] {
+  const written = findWrittenPorts(plan, algorithms)
+  const read = plan.operators.map(() => new Set<number>())
+  for (const { inputs } of plan.operators) for (const { from, fromPort } of inputs) read[from]?.add(fromPort)
+  return plan.operators.map(({ ordinal, algoName }) =>
+    (algorithms.get(algoName)?.outputs ?? []).flatMap(({ index, type }) =>
+      type === 'Table' && read[ordinal]?.has(index) && !written[ordinal]?.has(index) ? index : [],
+    ),
+  )
+}
+
+/**
+ * Returns the engine's `viewPorts`. The ports follow from the plan and are not stored in it, so DAG versions of earlier
+ * releases get views too. A child run gets none, because its plan does not show who reads its output.
+ */
+export function createViewPorts(
+  algorithms: AlgorithmCatalog,
+  mode: TableViewMode,
+  workers: { readonly readViews: boolean },
+): (run: Pick<Run, 'head' | 'plan'>, operator: PlanOperator) => readonly number[] | undefined {
+  const manifests = mode === 'never' ? [] : algorithms.all().filter(isPreparation).filter(isOurCode)
+  const writers = new Set(manifests.map(({ algo_name: name }) => name))
+  const known = new WeakMap<DagPlan, readonly (readonly number[])[]>()
+  return ({ head, plan }, { algoName, executor, ordinal, forEach }) => {
+    if (!writers.has(algoName) || executor !== 'local' || forEach || head.parent) return undefined
+    if (mode === 'auto' && !workers.readViews) return undefined
+    if (!known.has(plan)) known.set(plan, findViewPorts(plan, algorithms))
+    const ports = known.get(plan)?.[ordinal]
+    return ports?.length ? ports : undefined
+  }
+}
