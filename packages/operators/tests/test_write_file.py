@@ -12,9 +12,9 @@ import pyarrow.dataset as ds
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import uris
+from celeriac.artifacts import batches, uris
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.files import batches, file_system, writers
+from celeriac.files import file_system, writers
 from celeriac.operator_task import execute
 from workspace import Workspace
 

@@ -71,6 +71,7 @@ class Context:
         self.connections: dict[str, dict[str, Any]] | None = task.get("connections")
         self.run_context: dict[str, Any] = task.get("context") or {}
         self.reserved_memory_mib: int | None = (task.get("resources") or {}).get("memory_mib")
+        self.view_ports: list[int] = task.get("view_ports") or []
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest
@@ -152,7 +153,7 @@ class Context:
         return self._open(port, "Table", TableArtifact)
 
     def replace_table(self, port: int, view: TableArtifact) -> None:
-        """Makes `table(port)` return a view of that table from now on."""
+        """Makes `table(port)` return a narrowed copy of that table from now on."""
         self._opened[port, "Table"] = view
 
     def frame(self, port: int = 0) -> Any:
@@ -245,7 +246,7 @@ class Context:
         merged["transforms"] = [*merged.get("transforms", []), *transforms_added]
         merged["lineage"] = self._table_lineage(names) | merged.get("lineage", {})
         sidecar = write(self._place(port, "Table"), merged | self._created_by())
-        return self._written(port, "Table", rows=sidecar["rows"])
+        return self._written(port, "Table", rows=sidecar["rows"], **({"view": True} if "view" in sidecar else {}))
 
     def table_writer(
         self, port: int, schema: pa.Schema, *, with_csv: bool = False, sample: pa.Table | None = None
@@ -389,15 +390,7 @@ class Context:
         source = next((s for s in self._manifest["inputs"] if not self.is_skipped(s["index"])), None)
         if source is None or source["type"] != "Table" or not self.has_input(source["index"]):
             return {}
-        table = self.table(source["index"])
-        sidecar = table.sidecar
-        facts = {k: sidecar[k] for k in tables.COLUMN_FACTS if sidecar.get(k) in names}
-        for key in ("positive", "threshold", "clustered_by", "noise_cluster", "task", "classes"):
-            if facts and key in sidecar:
-                facts[key] = sidecar[key]
-        if "reading" in sidecar:
-            facts["reading"] = sidecar["reading"]
-        return facts | {"transforms": table.transforms}
+        return tables.inherit_facts(self.table(source["index"]), names)
 
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
         sidecars = []

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 import pyarrow as pa
 
+from .artifacts.batches import filter_batches, rebatch
 from .artifacts.tables import TableArtifact
 from .context import Context
 
 
 class LabelledRows(TableArtifact):
-    """A view of a table whose `rows` and `read` skip the rows without a label."""
+    """A table whose `rows`, `read` and `batches` skip the rows without a label."""
 
     def __init__(self, uri: str, has_label: pa.ChunkedArray, count: int) -> None:
         super().__init__(uri)
@@ -23,6 +24,10 @@ class LabelledRows(TableArtifact):
 
     def read(self, columns: Sequence[str] | None = None) -> pa.Table:
         return super().read(columns).filter(self._has_label)
+
+    def batches(self, columns: Sequence[str] | None = None, rows: int | None = None) -> Iterator[pa.Table]:
+        batches = filter_batches(super().batches(columns), self._has_label)
+        return batches if rows is None else rebatch(batches, rows)
 
 
 def leave_out_unlabelled(ctx: Context) -> TableArtifact:

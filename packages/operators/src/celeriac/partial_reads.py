@@ -27,16 +27,7 @@ def column_groups(source: TableArtifact, names: Sequence[str]) -> Iterator[pa.Ta
 
 def row_batches(source: TableArtifact, names: list[str], rows: int) -> Iterator[pa.Table]:
     """The named columns, `rows` rows at a time. Only the last batch is shorter, however the files divide the rows."""
-    waiting = source.schema.empty_table().select(names)
-    for part in source.parts:
-        with source.open_part(part) as file:
-            for batch in file.iter_batches(READ_ROWS, columns=names, use_threads=False):
-                waiting = pa.concat_tables([waiting, pa.Table.from_batches([batch]).select(names)])
-                while waiting.num_rows >= rows:
-                    yield waiting.slice(0, rows)
-                    waiting = waiting.slice(rows)
-    if waiting.num_rows:
-        yield waiting
+    return source.batches(names, rows)
 
 
 def read_features(source: TableArtifact, names: Sequence[str], describe: Describe) -> tuple[list[Feature], np.ndarray]:

@@ -129,9 +129,8 @@ def read_parts(ctx: Context, uris: dict[int, str], schema: pa.Schema) -> Iterato
 def read_batches(uri: str) -> Iterator[pa.RecordBatch]:
     with inventory.own_session():
         table = TableArtifact(uri)
-    for part in table.parts if table.rows else []:
-        with table.open_part(part) as file:
-            yield from file.iter_batches(use_threads=False)
+    for part in table.batches() if table.rows else ():
+        yield from part.to_batches()
 
 
 def convert(cells: pa.Array, field: pa.Field, index: int) -> pa.Array:

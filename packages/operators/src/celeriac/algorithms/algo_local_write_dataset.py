@@ -14,7 +14,6 @@ from ..artifacts import storage, strict_json, uris
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
-from ..files.batches import iterate_table
 from ..files.receipts import hash_file
 from ..files.writers import FileFormat, write_one_file
 
@@ -83,7 +82,7 @@ def describe_columns(table: TableArtifact) -> list[dict[str, Any]]:
             raise InvalidInput(f'column "{field.name}" is nested ({kind}), and a data set needs plain columns')
         name = next((name for name, fits in COLUMN_TYPES.items() if fits(kind)), "string")
         columns.append({"name": field.name, "type": name, "nulls": 0})
-    for part in iterate_table(table):
+    for part in table.batches():
         for column, values in zip(columns, part.columns, strict=True):
             column["nulls"] += values.null_count
     if not columns or len(strict_json.dumps(columns)) > MESSAGE_BYTES:

@@ -11,7 +11,6 @@ from ..artifacts import uris
 from ..artifacts.columns import is_text, require
 from ..context import Context
 from ..files import file_system
-from ..files.batches import iterate_table
 from ..files.column_types import TextSurvey
 from ..files.formats import SUFFIXES, find_suffix
 from ..files.publishing import publish
@@ -81,7 +80,7 @@ def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:
     """Exact CSV cannot mark text as text, so say where a spreadsheet or `read_file` would take it for more."""
     surveys = {field.name: TextSurvey(NULL_TOKENS) for field in schema if is_text(field.type)}
     formulas = set(pc.filter(schema.names, pc.match_substring_regex(schema.names, FORMULA)).to_pylist())
-    for part in iterate_table(ctx.table(0), list(surveys)) if surveys else ():
+    for part in ctx.table(0).batches(list(surveys)) if surveys else ():
         for name, survey in surveys.items():
             cells = pc.cast(part.column(name), pa.string())
             survey.add(cells)

@@ -1,4 +1,7 @@
-"""Table artifacts: `sidecar.json` beside `table.parquet`, or beside the Parquet parts that its `files` lists."""
+"""Table artifacts: `sidecar.json` beside `table.parquet`, or beside the Parquet parts that its `files` lists.
+
+A table may also be a view, which `views` describes.
+"""
 
 from __future__ import annotations
 
@@ -8,19 +11,24 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
 from . import commit, inventory, local_copies, references, statistics, storage, uris
+from .batches import iterate_parquet, rebatch
 from .columns import normalised, require
 from .hashed_file import HashedFile
 from .parquet_writer import write_parquet
 
+if TYPE_CHECKING:
+    from .views import Step
+
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
+VIEW_FOLDER = "_view"
 # What a scored, clustered or split table tells about its own columns; kept as long as the column is.
 COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column", "group_column")
 
@@ -30,15 +38,17 @@ class DamagedCopy(OSError):
 
 
 class TableArtifact:
-    """A committed table. The sidecar is read at once, the data when first asked for."""
+    """A committed table, which may be a view. The sidecar is read at once, the data when first asked for."""
 
-    def __init__(self, uri: str) -> None:
+    def __init__(self, uri: str, sidecar: dict[str, Any] | None = None) -> None:
+        """With `sidecar`, the table may be one that is still staged."""
         self.uri = uri
-        self.sidecar = read_sidecar(uri)
+        self.sidecar = read_sidecar(uri) if sidecar is None else sidecar
         self._table: pa.Table | None = None
+        self._footers: dict[str, pq.FileMetaData] = {}
         if not uris.is_local(uri) and (content := self.content):  # A marker that was copied may list no files.
             facts: inventory.FileFacts = {"bytes": content[1], "sha256": content[0].removeprefix("sha256:")}
-            inventory.current().files.setdefault(self.parts[0], facts)
+            inventory.current().files.setdefault(self.stored_files[0], facts)
 
     @property
     def rows(self) -> int:
@@ -50,29 +60,40 @@ class TableArtifact:
         return self.sidecar.get("transforms", [])
 
     @property
+    def is_view(self) -> bool:
+        return "view" in self.sidecar
+
+    @property
     def parts(self) -> list[str]:
-        """URIs of the Parquet files, in the order of the rows."""
+        """URIs of the Parquet files, in the order of the rows. This materializes a view, which `batches` does not."""
+        if not self.is_view:
+            return self.stored_files
+        from .materialize import ensure_file
+
+        return [ensure_file(self)]
+
+    @property
+    def stored_files(self) -> list[str]:
+        """URIs of the files that `read` opens: the table's own, or the base of a view."""
+        if self.is_view:
+            return [uris.join(self.uri, VIEW_FOLDER, self.sidecar["view"]["base"]["file"])]
         names = self.sidecar.get("files", [TABLE_FILE])
         return [uris.join(self.uri, name) for name in names if name.endswith(".parquet")]
 
     @property
     def content(self) -> tuple[str, int] | None:
-        """The hash and the size of its file. A table in parts has none, since its hash is not that of a file."""
-        sidecar = self.sidecar
-        is_one_file = self.parts == [uris.join(self.uri, TABLE_FILE)] and {"data_hash", "bytes"} <= sidecar.keys()
-        return (sidecar["data_hash"], sidecar["bytes"]) if is_one_file else None
+        """The hash and the size of its stored file. A table in parts has none, since its hash is not that of a file."""
+        facts = self.sidecar["view"]["base"] if self.is_view else self.sidecar
+        is_one_file = self.is_view or self.stored_files == [uris.join(self.uri, TABLE_FILE)]
+        return (facts["data_hash"], facts["bytes"]) if is_one_file and {"data_hash", "bytes"} <= facts.keys() else None
 
     @cached_property
     def schema(self) -> pa.Schema:
         """Names and types, without reading any row."""
-        if not uris.is_local(self.uri) and self._would_be_fetched():
-            store, key = storage.locate(self.parts[0])
-            with suppress(FileNotFoundError, pa.ArrowInvalid), store.open_read(key) as stored:  # Reported below.
-                return pq.ParquetFile(stored, pre_buffer=False).schema_arrow
-        with suppress(DamagedCopy), self.open_part(self.parts[0]) as file:
-            return file.schema_arrow
-        with open_parquet(self.parts[0]) as file:
-            return file.schema_arrow
+        schema = self._read_stored_schema()
+        for step in self._steps:
+            schema = step.derive_schema(schema)
+        return schema
 
     def read(self, columns: Sequence[str] | None = None) -> pa.Table:
         """The data. Raises ArtifactNotFound when the file is gone, and InvalidInput for a column that it lacks.
@@ -80,16 +101,17 @@ class TableArtifact:
         The whole table is kept for the next call. Named columns are not, so that a caller can go column by column.
         """
         if columns is not None:
-            names = list(columns)
-            if any(self.schema.get_field_index(name) < 0 for name in names):
-                require(self.schema.empty_table(), names)
-            if self._table is not None:
-                return self._table.select(names)
-            return pa.concat_tables([self._read_part(part, names) for part in self.parts]).select(names)
+            names = self._require(columns)
+            return self._read(names) if self._table is None else self._table.select(names)
         if self._table is None:
             self._fetch()
-            self._table = pa.concat_tables([self._read_part(part) for part in self.parts])
+            self._table = self._read(None)
         return self._table
+
+    def batches(self, columns: Sequence[str] | None = None, rows: int | None = None) -> Iterator[pa.Table]:
+        """The data in order, in bounded memory. With `rows`, every batch but the last has that many."""
+        batches = self._iterate(self.schema.names if columns is None else self._require(columns))
+        return batches if rows is None else rebatch(batches, rows)
 
     @contextmanager
     def open_part(self, part: str) -> Iterator[pq.ParquetFile]:
@@ -97,18 +119,82 @@ class TableArtifact:
 
         For a remote table `storage` does that, and checks the copy first.
         """
-        copies, content = local_copies.current.get(), self.content if uris.is_local(part) else None
+        copies = local_copies.current.get()
+        content = self.content if copies is not None and uris.is_local(part) and part in self.stored_files else None
         if copies is None or content is None or (copy := copies.open(*content)) is None:
-            with open_parquet(part) as file:
+            # The footer of a wide table takes longer to parse than one of its columns.
+            with open_parquet(part, self._footers.get(part)) as file:
+                self._footers[part] = file.metadata
                 yield file
             return
         try:
             with copy:
-                yield pq.ParquetFile(copy, pre_buffer=False)
+                file = pq.ParquetFile(copy, metadata=self._footers.get(part), pre_buffer=False)
+                self._footers[part] = file.metadata
+                yield file
         except (OSError, pa.ArrowInvalid) as problem:
             # Locality would bring every retry back to this copy.
             copies.drop(content[0])
+            self._footers.clear()
             raise DamagedCopy(f"the copy of {part} in {copies.directory} cannot be read: {problem}") from problem
+
+    @cached_property
+    def _steps(self) -> list[Step]:
+        if not self.is_view:
+            return []
+        from .views import load_step, read_definition
+
+        return [load_step(self.uri, stored) for stored in read_definition(self.uri, self.sidecar["view"])]
+
+    def _require(self, columns: Sequence[str]) -> list[str]:
+        if any(self.schema.get_field_index(name) < 0 for name in columns):
+            require(self.schema.empty_table(), columns)
+        return list(columns)
+
+    def _read_stored_schema(self) -> pa.Schema:
+        first = self.stored_files[0]
+        if not uris.is_local(self.uri) and self._would_be_fetched():
+            store, key = storage.locate(first)
+            with suppress(FileNotFoundError, pa.ArrowInvalid), store.open_read(key) as stored:  # Reported below.
+                return pq.ParquetFile(stored, pre_buffer=False).schema_arrow
+        with suppress(DamagedCopy), self.open_part(first) as file:
+            return file.schema_arrow
+        with open_parquet(first) as file:
+            return file.schema_arrow
+
+    def _read(self, names: list[str] | None) -> pa.Table:
+        if not self.is_view:
+            table = pa.concat_tables([self._read_part(part, names) for part in self.stored_files])
+            return table if names is None else table.select(names)
+        names = self.schema.names if names is None else names
+        if not names:
+            return self._read(self.schema.names[:1]).select([])
+        with suppress(DamagedCopy):
+            return pa.concat_tables(self._iterate(names))
+        return pa.concat_tables(self._iterate(names))
+
+    def _iterate(self, names: list[str]) -> Iterator[pa.Table]:
+        if not self.is_view:
+            return self._iterate_stored(names)
+        from .views import evaluate
+
+        distinct = list(dict.fromkeys(names)) or self.schema.names[:1]
+        batches = evaluate(self._steps, self._iterate_stored, pa.schema(map(self.schema.field, distinct)))
+        return batches if distinct == names else (batch.select(names) for batch in batches)
+
+    def _iterate_stored(self, names: list[str]) -> Iterator[pa.Table]:
+        for part in self.stored_files:
+            has_begun = False
+            try:
+                with self.open_part(part) as file:
+                    for batch in iterate_parquet(file, names):
+                        has_begun = True
+                        yield batch.replace_schema_metadata(None)
+            except DamagedCopy:
+                if has_begun:
+                    raise
+                with open_parquet(part) as file:
+                    yield from (batch.replace_schema_metadata(None) for batch in iterate_parquet(file, names))
 
     def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
         with suppress(DamagedCopy), self.open_part(part) as file:
@@ -126,11 +212,23 @@ class TableArtifact:
             return
         with (
             suppress(FileNotFoundError),  # The read that follows reports it.
-            storage.open_read(self.parts[0]) as source,
+            storage.open_read(self.stored_files[0]) as source,
             HashedFile(Path(os.devnull).open("wb")) as copy,
         ):
             shutil.copyfileobj(source, copy, 1 << 20)
             copies.fetched[content[0]] = copy.bytes
+
+
+def inherit_facts(table: TableArtifact, names: list[str]) -> dict[str, Any]:
+    """The facts in the sidecar of `table` that also hold for a table with the columns `names` that is made of it."""
+    sidecar = table.sidecar
+    facts = {k: sidecar[k] for k in COLUMN_FACTS if sidecar.get(k) in names}
+    for key in ("positive", "threshold", "clustered_by", "noise_cluster", "task", "classes"):
+        if facts and key in sidecar:
+            facts[key] = sidecar[key]
+    if "reading" in sidecar:
+        facts["reading"] = sidecar["reading"]
+    return facts | {"transforms": table.transforms}
 
 
 def read_sidecar(uri: str) -> dict[str, Any]:
@@ -156,11 +254,11 @@ def read_parquet(uri: str, columns: list[str] | None = None, limit: int | None =
 
 
 @contextmanager
-def open_parquet(uri: str) -> Iterator[pq.ParquetFile]:
+def open_parquet(uri: str, footer: pq.FileMetaData | None = None) -> Iterator[pq.ParquetFile]:
     """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
         with storage.open_for_arrow(uri) as file:
-            yield pq.ParquetFile(file, pre_buffer=False)
+            yield pq.ParquetFile(file, metadata=footer, pre_buffer=False)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
 

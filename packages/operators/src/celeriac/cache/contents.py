@@ -62,7 +62,8 @@ class Contents:
         if isinstance(facts.get("metrics"), dict):
             facts["metrics"].pop("train_seconds", None)
         # A local table was hashed while it was written, and a report is whole in its sidecar.
-        is_known = facts.get("type") == "Report" or (TABLE_FILE in facts.get("files", []) and "data_hash" in facts)
+        is_hashed = "view" in facts or (TABLE_FILE in facts.get("files", []) and "data_hash" in facts)
+        is_known = facts.get("type") == "Report" or is_hashed
         names = [] if is_known else commit.list_files(uri)
         step = commit.stored_task(uri) if self._with_steps else None
         if step:

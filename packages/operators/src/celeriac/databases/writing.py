@@ -134,20 +134,17 @@ class TableWrite:
 
     def _read_batches(self, target: Target, columns: list[TargetColumn]) -> Iterator[pa.RecordBatch]:
         done, total = 0, self._source.rows
-        for part in self._source.parts:
-            with self._source.open_part(part) as file:
-                groups = [file.metadata.row_group(index) for index in range(file.num_row_groups)]
-                row_bytes = max((group.total_byte_size // max(group.num_rows, 1) for group in groups), default=0)
-                size = max(1, min(MOST_BATCH_ROWS, BATCH_BYTES // max(row_bytes, 1)))
-                for batch in file.iter_batches(size, use_threads=False):
-                    for key in self._keys:
-                        if batch[key].null_count:
-                            row = done + batch[key].to_pylist().index(None) + 1
-                            raise InvalidInput(f'keys: "{key}" is null in row {row}, so it identifies no row')
-                    arrays = [
-                        fit_column(values, column, target, done + 1, self._database.check_values)
-                        for values, column in zip(batch.columns, columns, strict=True)
-                    ]
-                    yield pa.record_batch(arrays, names=self._names)
-                    done += batch.num_rows
-                    self._ctx.progress(done, total, "rows")
+        for part in self._source.batches():
+            size = max(1, min(MOST_BATCH_ROWS, BATCH_BYTES * part.num_rows // max(part.nbytes, 1)))
+            for batch in part.to_batches(size):
+                for key in self._keys:
+                    if batch[key].null_count:
+                        row = done + batch[key].to_pylist().index(None) + 1
+                        raise InvalidInput(f'keys: "{key}" is null in row {row}, so it identifies no row')
+                arrays = [
+                    fit_column(values, column, target, done + 1, self._database.check_values)
+                    for values, column in zip(batch.columns, columns, strict=True)
+                ]
+                yield pa.record_batch(arrays, names=self._names)
+                done += batch.num_rows
+                self._ctx.progress(done, total, "rows")

@@ -12,6 +12,7 @@ from typing import IO, cast
 import pyarrow as pa
 import pyarrow.parquet as pq
 
+from ..artifacts.batches import iterate_parquet
 from ..dataset_chunks import first_misfit
 from ..errors import InvalidInput, InvalidParams
 from ..reading import (
@@ -27,7 +28,6 @@ from ..reading import (
     without_tokens,
 )
 from . import file_system
-from .batches import iterate_parquet
 from .column_types import Column, TextSurvey
 from .listing import DataFile
 from .text_blocks import cut_blocks, decode

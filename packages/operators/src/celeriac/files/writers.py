@@ -15,7 +15,6 @@ from ..artifacts import uris
 from ..context import Context
 from ..errors import InvalidInput
 from . import file_system
-from .batches import iterate_table
 from .partitions import SCHEMA_FILE, name_folders
 from .text_rows import format_csv, format_json_lines
 
@@ -56,7 +55,7 @@ def write_one_file(ctx: Context, uri: str, form: FileFormat, metadata: dict[str,
     """Writes the table at input 0."""
     table, done = ctx.table(0), 0
     with open_table_file(uri, table.schema.with_metadata(metadata or {}), form) as append:
-        for part in iterate_table(table):
+        for part in table.batches():
             append(part)
             done += part.num_rows
             ctx.progress(done, table.rows + 1, f"wrote {done:,} rows")
@@ -77,7 +76,7 @@ def write_folder(ctx: Context, uri: str, form: FileFormat, partition_by: list[st
 
 def _list_partitions(ctx: Context, names: list[str]) -> list[str]:
     folders: set[str] = set()
-    for part in iterate_table(ctx.table(0), names):
+    for part in ctx.table(0).batches(names or None):
         folders.update(pc.unique(name_folders(part, names)).to_pylist())
         if len(folders) > MOST_PARTITIONS:
             raise InvalidInput(f"partition_by gives over {MOST_PARTITIONS:,} folders; choose columns with fewer values")
@@ -92,7 +91,7 @@ def _write_partitions(ctx: Context, uri: str, name: str, form: FileFormat, keys:
         chosen = folders[start : start + MOST_OPEN_FILES]
         with contextlib.ExitStack() as stack:
             files = [stack.enter_context(open_table_file(uris.join(uri, each, name), schema, form)) for each in chosen]
-            for part in iterate_table(table):
+            for part in table.batches():
                 places = pc.index_in(name_folders(part, keys), pa.array(chosen))
                 order = pc.sort_indices(places)[: len(places) - places.null_count]  # Stable, with nulls last.
                 rows, offset = part.select(schema.names).take(order), 0

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import abc
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, ClassVar
 
 import pyarrow as pa
@@ -57,6 +57,34 @@ class Transform(abc.ABC):
     def is_by_column(self) -> bool:
         """True where each entry of the state's `columns` only replaces its own column, and so can be applied alone."""
         return False
+
+    @property
+    def is_streamable(self) -> bool:
+        """True where `apply_batches` gives the same rows as `apply`. The state then has an entry for each column."""
+        return self.is_repeatable
+
+    @property
+    def is_repeatable(self) -> bool:
+        """True where a view may apply it at every read: it is cheap, keeps all rows, and computes each row by itself.
+
+        Views are stored, so a later version and another processor must compute the same bits from the same state.
+        """
+        return False
+
+    def apply_batches(self, batches: Iterable[pa.Table]) -> Iterator[pa.Table]:
+        return map(self.apply, batches)
+
+    def narrow(self, specs: list[dict[str, Any]]) -> Transform:
+        """The transform for these entries of the state's `columns` only."""
+        return type(self)(self.state | {"columns": specs})
+
+    def outputs(self, spec: dict[str, Any]) -> list[str]:
+        """The columns that an entry of the state's `columns` makes."""
+        return [spec["name"]]
+
+    def may_change(self, spec: dict[str, Any], kind: pa.DataType, nulls: int) -> bool:
+        """False where the entry is certain to do nothing to a column of this type with so many missing values."""
+        return True
 
     def _present(self, table: pa.Table, serving: bool) -> list[dict[str, Any]]:
         specs = self.state["columns"]

@@ -10,7 +10,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import LARGEST_INT64, is_text, with_columns
+from ..artifacts.columns import LARGEST_INT64, is_text, logical_type, with_columns
 from ..errors import InvalidInput
 from ..reading import ARROW_TYPES
 from ..written_values import number_reader, read_moment
@@ -29,10 +29,20 @@ class Cast(Transform):
     """State: {"columns": [{"name", "dtype", "to"}]}, and the parameters of algo_local_cast other than `types`."""
 
     kind = "cast"
+    is_streamable = True
 
     @property
     def columns(self) -> list[str]:
         return [spec["name"] for spec in self.state["columns"]]
+
+    @property
+    def is_repeatable(self) -> bool:
+        """Only Arrow's own conversions are cheap enough."""
+        return all(
+            spec["to"] == ("string" if spec["dtype"] == "string" else "float")
+            or spec["dtype"] == logical_type(ARROW_TYPES[spec["to"]])
+            for spec in self.state["columns"]
+        )
 
     def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
         specs = self._present(table, serving)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import datetime
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 import numpy as np
@@ -30,6 +30,7 @@ class FillMissing(Transform):
     """
 
     kind = "fill_missing"
+    is_streamable = True
 
     @classmethod
     def fit(
@@ -49,7 +50,7 @@ class FillMissing(Transform):
         require(table, [name for name, _, _ in plan])
         if indicator:
             refuse(table, [name + INDICATOR_SUFFIX for name, _, _ in plan], "fill_missing")
-        strategies = {name: _resolved(strategy, table.column(name).type) for name, strategy, _ in plan}
+        strategies = {name: _resolved(strategy, table.schema.field(name).type) for name, strategy, _ in plan}
         measured = measure(strategies) if measure else {}
         specs = []
         for name, _, constant in plan:
@@ -68,6 +69,33 @@ class FillMissing(Transform):
     @property
     def is_by_column(self) -> bool:
         return not self.state["indicator"] and all(spec["strategy"] != "drop" for spec in self.state["columns"])
+
+    @property
+    def is_repeatable(self) -> bool:
+        return all(spec["strategy"] not in ("drop", "ffill") for spec in self.state["columns"])
+
+    def outputs(self, spec: dict[str, Any]) -> list[str]:
+        return [spec["name"], *([spec["name"] + INDICATOR_SUFFIX] if self.state["indicator"] else [])]
+
+    def may_change(self, spec: dict[str, Any], kind: pa.DataType, nulls: int) -> bool:
+        if nulls or self.state["indicator"] or not is_numeric(kind) or known_tokens(kind, self.state["tokens"]):
+            return True
+        return _needs_floats(kind, spec["value"])
+
+    def apply_batches(self, batches: Iterable[pa.Table]) -> Iterator[pa.Table]:
+        """For ffill, each batch gets a leading row with the last values of the batches before it."""
+        names = [spec["name"] for spec in self.state["columns"] if spec["strategy"] == "ffill"]
+        if not names:
+            yield from super().apply_batches(batches)
+            return
+        last: dict[str, pa.ChunkedArray] = {}
+        for batch in batches:
+            lead = with_columns(batch.slice(0, 1), last)
+            yield self.apply(pa.concat_tables([lead, with_columns(batch, {})])).slice(self.apply(lead).num_rows)
+            for name in names:
+                is_present = _as_null(batch.column(name), self.state["match"], self.state["tokens"]).is_valid()
+                if len(present := batch.column(name).filter(is_present)):
+                    last[name] = present[-1:]
 
     def apply(self, table: pa.Table, *, serving: bool = False) -> pa.Table:
         keep, made = None, {}
@@ -166,9 +194,13 @@ def _statistic(name: str, column: pa.ChunkedArray, strategy: str, constant: Any)
     return _json(pc.min_max(present)[strategy].as_py())
 
 
+def _needs_floats(kind: pa.DataType, value: Any) -> bool:
+    return pa.types.is_integer(kind) and isinstance(value, float) and not value.is_integer()
+
+
 def _fill(name: str, column: pa.ChunkedArray, spec: dict[str, Any], serving: bool) -> pa.ChunkedArray:
     value = spec["value"]
-    if pa.types.is_integer(column.type) and isinstance(value, float) and not value.is_integer():
+    if _needs_floats(column.type, value):
         column = pc.cast(column, pa.float64())
     if spec["strategy"] == "ffill" and not serving:
         column = pc.fill_null_forward(column)

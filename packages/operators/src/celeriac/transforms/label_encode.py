@@ -24,6 +24,7 @@ class LabelEncode(ColumnTransform):
 
     kind = "label_encode"
     overwrites = True
+    is_repeatable = True
 
     @classmethod
     def fit(

@@ -12,6 +12,7 @@ class LogScale(ColumnTransform):
     """ln(1 + x), mirrored for negative x. State: {"columns": [{"name", "dtype"}], "suffix": str | null}."""
 
     kind = "log_scale"
+    is_streamable = True  # Not repeatable: the last bit of a logarithm depends on the processor.
 
     def compute(self, column: pa.ChunkedArray, spec: Spec) -> list[Column]:
         values = numbers_of(spec["name"], column)

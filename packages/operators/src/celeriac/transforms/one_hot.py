@@ -28,6 +28,11 @@ class OneHot(ColumnTransform):
         fixed = {"unknown_code": -1, "inverse": False, "suffix": None}
         return LabelEncode({"columns": self.state["columns"], "unknown": unknown, **fixed})
 
+    @property
+    def is_repeatable(self) -> bool:
+        """A view never reads a column that gives no output, and so would miss its unknown values."""
+        return all(map(self.outputs, self.state["columns"]))
+
     def indicators(self, spec: dict[str, Any]) -> dict[str, int]:
         """The columns made of one column, each with the index of its value."""
         return {name: code for code, name in enumerate(spec["names"]) if code or not self.state["drop_first"]}

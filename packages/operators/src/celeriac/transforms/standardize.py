@@ -35,6 +35,7 @@ class Standardize(ColumnTransform):
 
     kind = "standardize"
     overwrites = True
+    is_repeatable = True
 
     @classmethod
     def fit(

@@ -1,0 +1,52 @@
+"""Reads Parquet in batches whose size does not depend on the size of the file."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+BATCH_BYTES = 8 << 20
+# Python pays for each column of each batch, so the batches of a wide table are larger.
+COLUMN_BYTES = 64 << 10
+MOST_BATCH_ROWS = 131_072
+
+
+def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table]:
+    rows = max(1, min(MOST_BATCH_ROWS, max(BATCH_BYTES, COLUMN_BYTES * len(names)) // _estimate_row_bytes(file, names)))
+    # One row group at a time, because Arrow keeps the buffers of all groups of one call.
+    for group in range(file.num_row_groups):
+        for batch in file.iter_batches(rows, row_groups=[group], columns=names, use_threads=False):
+            yield pa.Table.from_batches([batch]).select(names)
+
+
+def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
+    facts, schema, least = file.metadata, file.schema_arrow, max(1, 8 * len(names))
+    wanted = set(names)
+    if all(pa.types.is_primitive(field.type) for field in schema if field.name in wanted):
+        return least
+    stored: int = sum(facts.row_group(index).total_byte_size for index in range(facts.num_row_groups))
+    return max(stored // max(1, int(facts.num_rows)), least)
+
+
+def rebatch(batches: Iterable[pa.Table], rows: int) -> Iterator[pa.Table]:
+    """The same rows, `rows` at a time. Only the last batch is shorter."""
+    waiting = None
+    for batch in batches:
+        waiting = batch if waiting is None else pa.concat_tables([waiting, batch])
+        while waiting.num_rows >= rows:
+            yield waiting.slice(0, rows)
+            waiting = waiting.slice(rows)
+    if waiting is not None and waiting.num_rows:
+        yield waiting
+
+
+def filter_batches(batches: Iterable[pa.Table], keep: pa.ChunkedArray) -> Iterator[pa.Table]:
+    """The rows where `keep` is true. It has a value for each row of all the batches."""
+    start = 0
+    for batch in batches:
+        kept = batch.filter(keep.slice(start, batch.num_rows))
+        start += batch.num_rows
+        if kept.num_rows:
+            yield kept
