@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { basename, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { namesIn } from '../src/names-in.ts'
-import { exponentOf, type Point } from './exponent.ts'
+import { exponentOf, type Point } from '../src/exponent.ts'
 import type { GrowthSubject } from './subject.ts'
 
 const known = readdirSync(join(import.meta.dirname, 'subjects')).map((file) => basename(file, '.ts'))

@@ -9,9 +9,12 @@ import { createInterface } from 'node:readline'
 export interface Standalone {
   readonly url: string
   readonly pid: number
+  readonly directory: string
+  /** The headers that authorize a request. */
+  readonly headers: Readonly<Record<string, string>>
   readonly get: (path: string) => Promise<unknown>
   /** The body is a DAG document unless `type` says otherwise. */
-  readonly post: (path: string, body?: string | Blob, type?: string) => Promise<unknown>
+  readonly post: (path: string, body?: string, type?: string) => Promise<unknown>
 }
 
 /** Does the work with an embedded platform that has no data, and removes it afterwards. */
@@ -51,6 +54,8 @@ export async function withStandalone<T>(
     return await work({
       url,
       pid: child.pid,
+      directory,
+      headers,
       get: (path) => call(path, { headers }),
       post: (path, body, type = 'application/yaml') =>
         call(path, { method: 'POST', headers: { ...headers, 'content-type': type }, body: body ?? null }),

@@ -1,32 +1,36 @@
 /**
  * The training benchmark: `node scripts/bench.mjs training [options]`. A CSV file of 10 columns is uploaded to the
- * embedded platform, then split, prepared, trained on, evaluated and deployed. One JSON line has the processor time and the
- * peak memory of the largest process, beside pandas and scikit-learn in one process.
+ * embedded platform, then split, prepared, trained on, evaluated and deployed. One JSON line has the time, memory and disk
+ * space, and their ratios to pandas with scikit-learn, to DuckDB and to the file.
  *
- *   --rows 5000000      of the file
+ *   --rows 5000000      of the file; with --prepare a list, by default 500000,5000000,50000000
  *   --model lbfgs       lbfgs or liblinear: logistic regression after filling, encoding and scaling; boosting: on the raw columns
+ *   --prepare           only reads, splits, fills, encodes and scales: one line for each size, and one for the growth
  *   --command PATH      apps/cli/bin/celeriac.mjs of another built checkout, which is measured instead of this one
- *   --no-peer           leaves out pandas and scikit-learn
+ *   --no-peer           leaves out the peers
  */
-import { execFileSync } from 'node:child_process'
-import { mkdtempSync, openAsBlob, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
+import { exponentOf } from './exponent.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
-import { peaksMib, treeCpuSeconds } from './training/tree-usage.ts'
+import { timePeers, writeRows } from './training/peers.ts'
+import { followRun, measureArtifacts, timed, upload } from './training/platform-work.ts'
+import { measurePreparation } from './training/preparation.ts'
+import { settledCpuSeconds, withPeaks } from './training/tree-usage.ts'
 
 const { values } = parseArgs({
   options: {
-    rows: { type: 'string', default: '5000000' },
+    rows: { type: 'string' },
     model: { type: 'string', default: 'lbfgs' },
+    prepare: { type: 'boolean', default: false },
     command: { type: 'string' },
     'no-peer': { type: 'boolean', default: false },
   },
 })
-const rows = z.coerce.number().int().min(100).parse(values.rows)
+const rowsSchema = z.coerce.number().int().min(100)
 const model = z.enum(['liblinear', 'lbfgs', 'boosting']).parse(values.model)
 
 const trainer =
@@ -37,78 +41,94 @@ const trainer =
         params: { solver: model },
         transforms: ['fill_missing', 'label_encode', 'standardize'],
       }
-const request = { ...trainer, dataset: 1, target: 'label', split: 0.2, deploy: { name: 'bench' } }
 
-const taskSchema = z.object({
-  state: z.string(),
-  error: z.unknown().optional(),
-  result: z.object({ metrics: z.object({ auc: z.number() }) }).nullish(),
-})
+const acceptedSchema = z.object({ task_id: z.string(), run_id: z.string() })
+const taskSchema = z.object({ result: z.object({ metrics: z.object({ auc: z.number() }) }) })
 
-const rounded = (value: number): number => Number(value.toFixed(2))
+function print(line: object): void {
+  const rounded = (key: string, value: unknown): unknown =>
+    typeof value === 'number' && key !== 'auc' ? Number(value.toFixed(2)) : value
+  console.log(JSON.stringify({ ...line, load: loadavg()[0] }, rounded))
+}
 
-function runPeer(...args: readonly string[]): string {
-  const script = join(import.meta.dirname, '../python/training_peer.py')
-  return execFileSync(process.env['CELERIAC_PYTHON'] ?? 'python3', [script, ...args], {
-    encoding: 'utf8',
-    // The platform's Python processes have one thread each, and waiting threads would count as work.
-    env: { ...process.env, OMP_NUM_THREADS: '1', OPENBLAS_NUM_THREADS: '1' },
+function train(platform: Standalone, seed: number) {
+  console.error('training')
+  const request = {
+    ...trainer,
+    dataset: 1,
+    target: 'label',
+    split: { test: 0.2, seed },
+    deploy: { name: 'bench' },
+  }
+  return timed(platform, async () => {
+    const answer = await platform.post('/api/v1/train', JSON.stringify(request), 'application/json')
+    const accepted = acceptedSchema.parse(answer)
+    const operators = await followRun(platform, accepted.run_id)
+    const { result } = taskSchema.parse(await platform.get(`/api/v1/tasks/${accepted.task_id}`))
+    return { auc: result.metrics.auc, operators_s: operators }
   })
 }
 
-async function train({ pid, get, post }: Standalone) {
-  const accepted = await post('/api/v1/train', JSON.stringify(request), 'application/json')
-  const { task_id: id } = z.object({ task_id: z.string() }).parse(accepted)
-  let pythonMib = 0
-  for (;;) {
-    await sleep(1_000)
-    const { state, result, error } = taskSchema.parse(await get(`/api/v1/tasks/${id}`))
-    // A process that the pool replaces takes its mark with it, so the marks are read all along.
-    pythonMib = Math.max(pythonMib, peaksMib(pid).descendant)
-    if (state === 'SUCCESS') return { auc: result?.metrics.auc, pythonMib }
-    if (state === 'FAILURE' || state === 'REVOKED')
-      throw new Error(`the training failed: ${JSON.stringify(error)}`)
-  }
+async function measureTraining(platform: Standalone, file: string) {
+  const startCpuSeconds = await settledCpuSeconds(platform.pid)
+  return withPeaks(platform.pid, async () => {
+    // The training follows at once, so work that the upload leaves to the background counts in the wall time.
+    const { uri, ...uploading } = await timed(platform, () => upload(platform, file))
+    const training = await train(platform, 0)
+    return {
+      cpu_s: (await settledCpuSeconds(platform.pid)) - startCpuSeconds,
+      wall_s: uploading.wall_s + training.wall_s,
+      ...measureArtifacts(platform, uri),
+      upload: uploading,
+      training,
+      // Another seed holds out other rows, so only the reading can be reused.
+      second_training: await train(platform, 1),
+    }
+  })
 }
 
-/** The processor time so far, once the platform has finished what it does in the background. */
-async function settledCpuSeconds(pid: number): Promise<number> {
-  for (;;) {
-    const before = treeCpuSeconds(pid)
-    await sleep(2_000)
-    const now = treeCpuSeconds(pid)
-    if (now - before < 0.15) return now
-  }
-}
-
-async function measure(platform: Standalone, file: string) {
-  const started = await settledCpuSeconds(platform.pid)
-  console.error('uploading')
-  await platform.post('/api/v1/datasets?id=1&name=bench', await openAsBlob(file), 'text/csv')
-  const uploaded = await settledCpuSeconds(platform.pid)
-  console.error('training')
-  const { auc, pythonMib } = await train(platform)
-  const nodeMib = peaksMib(platform.pid).root
+async function benchTraining(file: string): Promise<void> {
+  const rows = rowsSchema.parse(values.rows ?? 5_000_000)
+  writeRows(file, rows)
   const fileMib = statSync(file).size / 2 ** 20
-  return {
-    file_mib: rounded(fileMib),
-    upload_cpu_s: rounded(uploaded - started),
-    training_cpu_s: rounded(treeCpuSeconds(platform.pid) - uploaded),
-    node_peak_mib: nodeMib,
-    python_peak_mib: pythonMib,
-    peak_by_file: rounded(Math.max(nodeMib, pythonMib) / fileMib),
-    auc,
+  const own = await withStandalone((platform) => measureTraining(platform, file), values.command)
+  const peers = values['no-peer'] ? null : timePeers(file, model)
+  const ratios = {
+    ...(peers && {
+      cpu_by_pandas: own.cpu_s / peers.pandas.cpu_s,
+      wall_by_pandas: own.wall_s / peers.pandas.wall_s,
+      upload_cpu_by_duckdb: own.upload.cpu_s / peers.duckdb.cpu_s,
+    }),
+    artifacts_by_file: own.artifacts_mib / fileMib,
+    peak_by_file: Math.max(own.node_peak_mib, own.python_peak_mib) / fileMib,
   }
+  print({ bench: 'training', rows, model, ...ratios, file_mib: fileMib, ...own, ...peers })
+}
+
+async function benchPreparation(file: string): Promise<void> {
+  const sizes = (values.rows ?? '500000,5000000,50000000').split(',').map((rows) => rowsSchema.parse(rows))
+  const lines: ({ rows: number } & Awaited<ReturnType<typeof measurePreparation>>)[] = []
+  for (const rows of sizes) {
+    writeRows(file, rows)
+    // Each size gets a new platform, because a high-water mark never falls.
+    const own = await withStandalone((platform) => measurePreparation(platform, file, rows), values.command)
+    print({ bench: 'training/prepare', rows, file_mib: statSync(file).size / 2 ** 20, ...own })
+    lines.push({ rows, ...own })
+  }
+  const growthOf = (cost: (line: (typeof lines)[number]) => number): number | null =>
+    exponentOf(lines.map((line) => ({ size: line.rows, cost: cost(line) })))
+  print({
+    bench: 'training/growth',
+    upload_exponent: growthOf((line) => line.upload.wall_s),
+    wall_exponent: growthOf((line) => line.preparation.wall_s),
+    cpu_exponent: growthOf((line) => line.preparation.cpu_s),
+    memory_exponent: growthOf((line) => line.python_peak_mib),
+  })
 }
 
 const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
 try {
-  const file = join(directory, 'rows.csv')
-  console.error(`writing ${rows} rows`)
-  runPeer('make', file, String(rows))
-  const figures = await withStandalone((platform) => measure(platform, file), values.command)
-  const peer: unknown = values['no-peer'] ? null : JSON.parse(runPeer('train', file, model))
-  console.log(JSON.stringify({ bench: 'training', rows, model, ...figures, peer, load: loadavg()[0] }))
+  await (values.prepare ? benchPreparation : benchTraining)(join(directory, 'rows.csv'))
 } finally {
   rmSync(directory, { recursive: true, force: true })
 }
