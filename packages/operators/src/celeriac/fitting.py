@@ -8,9 +8,11 @@ from typing import TypeVar, cast
 import pyarrow as pa
 
 from .artifacts.columns import require
+from .artifacts.tables import TableArtifact
 from .context import Context
 from .errors import InvalidInput
 from .labelled_rows import with_label
+from .table_output import can_stream, is_large, write_transformed
 from .transforms import Transform
 
 Fitted = TypeVar("Fitted", bound=Transform)
@@ -18,25 +20,45 @@ Fitted = TypeVar("Fitted", bound=Transform)
 MOST_PARTS = 16
 
 
+class ColumnReader:
+    """Stands in for a `pyarrow.Table` in a fit that takes one column at a time. Only that column is in memory."""
+
+    def __init__(self, source: TableArtifact) -> None:
+        self._source = source
+        self.schema, self.column_names, self.field = source.schema, source.schema.names, source.schema.field
+
+    def column(self, name: str) -> pa.ChunkedArray:
+        return self._source.read([name]).column(0)
+
+
 def fit_or_apply(
     ctx: Context,
     fit: Callable[[Context, pa.Table], Fitted],
     *kinds: type[Fitted],
     on_training_rows: Callable[[Context, Fitted, pa.Table], pa.Table] | None = None,
+    fits_by_column: bool = False,
 ) -> Fitted:
     """Writes the transformed table (port 0) and the transform (port 1, passed on when it came in).
 
     A wired transform must be of one of `kinds`, if any are named. `on_training_rows` takes the place of `apply` for the
-    rows that the transform has just been fitted on.
+    rows that the transform has just been fitted on. With `fits_by_column`, `fit` gets a large table as a ColumnReader.
     """
     if kinds and ctx.has_input(1) and not isinstance(ctx.transform(1), kinds):
         raise InvalidInput(f"input 1 is a {ctx.transform(1).kind} transform; wire one that {ctx.algo_name} has fitted")
     ctx.progress(0, 3, "reading")
+    source = ctx.table(0)
+    is_unread = is_large(source) and (fits_by_column or ctx.has_input(1))
     # Columns that are read by name are not kept by the artifact, so each is freed when it is replaced.
-    table = ctx.table(0).read(ctx.table(0).schema.names)
+    table = ColumnReader(source) if is_unread else source.read(source.schema.names)
     found, uri = fitted_or_wired(ctx, lambda: fit(ctx, with_label(table, ctx.params.get("y_col"))))
     transform = cast(Fitted, found)
     ctx.progress(1, 3, "transforming", at_once=True)
+    if is_unread and can_stream(source, transform):
+        ctx.metric("rows", write_transformed(ctx, transform, uri)["rows"])
+        ctx.progress(3, 3, "written")
+        return transform
+    if is_unread:
+        table = source.read(source.schema.names)
     if on_training_rows is None or ctx.has_input(1):
         require(table, transform.columns)
         for part in _parts(transform):
@@ -68,4 +90,4 @@ def _parts(transform: Transform) -> list[Transform]:
         return [transform]
     specs = transform.state["columns"]
     count = min(len(specs), MOST_PARTS)
-    return [type(transform)(transform.state | {"columns": specs[start::count]}) for start in range(count)]
+    return [transform.narrow(specs[start::count]) for start in range(count)]

@@ -10,27 +10,43 @@ import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, require, with_columns
 from ..context import Context
+from ..table_output import can_stream, write_transformed
 from ..transforms.cast import Cast, words
 
 
 def run(ctx: Context) -> None:
     check_params(ctx)
     source, settings = ctx.table(0), dict(ctx.params)
-    table, types = source.read(), settings.pop("types")
-    require(table, types)
-    specs = [column_spec(ctx, table.field(name), wanted) for name, wanted in types.items()]
-    transform, rows = Cast({"columns": specs, **settings}), table.num_rows
+    shape, types = source.schema.empty_table(), settings.pop("types")
+    require(shape, types)
+    specs = [column_spec(ctx, shape.field(name), wanted) for name, wanted in types.items()]
+    transform = Cast({"columns": specs, **settings})
+    step = ctx.write_transform("cast", transform, {"fitted_on": source.uri, "params": ctx.params})
+    if can_stream(source, transform):
+        written = write_transformed(ctx, transform, step)
+        made_missing = count_nulls(written) - count_nulls(source.sidecar)
+    else:
+        made_missing = write_at_once(ctx, transform, step)
+    ctx.metric("rows", source.rows)
+    ctx.metric("made_missing", made_missing)
+
+
+def count_nulls(sidecar: dict[str, Any]) -> int:
+    return sum(column["nulls"] for column in sidecar["columns"])
+
+
+def write_at_once(ctx: Context, transform: Cast, step: str) -> int:
+    """Returns the number of values that became missing."""
+    table, specs = ctx.table(0).read(), transform.state["columns"]
     made: dict[str, pa.ChunkedArray] = {}
     for spec in specs:
         made[spec["name"]] = transform.converted(
             table.column(spec["name"]),
             spec,
-            lambda done: ctx.progress(len(made) * rows + done, len(specs) * rows, "cells"),
+            lambda done: ctx.progress(len(made) * table.num_rows + done, len(specs) * table.num_rows, "cells"),
         )
-    step = ctx.write_transform("cast", transform, {"fitted_on": source.uri, "params": ctx.params})
     ctx.write_table(0, with_columns(table, made), transforms_added=[step])
-    ctx.metric("rows", rows)
-    ctx.metric("made_missing", sum(column.null_count - table.column(name).null_count for name, column in made.items()))
+    return sum(column.null_count - table.column(name).null_count for name, column in made.items())
 
 
 def check_params(ctx: Context) -> None:

@@ -15,7 +15,7 @@ from ..transforms.fill_missing import Measure
 
 def run(ctx: Context) -> None:
     before = sum(column["nulls"] for column in ctx.table(0).sidecar["columns"])
-    fit_or_apply(ctx, fit)
+    fit_or_apply(ctx, fit, fits_by_column=True)
     ctx.metric("missing_before", before)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import datetime
 import functools
+from collections.abc import Iterable
 from typing import Any
 
 import pyarrow as pa
@@ -12,9 +13,10 @@ import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, require
 from ..context import Context
-from ..preparation import decoded, write_rows
+from ..preparation import decoded
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
+from ..table_output import is_large, write_masked
 
 COMPARISONS = {
     "=": pc.equal,
@@ -29,14 +31,34 @@ TEXT_TESTS = {"contains": pc.match_substring, "starts_with": pc.starts_with, "en
 
 def run(ctx: Context) -> None:
     ctx.progress(0, 2, "filtering")
-    table, conditions = ctx.table(0).read(), ctx.params["conditions"] or []
-    require(table, [each["column"] for each in conditions])
+    source = ctx.table(0)
+    chunks = [chunk for batch in read_deciding(ctx) for chunk in choose_rows(ctx, batch).chunks]
+    keep = pa.chunked_array(chunks, pa.bool_()).fill_null(False).combine_chunks()
+    ctx.progress(1, 2, "writing", at_once=True)
+    write_masked(ctx, 0, pa.chunked_array([keep]))
+    ctx.metric("rows", keep.true_count)
+    ctx.progress(2, 2, "written")
+    ctx.metric("rows_dropped", source.rows - keep.true_count)
+
+
+def read_deciding(ctx: Context) -> Iterable[pa.Table]:
+    """The table in one piece, or of a large one batches of the columns that the conditions name."""
+    source, names = ctx.table(0), [each["column"] for each in ctx.params["conditions"] or []]
+    shape = source.schema.empty_table()
+    require(shape, names)
+    if not is_large(source):
+        return [source.read()]
+    if ctx.params["expression"] is not None:
+        names += input_types(parse(ctx.params["expression"]), shape)
+    return source.batches(list(dict.fromkeys(names)) or shape.column_names[:1])
+
+
+def choose_rows(ctx: Context, table: pa.Table) -> pa.ChunkedArray:
+    conditions = ctx.params["conditions"] or []
     met = [is_met(ctx, table, each["column"], each["op"], each.get("value")) for each in conditions]
     if ctx.params["expression"] is not None:
         met.append(is_true(ctx, table))
-    kept = table.filter(functools.reduce(pc.and_kleene if ctx.params["match"] == "all" else pc.or_kleene, met))
-    write_rows(ctx, kept)
-    ctx.metric("rows_dropped", table.num_rows - kept.num_rows)
+    return functools.reduce(pc.and_kleene if ctx.params["match"] == "all" else pc.or_kleene, met)
 
 
 def is_true(ctx: Context, table: pa.Table) -> pa.ChunkedArray:

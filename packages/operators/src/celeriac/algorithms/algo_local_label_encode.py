@@ -14,7 +14,7 @@ from ..transforms import LabelEncode
 
 
 def run(ctx: Context) -> None:
-    fit_or_apply(ctx, fit)
+    fit_or_apply(ctx, fit, fits_by_column=True)
 
 
 def fit(ctx: Context, table: pa.Table) -> LabelEncode:

@@ -14,7 +14,7 @@ from ..transforms.log_scale import LogScale
 
 
 def run(ctx: Context) -> None:
-    fit_or_apply(ctx, fit, Standardize, LogScale)
+    fit_or_apply(ctx, fit, Standardize, LogScale, fits_by_column=True)
 
 
 def fit(ctx: Context, table: pa.Table) -> Transform:

@@ -9,13 +9,15 @@ import pyarrow as pa
 from ..artifacts.columns import require
 from ..context import Context
 from ..errors import InvalidInput
+from ..table_output import write_selected
 from ..transforms import Rename
 
 
 def run(ctx: Context) -> None:
-    table, added = selected(ctx, ctx.table(0).read())
-    ctx.write_table(0, table, transforms_added=added)
-    ctx.metric("columns", table.num_columns)
+    shape, added = selected(ctx, ctx.table(0).schema.empty_table())
+    former = {new: old for old, new in (ctx.params["rename"] or {}).items()}
+    write_selected(ctx, {name: former.get(name, name) for name in shape.column_names}, added)
+    ctx.metric("columns", shape.num_columns)
 
 
 def selected(ctx: Context, table: pa.Table) -> tuple[pa.Table, list[str]]:

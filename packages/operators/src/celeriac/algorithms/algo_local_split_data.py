@@ -18,7 +18,7 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..held_out import earliest_rows, whole_groups
-from ..partial_reads import column_groups
+from ..table_output import write_masked
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
 SHARE_COLUMNS = {"stratify": "stratify column", "group_col": "group column", "time_col": "time column"}
@@ -28,13 +28,8 @@ def run(ctx: Context) -> None:
     source = ctx.table(0)
     choose = {RATIO: by_ratio, THRESHOLD: by_threshold, MODULO: by_modulo}[ctx.params["split_type"]]
     first = choose(ctx, deciding_column(ctx, source))
-    masks, names = (pa.array(first), pa.array(~first)), source.schema.names
-    parts: tuple[list[pa.ChunkedArray], ...] = ([], [])
-    for group in column_groups(source, names):
-        for columns, mask in zip(parts, masks, strict=True):
-            columns.extend(group.filter(mask).columns)
-    for port, columns in enumerate(parts):
-        ctx.write_table(port, pa.Table.from_arrays(columns, schema=source.schema), facts=split_facts(ctx))
+    for port, keep in enumerate((first, ~first)):
+        write_masked(ctx, port, pa.chunked_array([pa.array(keep)]), split_facts(ctx))
     rows = int(first.sum())
     ctx.metric("first_rows", rows)
     ctx.metric("second_rows", source.rows - rows)
@@ -54,12 +49,12 @@ def split_facts(ctx: Context) -> dict[str, Any]:
 
 
 def deciding_column(ctx: Context, source: TableArtifact) -> pa.Table:
-    """The columns that the split goes by. A plain share needs only the number of rows, which any column tells."""
+    """The columns that the split goes by. A plain share needs only the number of rows."""
     roles = SHARE_COLUMNS if ctx.params["split_type"] == RATIO else {"ext1": "column (ext1)"}
     named = {ctx.params[param]: what for param, what in roles.items() if ctx.params[param] is not None}
     for name, what in named.items():
         require(source.schema.empty_table(), [name], what)
-    return source.read(list(named) or source.schema.names[:1])
+    return source.read(list(named)) if named else pa.table({"row": pa.nulls(source.rows)})
 
 
 def share_of(ctx: Context) -> float:
@@ -82,7 +77,8 @@ def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
         first[random.permutation(rows)[: round(share * rows)]] = True
         return first
     for members in strata(table, ctx.params["stratify"]):
-        first[random.permutation(members)[: round(share * len(members))]] = True
+        random.shuffle(members)  # The same draw as `permutation`, without its copy.
+        first[members[: round(share * len(members))]] = True
     return first
 
 
@@ -90,9 +86,10 @@ def strata(table: pa.Table, name: str) -> list[np.ndarray]:
     """Row numbers per distinct value (missing is one of them), in order of appearance."""
     require(table, [name], "stratify column")
     encoded = pc.dictionary_encode(table.column(name).combine_chunks(), null_encoding="encode")
-    codes = np.asarray(encoded.indices)
+    # NumPy sorts integers of up to 16 bits by radix.
+    codes = np.asarray(encoded.indices).astype(np.min_scalar_type(len(encoded.dictionary)))
     order = np.argsort(codes, kind="stable")
-    return np.split(order, np.flatnonzero(np.diff(codes[order])) + 1) if len(order) else []
+    return np.split(order, np.cumsum(np.bincount(codes))[:-1]) if len(order) else []
 
 
 def by_threshold(ctx: Context, table: pa.Table) -> np.ndarray:

@@ -12,7 +12,7 @@ from ..transforms.standardize import Measure
 
 
 def run(ctx: Context) -> None:
-    fit_or_apply(ctx, fit)
+    fit_or_apply(ctx, fit, fits_by_column=True)
 
 
 def fit(ctx: Context, table: pa.Table, measure: Measure | None = None) -> Standardize:

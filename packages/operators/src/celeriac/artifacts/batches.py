@@ -11,6 +11,7 @@ BATCH_BYTES = 8 << 20
 # Python pays for each column of each batch, so the batches of a wide table are larger.
 COLUMN_BYTES = 64 << 10
 MOST_BATCH_ROWS = 131_072
+CODE_BYTES = 2
 
 
 def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table]:
@@ -18,7 +19,7 @@ def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table
     # One row group at a time, because Arrow keeps the buffers of all groups of one call.
     for group in range(file.num_row_groups):
         for batch in file.iter_batches(rows, row_groups=[group], columns=names, use_threads=False):
-            yield pa.Table.from_batches([batch]).select(names)
+            yield pa.Table.from_batches([batch]).select(names).replace_schema_metadata(None)
 
 
 def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
@@ -28,6 +29,20 @@ def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
         return least
     stored: int = sum(facts.row_group(index).total_byte_size for index in range(facts.num_row_groups))
     return max(stored // max(1, int(facts.num_rows)), least)
+
+
+def find_categories(file: pq.ParquetFile) -> list[str]:
+    """The text columns with so few distinct values that the file stores little more than their codes."""
+    if file.num_row_groups == 0:
+        return []
+    text, group = {field.name for field in file.schema_arrow if field.type == pa.string()}, file.metadata.row_group(0)
+    return [
+        chunk.path_in_schema
+        for chunk in map(group.column, range(group.num_columns))
+        if chunk.path_in_schema in text
+        and chunk.has_dictionary_page
+        and chunk.total_uncompressed_size < CODE_BYTES * group.num_rows
+    ]
 
 
 def rebatch(batches: Iterable[pa.Table], rows: int) -> Iterator[pa.Table]:

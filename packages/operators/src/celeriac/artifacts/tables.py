@@ -18,10 +18,11 @@ import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
 from . import commit, inventory, local_copies, references, statistics, storage, uris
-from .batches import iterate_parquet, rebatch
+from .batches import find_categories, iterate_parquet, rebatch
 from .columns import normalised, require
 from .hashed_file import HashedFile
 from .parquet_writer import write_parquet
+from .port_statistics import summarise
 
 if TYPE_CHECKING:
     from .views import Step
@@ -113,23 +114,30 @@ class TableArtifact:
         batches = self._iterate(self.schema.names if columns is None else self._require(columns))
         return batches if rows is None else rebatch(batches, rows)
 
+    def batches_after(self, steps: Sequence[Step], schema: pa.Schema) -> Iterator[pa.Table]:
+        """As `batches`, for the columns of `schema` in the table that further steps make of this one."""
+        from .views import evaluate
+
+        return evaluate([*self._steps, *steps], lambda names: self._iterate_stored(names, self._categories), schema)
+
     @contextmanager
-    def open_part(self, part: str) -> Iterator[pq.ParquetFile]:
+    def open_part(self, part: str, as_codes: Sequence[str] = ()) -> Iterator[pq.ParquetFile]:
         """Opens the copy on this host if there is one, and else the file in the store. Raises DamagedCopy.
 
-        For a remote table `storage` does that, and checks the copy first.
+        For a remote table `storage` does that, and checks the copy first. `as_codes` are read as dictionaries.
         """
         copies = local_copies.current.get()
         content = self.content if copies is not None and uris.is_local(part) and part in self.stored_files else None
+        # The footer of a wide table takes longer to parse than one of its columns.
+        options = {"metadata": self._footers.get(part), "read_dictionary": list(as_codes) or None}
         if copies is None or content is None or (copy := copies.open(*content)) is None:
-            # The footer of a wide table takes longer to parse than one of its columns.
-            with open_parquet(part, self._footers.get(part)) as file:
+            with open_parquet(part, **options) as file:
                 self._footers[part] = file.metadata
                 yield file
             return
         try:
             with copy:
-                file = pq.ParquetFile(copy, metadata=self._footers.get(part), pre_buffer=False)
+                file = pq.ParquetFile(copy, pre_buffer=False, **options)
                 self._footers[part] = file.metadata
                 yield file
         except (OSError, pa.ArrowInvalid) as problem:
@@ -176,25 +184,29 @@ class TableArtifact:
     def _iterate(self, names: list[str]) -> Iterator[pa.Table]:
         if not self.is_view:
             return self._iterate_stored(names)
-        from .views import evaluate
-
         distinct = list(dict.fromkeys(names)) or self.schema.names[:1]
-        batches = evaluate(self._steps, self._iterate_stored, pa.schema(map(self.schema.field, distinct)))
+        batches = self.batches_after([], pa.schema(map(self.schema.field, distinct)))
         return batches if distinct == names else (batch.select(names) for batch in batches)
 
-    def _iterate_stored(self, names: list[str]) -> Iterator[pa.Table]:
+    def _iterate_stored(self, names: list[str], as_codes: Sequence[str] = ()) -> Iterator[pa.Table]:
         for part in self.stored_files:
             has_begun = False
             try:
-                with self.open_part(part) as file:
+                with self.open_part(part, as_codes) as file:
                     for batch in iterate_parquet(file, names):
                         has_begun = True
-                        yield batch.replace_schema_metadata(None)
+                        yield batch
             except DamagedCopy:
                 if has_begun:
                     raise
                 with open_parquet(part) as file:
-                    yield from (batch.replace_schema_metadata(None) for batch in iterate_parquet(file, names))
+                    yield from iterate_parquet(file, names)
+
+    @cached_property
+    def _categories(self) -> list[str]:
+        with suppress(DamagedCopy), self.open_part(self.stored_files[0]) as file:
+            return find_categories(file)
+        return []
 
     def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
         with suppress(DamagedCopy), self.open_part(part) as file:
@@ -254,11 +266,11 @@ def read_parquet(uri: str, columns: list[str] | None = None, limit: int | None =
 
 
 @contextmanager
-def open_parquet(uri: str, footer: pq.FileMetaData | None = None) -> Iterator[pq.ParquetFile]:
+def open_parquet(uri: str, **options: Any) -> Iterator[pq.ParquetFile]:
     """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
         with storage.open_for_arrow(uri) as file:
-            yield pq.ParquetFile(file, metadata=footer, pre_buffer=False)
+            yield pq.ParquetFile(file, pre_buffer=False, **options)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
 
@@ -275,7 +287,7 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
         "format": 1,
         "type": "Table",
         "rows": table.num_rows,
-        "columns": statistics.describe(table),
+        "columns": summarise(table),
         "preview": statistics.preview(table),
         "files": [TABLE_FILE],
         "bytes": file.bytes,

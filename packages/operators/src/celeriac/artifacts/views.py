@@ -14,9 +14,11 @@ from __future__ import annotations
 import json
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import Any
 
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from ..errors import ArtifactNotFound, OperatorError
 from ..transforms import Transform, load
@@ -28,6 +30,7 @@ from .tables import VIEW_FOLDER, read_parquet
 VERSION = 1
 STEPS_FILE = "steps.json"
 
+Statistics = dict[str, dict[str, Any]]  # The `columns` of a sidecar, by name.
 ReadBase = Callable[[list[str]], Iterable[pa.Table]]
 
 
@@ -46,8 +49,12 @@ class Step(ABC):
     def derive_schema(self, schema: pa.Schema) -> pa.Schema: ...
 
     @abstractmethod
-    def find_unchanged(self, names: list[str]) -> dict[str, str]:
-        """The output columns among `names` that equal an input column, each with the name of that column."""
+    def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
+        """The figures of those output columns among `names` that follow from the input's, without reading a row."""
+
+    def count_rows(self, rows: int) -> int:
+        """The number of rows that it makes of so many."""
+        return rows
 
 
 class Mask(Step):
@@ -55,18 +62,32 @@ class Mask(Step):
 
     def __init__(self, keep: pa.ChunkedArray) -> None:
         self.keep = keep
+        self._indexes: dict[tuple[int, int], pa.Array] = {}
 
     def needs(self, names: list[str]) -> list[str]:
         return names
 
     def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
-        return filter_batches(batches, self.keep)
+        return self._take(batches) if len(names) == 1 else filter_batches(batches, self.keep)
+
+    def _take(self, batches: Iterable[pa.Table]) -> Iterator[pa.Table]:
+        """A fit reads one column after another, and a take with kept indexes is four times as fast as a filter."""
+        start = 0
+        for batch in batches:
+            stretch, start = (start, batch.num_rows), start + batch.num_rows
+            if stretch not in self._indexes:
+                self._indexes[stretch] = pc.indices_nonzero(self.keep.slice(*stretch)).cast(pa.uint32())
+            if len(indexes := self._indexes[stretch]):
+                yield batch.take(indexes)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
         return schema
 
-    def find_unchanged(self, names: list[str]) -> dict[str, str]:
+    def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
         return {}
+
+    def count_rows(self, rows: int) -> int:
+        return sum(chunk.true_count for chunk in self.keep.chunks)
 
 
 class Select(Step):
@@ -85,8 +106,8 @@ class Select(Step):
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
         return pa.schema([schema.field(source).with_name(name) for name, source in self.sources.items()])
 
-    def find_unchanged(self, names: list[str]) -> dict[str, str]:
-        return {name: self.sources[name] for name in names}
+    def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
+        return {name: before[self.sources[name]] | {"name": name} for name in names}
 
 
 class Apply(Step):
@@ -100,18 +121,23 @@ class Apply(Step):
         return list(dict.fromkeys([*part.columns, *(name for name in names if name not in made)]))
 
     def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
-        part, made = self._narrow(names)
-        inputs = list(dict.fromkeys(part.columns))
+        part, _ = self._narrow(names)
+        singles = [(part.narrow([spec]), spec["name"], part.outputs(spec)) for spec in part.state["columns"]]
         for batch in batches:
-            changed = normalised(part.apply(batch.select(inputs))) if made else batch
-            yield pa.table([(changed if name in made else batch).column(name) for name in names], names=names)
+            made: dict[str, pa.ChunkedArray] = {}
+            for single, name, outputs in singles:
+                made |= zip(outputs, _apply_to_column(single, batch.select([name]), outputs), strict=True)
+            yield pa.table([made[name] if name in made else batch.column(name) for name in names], names=names)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
         return normalised(self.transform.apply(schema.empty_table())).schema
 
-    def find_unchanged(self, names: list[str]) -> dict[str, str]:
-        _, made = self._narrow(names)
-        return {name: name for name in names if name not in made}
+    def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
+        part, made = self._narrow(names)
+        derived = (part.derive_statistics(spec, before[spec["name"]]) for spec in part.state["columns"])
+        return {name: before[name] for name in names if name not in made} | {
+            figures["name"]: figures for figures in derived if figures is not None
+        }
 
     def _narrow(self, names: list[str]) -> tuple[Transform, set[str]]:
         """The part of the transform that makes any of `names`, and the columns that it makes."""
@@ -120,15 +146,47 @@ class Apply(Step):
         return transform.narrow(specs), {name for spec in specs for name in transform.outputs(spec)}
 
 
+def _apply_to_column(transform: Transform, table: pa.Table, outputs: list[str]) -> list[pa.ChunkedArray]:
+    """A dictionary column has only its distinct values transformed, and gives dictionary columns."""
+    if pa.types.is_dictionary(table.field(0).type):
+        chunks = table.column(0).chunks
+        if len(chunks) == 1 and len(values := chunks[0].dictionary) < table.num_rows:
+            codes = chunks[0].indices
+            if codes.null_count:
+                codes = codes.cast(pa.int64()).fill_null(len(values))
+                values = pa.concat_arrays([values, pa.nulls(1, values.type)])
+            # The value that fails may be in none of these rows, so only the rows can decide.
+            with suppress(OperatorError, pa.ArrowInvalid):
+                made = normalised(transform.apply(pa.table([values], names=table.column_names))).select(outputs)
+                coded = (
+                    pa.DictionaryArray.from_arrays(codes, each.combine_chunks(), safe=False) for each in made.columns
+                )
+                return [pa.chunked_array([each]) for each in coded]
+        table = pa.table([_decode(table.column(0))], names=table.column_names)
+    columns: list[pa.ChunkedArray] = normalised(transform.apply(table)).select(outputs).columns
+    return columns
+
+
+def _decode(column: pa.ChunkedArray) -> pa.ChunkedArray:
+    return pa.chunked_array([chunk.dictionary_decode() for chunk in column.chunks], column.type.value_type)
+
+
 def evaluate(steps: Sequence[Step], read_base: ReadBase, schema: pa.Schema) -> Iterator[pa.Table]:
-    """Batches of the columns of `schema` after all steps. Only the base columns that they need are read."""
+    """Batches of the columns of `schema` after all steps. Only the base columns that they need are read.
+
+    The base may give text as dictionary columns, which are cheaper to filter and to transform.
+    """
     wanted = [schema.names]
     for step in reversed(steps):
         wanted.insert(0, step.needs(wanted[0]))
     batches = read_base(wanted[0])
     for step, names in zip(steps, wanted[1:], strict=True):
         batches = step.apply(batches, names)
-    return (pa.Table.from_arrays(batch.columns, schema=schema) for batch in batches)
+    for batch in batches:
+        pairs = zip(batch.columns, schema.types, strict=True)
+        yield pa.Table.from_arrays(
+            [each if each.type == kind else _decode(each) for each, kind in pairs], schema=schema
+        )
 
 
 def read_definition(uri: str, view: dict[str, Any]) -> list[dict[str, Any]]:

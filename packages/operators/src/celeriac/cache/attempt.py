@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ..artifacts.downloads import DamagedObject
+from ..artifacts.materialize import materialize_staged
 from ..errors import ArtifactNotFound, StoreRefused
 from ..registry import Algorithm
 from . import code, entries, key
@@ -85,7 +86,12 @@ class CachedAttempt:
 
     def _take(self, entry: entries.Entry) -> Result | None:
         try:
-            return entries.take(entry, self._ctx.outputs, self._inputs.reached)
+            result = entries.take(entry, self._ctx.outputs, self._inputs.reached)
+            # The earlier run may have had other consumers at a port, or other workers.
+            for port, output in result["outputs"].items():
+                if output.get("view") and int(port) not in self._ctx.view_ports:
+                    materialize_staged(self._ctx.outputs.place(port))
+            return result
         except (OSError, ValueError, ArtifactNotFound, DamagedObject):
             # Retention may be removing the earlier run at this moment.
             self._ctx.outputs.discard()

@@ -86,6 +86,10 @@ class Transform(abc.ABC):
         """False where the entry is certain to do nothing to a column of this type with so many missing values."""
         return True
 
+    def derive_statistics(self, spec: dict[str, Any], before: dict[str, Any]) -> dict[str, Any] | None:
+        """The statistics of the entry's one output, where those of its input determine them and no row can fail."""
+        return None
+
     def _present(self, table: pa.Table, serving: bool) -> list[dict[str, Any]]:
         specs = self.state["columns"]
         if not serving:

@@ -72,6 +72,24 @@ class Standardize(ColumnTransform):
         values /= spec["scale"]
         return [pa.array(values, from_pandas=True)]
 
+    def derive_statistics(self, spec: Spec, before: dict[str, Any]) -> dict[str, Any] | None:
+        """Shifting and scaling keeps every count."""
+        top = before.get("top", [])
+        given = [before.get(key) for key in ("min", "max", "mean", "std")] + [value for value, _ in top]
+        if not all(isinstance(value, int | float) for value in given):  # Long numbers are text there.
+            return None
+
+        def move(value: float) -> float:
+            return (float(value) - spec["mean"]) / spec["scale"]
+
+        after = before | {key: move(before[key]) for key in ("min", "max", "mean")}
+        after |= {"name": self.outputs(spec)[0], "dtype": "float64", "std": before["std"] / spec["scale"]}
+        if top:
+            after["top"] = [[move(value), count] for value, count in top]
+        if "histogram" in before:
+            after["histogram"] = before["histogram"] | {"min": after["min"], "max": after["max"]}
+        return after if np.isfinite([after["min"], after["max"], after["std"]]).all() else None
+
 
 def _moments(column: pa.ChunkedArray, ddof: int) -> Moments:
     values = numbers(column)

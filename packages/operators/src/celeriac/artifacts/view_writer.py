@@ -1,0 +1,110 @@
+"""Commits a table as its input and one more step, without writing its rows. `views` describes the files."""
+
+from __future__ import annotations
+
+import hashlib
+import os
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+from . import commit, local_copies, statistics, storage, strict_json, uris
+from .batches import rebatch
+from .columns import normalised
+from .port_statistics import PortStatistics
+from .tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
+from .views import STEPS_FILE, VERSION, Apply, Mask, Select, Step, read_definition
+
+BASE_FILE = "base.parquet"
+# Every reader pays for all rows of the base and for all steps. Beyond these limits a new file is cheaper.
+MOST_BASE_ROWS_PER_ROW = 3
+MOST_STEPS = 8
+
+Json = dict[str, Any]
+
+
+def suits_view(source: TableArtifact, step: Step) -> bool:
+    """Whether a view of `source` would give the same rows as a file, and cost less."""
+    # Spark's hash is not that of its file.
+    is_of_spark = source.sidecar.get("created_by", {}).get("algo_name", "").startswith("algo_dc_")
+    if source.content is None or is_of_spark or not uris.is_local(source.uri):
+        return False
+    base_rows = source.sidecar["view"]["base"]["rows"] if source.is_view else source.rows
+    return (
+        0 < base_rows <= step.count_rows(source.rows) * MOST_BASE_ROWS_PER_ROW
+        and len(_read_steps(source)) < MOST_STEPS
+        and normalised(source.schema.empty_table()).schema.equals(source.schema)
+    )
+
+
+def try_link_base(place: str, source: TableArtifact) -> bool:
+    """False where there are no hard links, as on object stores: a copy of the base would save no space."""
+    if not uris.is_local(place):
+        return False
+    folder = uris.to_path(place) / VIEW_FOLDER
+    folder.mkdir(parents=True, exist_ok=True)
+    try:
+        os.link(uris.to_path(source.stored_files[0]), folder / BASE_FILE)
+    except OSError:
+        folder.rmdir()
+        return False
+    return True
+
+
+def write_view(place: str, source: TableArtifact, step: Step, facts: Json) -> Json:
+    """Writes the view into `place`, which `try_link_base` has prepared, and returns its sidecar.
+
+    Every value that can fail is computed once here, so that bad data fails this operator and not a reader.
+    """
+    schema, folder = step.derive_schema(source.schema), uris.join(place, VIEW_FOLDER)
+    columns = _describe(source, step, schema)
+    steps = _read_steps(source)
+    for name in (stored["file"] for stored in steps if "file" in stored):
+        os.link(uris.to_path(source.uri) / VIEW_FOLDER / name, uris.to_path(folder) / name)
+    steps.append(_store_step(folder, step, len(steps)))
+    storage.write_bytes(uris.join(folder, STEPS_FILE), strict_json.dumps(steps))
+    own = {key: source.sidecar.get(key) for key in ("rows", "bytes", "data_hash")}
+    base = source.sidecar["view"]["base"] if source.is_view else {"file": BASE_FILE, **own}
+    sidecar = {
+        "format": 1,
+        "type": "Table",
+        "rows": step.count_rows(source.rows),
+        "columns": columns,
+        **({"reduced": True} if source.sidecar.get("reduced") and not isinstance(step, Mask) else {}),
+        "preview": statistics.preview(next(rebatch(source.batches_after([step], schema), statistics.PREVIEW_ROWS))),
+        "view": {"version": VERSION, "base": base},
+        "data_hash": "sha256:" + hashlib.sha256(strict_json.dumps([base["data_hash"], steps])).hexdigest(),
+        "created_at": commit.utc_now(),
+        **facts,
+    }
+    storage.write_bytes(uris.join(place, SIDECAR_FILE), statistics.fit(sidecar))
+    return sidecar
+
+
+def _read_steps(source: TableArtifact) -> list[Json]:
+    return read_definition(source.uri, source.sidecar["view"]) if source.is_view else []
+
+
+def _describe(source: TableArtifact, step: Step, schema: pa.Schema) -> list[Json]:
+    """Columns that the step leaves alone keep their statistics, and are not read."""
+    before = {column["name"]: column for column in source.sidecar["columns"]}
+    described = step.derive_statistics(before, schema.names)
+    if changed := pa.schema([field for field in schema if field.name not in described]):
+        measured = PortStatistics(changed)
+        for batch in source.batches_after([step], changed):
+            measured.add(batch)
+        described |= {column["name"]: column for column in measured.describe()}
+    return [described[name] for name in schema.names]
+
+
+def _store_step(folder: str, step: Step, number: int) -> Json:
+    if isinstance(step, Select):
+        return {"step": "select", "columns": list(step.sources.items())}
+    if isinstance(step, Apply):
+        return {"step": "transform", "kind": step.transform.kind, "state": step.transform.state}
+    assert isinstance(step, Mask)
+    name = f"mask-{number}.parquet"
+    with local_copies.skip_writes(), storage.open_hashed(uris.join(folder, name)) as file:
+        pq.write_table(pa.table({"keep": step.keep.combine_chunks()}), file)
+    return {"step": "mask", "file": name, "sha256": file.digest.hexdigest()}
