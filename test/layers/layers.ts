@@ -33,7 +33,7 @@ const folderOrders = {
     ['fleet', 'inputs', 'pools', 'tasks'],
     ['children', 'history', 'schedules'],
     ['dags'],
-    ['attention', 'preview'],
+    ['attention', 'preview', 'tables'],
     ['runs'],
     ['beat', 'live', 'training'],
     ['backfill', 'models'],

@@ -229,13 +229,13 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     {
       dags: { ...submitting, ...coding, workers: () => workers.live() },
       bundles: { ...coding, store },
-      runs: { ...submitting, ...coding },
+      runs: { ...submitting, ...coding, workers: () => workers.live() },
       explain: {
         ...changing,
         view: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
       },
       runEvents: { ...http, store, live: liveFeed },
-      results: { store, artifacts },
+      results: { ...changing, artifacts, workers: () => workers.live() },
       pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
       tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },

@@ -1,7 +1,7 @@
 import { artifactRootUrl } from '@celeriac/artifacts'
 import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
-import { checkConnectionsCommand, previewCommand } from '@celeriac/contracts/messages'
+import { checkConnectionsCommand, materializeCommand, previewCommand } from '@celeriac/contracts/messages'
 import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
@@ -18,6 +18,7 @@ import type { WorkerConfig } from './config.ts'
 import { checkConnections } from './connections/check-connections.ts'
 import { withConnections } from './connections/with-connections.ts'
 import { logLimitsOf, type LogSettings } from './log-limits.ts'
+import { createMaterializeCommand } from './materialize-command.ts'
 import { createPreviewCommand } from './preview/preview-command.ts'
 import { pythonCommand } from './python-command.ts'
 import { executorsByQueue } from './worker-executors.ts'
@@ -133,7 +134,10 @@ export async function operatorExecutors(
     : null
   const commands = {
     [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python),
-    ...(served.includes('local') && { [previewCommand]: createPreviewCommand(local, connections, clock) }),
+    ...(served.includes('local') && {
+      [previewCommand]: createPreviewCommand(local, connections, clock),
+      [materializeCommand]: createMaterializeCommand(local, clock),
+    }),
   }
   return { byQueue, predict, commands, pool: served.includes('local') ? local : null }
 }

@@ -49,7 +49,11 @@ export class Transport {
     this.#options = options
   }
 
-  async send<Answer>(request: ApiRequest<Answer>, options: CallOptions = {}): Promise<Answer> {
+  send<Answer>(request: ApiRequest<Answer>, options: CallOptions = {}): Promise<Answer> {
+    return repeatWhilePreparing(() => this.#sendOnce(request, options))
+  }
+
+  async #sendOnce<Answer>(request: ApiRequest<Answer>, options: CallOptions): Promise<Answer> {
     const { timeoutMs: usualMs = defaultTimeoutMs, parse } = this.#options
     const { timeoutMs = request.contentType === 'application/octet-stream' ? null : usualMs } = options
     const exchange = new Exchange(this.server, options.signal)
@@ -75,7 +79,9 @@ export class Transport {
     const silence = (): Error => new Error(accept === eventStream ? 'no heartbeat' : 'nothing arrives')
     const wait = <T>(step: Promise<T>): Promise<T> => exchange.wait(step, idleTimeoutMs, silence)
     try {
-      const { status, headers, body } = await wait(this.#open(request, options, accept, exchange.signal))
+      const { status, headers, body } = await repeatWhilePreparing(() =>
+        wait(this.#open(request, options, accept, exchange.signal)),
+      )
       if (body === null) return
       if (accept === eventStream && headers.get('content-type')?.startsWith(eventStream) !== true) {
         const detail = 'the server did not return an event stream'
@@ -163,6 +169,16 @@ export class Transport {
       (error: Error) => Promise.reject(error.cause instanceof ApiError ? error.cause : error),
     )
   }
+}
+
+/** Waits for the file of a view. It needs no pause, because the server holds each request for several seconds. */
+async function repeatWhilePreparing<T>(attempt: () => Promise<T>): Promise<T> {
+  for (;;)
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== 'TABLE_PREPARING') throw error
+    }
 }
 
 /** One request and its answer. It is aborted by the caller's signal, by a time limit, or when it is closed. */

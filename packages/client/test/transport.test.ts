@@ -48,6 +48,18 @@ test('names stay within their path segment, below the prefix of the server', asy
   expect(asked[0].headers).not.toHaveProperty('x-celeriac-console')
 })
 
+test('rows and downloads are asked for again while a view is being prepared, and only then', async () => {
+  const codes = ['TABLE_PREPARING', 'TABLE_PREPARING', null, 'TABLE_PREPARING', null, 'EXECUTOR_UNAVAILABLE']
+  const { client, asked } = await setup((response) => {
+    const code = codes.shift()
+    response.writeHead(code === null ? 200 : 503).end(JSON.stringify(code === null ? { rows: [] } : { code }))
+  })
+  expect(await client.getOutputRows('r', 'o', 0, {})).toEqual({ rows: [] })
+  expect(String(Buffer.concat(await collect(client.downloadOutput('r', 'o', 0, {}))))).toBe('{"rows":[]}')
+  await expect(client.getOutputRows('r', 'o', 0, {})).rejects.toMatchObject({ code: 'EXECUTOR_UNAVAILABLE' })
+  expect(asked).toHaveLength(6)
+})
+
 test.each(['', '.', '..'])(
   'the name "%s" is refused, because it would lead to another route',
   async (name) => {

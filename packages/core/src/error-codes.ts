@@ -204,6 +204,7 @@ export const errorCodes = {
   STORE_FENCED: code(409, true, 'Another scheduler owns this partition now.'),
   STORE_CONFLICT: code(409, true, 'A row was changed by someone else in the meantime.'),
   EXECUTOR_UNAVAILABLE: code(503, true, 'The executor cannot start tasks.'),
+  TABLE_PREPARING: code(503, true, 'The table is a view, and a worker is still writing its file; try again.'),
   EXECUTOR_PROTOCOL: code(500, true, 'A process of the executor broke the frame protocol.'),
   TASK_FAILED: code(500, true, 'The operator raised an error.'),
   TASK_INVALID_PARAMS: code(422, false, 'A parameter of the operator is not valid.'),

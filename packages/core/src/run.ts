@@ -27,8 +27,6 @@ export interface ArtifactRef {
   readonly type: 'Table' | 'Model' | 'Transform' | 'Report' | 'Deployment'
   readonly uri: string
   readonly rows?: number
-  /** Present when the table was committed as a view. Its sidecar has the last word. */
-  readonly view?: true
   readonly held?: HeldCopy
 }
 

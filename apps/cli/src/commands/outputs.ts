@@ -108,9 +108,9 @@ const listTable = (outputs: readonly WrittenOutput[], io: Io): string =>
     io,
   )
 
-function outputText({ type, rows, uri, preview }: OutputView, io: Io): string {
+function outputText({ type, rows, uri, preview, is_view: isView }: OutputView, io: Io): string {
   const size = rows === null ? '' : `, ${rows} rows`
-  const headline = `${type}${size}: ${uri}`
+  const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}`
   if (preview === null || preview.rows.length === 0) return headline
   return `${headline}\n\n${rowTable(preview, io)}`
 }

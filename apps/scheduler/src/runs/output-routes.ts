@@ -8,6 +8,7 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type ArtifactRef, type Store } from '@celeriac/core'
 import { decoders, isDecoderLimit, tableParts, joinParquet, forSpreadsheets } from '@celeriac/tabular'
+import { isView, type MaterializeDeps, materializeView } from '@celeriac/workflows'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask, findTable } from './operator-task.ts'
@@ -16,11 +17,11 @@ import { outputParams } from '../http/path-params.ts'
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
 
 const outputErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'] as const
-const tableErrors = [...outputErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
+const viewErrors = ['TABLE_PREPARING', 'EXECUTOR_UNAVAILABLE', 'BROKER_UNAVAILABLE'] as const
+const tableErrors = [...outputErrors, ...viewErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
 
-export interface OutputDeps {
+export interface OutputDeps extends MaterializeDeps {
   readonly store: Store
-  readonly artifacts: ArtifactLayout
 }
 
 export const outputRoutes: readonly Route<OutputDeps>[] = [
@@ -54,6 +55,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
         type: artifact.type,
         uri: artifact.uri,
         rows: artifact.rows ?? null,
+        is_view: isView(sidecar),
         sidecar,
         preview: preview.success ? preview.data : null,
       }
@@ -71,9 +73,11 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     query: tableRowsQuerySchema,
     answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
     errors: tableErrors,
-    async handle({ params, query }, { store, artifacts }) {
+    async handle({ params, query }, deps) {
+      const { store, artifacts } = deps
       const details = { run_id: params.id, operator_id: params.operator, port: params.port }
       const { uri, rows } = await findTable(params, details, { store })
+      await materializeView(uri, deps)
       const body = await tableParts(uri, artifacts)
         .then(async (parts) =>
           decoders.views.run('readRows', {
@@ -105,9 +109,11 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     query: downloadQuerySchema,
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
     errors: tableErrors,
-    async handle({ params, query: { format } }, { store, artifacts }) {
+    async handle({ params, query: { format } }, deps) {
+      const { store, artifacts } = deps
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
       const { uri } = await findTable(params, details, { store })
+      if (format === 'parquet') await materializeView(uri, deps)
       const type = format === 'parquet' ? 'application/vnd.apache.parquet' : 'text/csv; charset=utf-8'
       try {
         const { bytes, content } =

@@ -25,6 +25,7 @@ import {
   documentScheduleView,
   scheduleChanged,
   findDag,
+  type MaterializeDeps,
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
@@ -39,7 +40,7 @@ import { dagParams, runParams } from '../http/path-params.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
-export type RunDeps = SubmissionDeps & CodeGateDeps
+export type RunDeps = SubmissionDeps & CodeGateDeps & MaterializeDeps
 
 export const runRoutes: readonly Route<RunDeps>[] = [
   defineRoute({

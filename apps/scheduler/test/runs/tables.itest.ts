@@ -1,9 +1,10 @@
 import { pathOf } from '@celeriac/artifacts'
+import { encodeJson } from '@celeriac/contracts'
 import { creditDocument } from '@celeriac/testkit'
 import { parquetReadObjects } from 'hyparquet'
 import { cp, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { chainDocument, startApi, token, type Harness } from '../api/api-harness.ts'
 
 let api: Harness
@@ -76,6 +77,64 @@ test.each<[string, (folder: string) => string]>([
   const table = await aTable((folder) => [...parts, file(folder)])
   for (const what of ['rows', 'download'])
     expect((await api.call('GET', `${table}/${what}`)).body.code).toBe('NOT_FOUND_OUTPUT')
+})
+
+test('a view is read once a worker has written its file', async () => {
+  const table = await aTable(() => [])
+  const { uri } = (await api.call('GET', table)).body
+  await writeFile(join(pathOf(uri), 'sidecar.json'), JSON.stringify({ type: 'Table', view: { version: 1 } }))
+  expect((await api.call('GET', table)).body.is_view).toBe(true)
+  const read = async (what = 'rows') => (await api.call('GET', `${table}/${what}`)).body
+
+  const { deps, broker } = api
+  const queues = [deps.topology.executorQueue('local')]
+  const { workers } = deps
+  onTestFinished(() => void (deps.workers = workers))
+  deps.workers = () => [{ name: 'old', queues }]
+  for (const what of ['rows', 'download'])
+    expect(await read(what)).toMatchObject({
+      code: 'EXECUTOR_UNAVAILABLE',
+      detail: expect.stringMatching(/no worker/),
+    })
+
+  deps.workers = () => [
+    { name: 'old', queues },
+    { name: 'new', queues, readsViews: true },
+  ]
+  const replies = [
+    { state: 'working' },
+    { state: 'failed', code: 'TASK_FAILED', message: 'no space' },
+    { state: 'written' },
+  ]
+  const asked: unknown[] = []
+  const answer = async ({ body }) => {
+    const { reply_to: to, ticket, ...request } = JSON.parse(Buffer.from(body).toString())
+    asked.push(request)
+    const reply = replies.shift()
+    if (reply?.state === 'written')
+      await cp(join(samples, 'part-0.parquet'), join(pathOf(uri), 'table.parquet'))
+    const address = { exchange: to.exchange, routingKey: to.routing_key, headers: { ticket } }
+    await broker.publish([{ ...address, contentType: 'application/json', body: encodeJson({ new: reply }) }])
+  }
+  await broker.declarePrivateQueue({
+    name: 'new',
+    bindings: [{ exchange: deps.topology.controlExchange, routingKey: '' }],
+  })
+  await broker.consume({
+    queue: 'new',
+    prefetch: 0,
+    noAck: true,
+    onDelivery: (delivery) => void answer(delivery),
+  })
+  expect(await read()).toMatchObject({ status: 503, code: 'TABLE_PREPARING' })
+  expect(await read()).toMatchObject({
+    code: 'EXECUTOR_UNAVAILABLE',
+    detail: expect.stringMatching(/no space/),
+  })
+  const page = await read()
+  expect(page).toMatchObject({ columns: ['n', 'text'] })
+  expect(await read()).toEqual(page)
+  expect(asked).toMatchObject([1, 2, 3].map(() => ({ destination: ['new'], arguments: { uri } })))
 })
 
 test('the columns at a port are known as soon as the data set is, also in a document with errors', async () => {

@@ -345,6 +345,12 @@ export const outputSchema = named(
     type: z.string(),
     uri: z.string(),
     rows: z.number().nullable(),
+    is_view: z
+      .boolean()
+      .optional()
+      .describe(
+        'True for a table that is stored as a view. A worker writes its file when rows or a download are first asked for.',
+      ),
     sidecar: jsonObjectSchema.describe(
       "The artifact's description: schema, statistics, metrics, charts; what it holds depends on the type.",
     ),

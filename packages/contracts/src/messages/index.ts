@@ -22,6 +22,7 @@ export {
 export { maxReturnedCharacters } from './plain-task-result.ts'
 export * from './pool-report.ts'
 export * from './preview.ts'
+export * from './materialize.ts'
 export * from './result-message.ts'
 export { type ResultEvent, type TaskEvent, taskProgressSchema } from './result-meta.ts'
 export * from './task-history.ts'

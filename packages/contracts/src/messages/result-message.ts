@@ -35,8 +35,6 @@ const artifactSchema = z.object({
   type: z.enum(['Table', 'Model', 'Transform', 'Report', 'Deployment']),
   uri: z.string().min(1),
   rows: z.number().int().nonnegative().optional(),
-  // An executor of the user's may return a field of this name that means something else.
-  view: z.literal(true).optional().catch(undefined),
   held: heldCopySchema.optional(),
 })
 

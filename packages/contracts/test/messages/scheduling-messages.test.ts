@@ -122,6 +122,24 @@ test('what pools, placement, run context and cache add is read whole', () => {
   expect(decodePoolReport(read('pool report'))).toEqual(report)
 })
 
+test('the ports for views and the workers that read them are written and read as in the golden messages', () => {
+  const allowed = { ...plainAttempt, viewPorts: [0, 1] }
+  const event = {
+    type: 'worker-heartbeat',
+    hostname: 'worker-1@host',
+    timestamp: 1_700_000_000,
+    reads_views: true,
+  } as const
+  const written = asGolden({
+    task: encodeTaskMessage(operatorTaskMessage(allowed, { replyTo: 'q', origin: 's' }), 'celeriac.local'),
+    heartbeat: encodeWorkerEvent('celeryev', event, 1_700_000_000_000),
+  })
+  const stored = golden('views')
+  expect(written).toEqual(stored)
+  expect(operatorAttemptOf(decodeTaskMessage(deliveryOf(stored['task']!)))).toEqual(allowed)
+  expect(decodeWorkerEvent(deliveryOf(stored['heartbeat']!))).toMatchObject(event)
+})
+
 test('the names of connections are written and read as in the golden messages, and their secrets never', () => {
   const named = { ...plainAttempt, connectionNames: ['shop'] }
   const task = operatorTaskMessage(

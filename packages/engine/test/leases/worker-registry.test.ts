@@ -56,6 +56,38 @@ test('a scheduler that begins to listen asks the workers for a heartbeat', async
   expect(late.counts().alive).toBe(1)
 })
 
+test.each([
+  ['an older worker', { queues: ['celeriac.local'] }],
+  ['a stock Celery worker', {}],
+])('views are allowed only ten minutes after the last event of %s', async (_, other) => {
+  const { clock, registry, tell } = await setup()
+  await tell('tasks', { queues: ['celery'] })
+  await expect.poll(() => registry.counts().alive).toBe(1)
+  expect(registry.readViews).toBe(false)
+  await tell('new', { queues: ['celeriac.local'], reads_views: true })
+  await expect.poll(() => registry.readViews).toBe(true)
+  await tell('other', { ...other, type: 'worker-offline' })
+  await expect.poll(() => registry.readViews).toBe(false)
+  clock.advance(599_999)
+  expect(registry.readViews).toBe(false)
+  clock.advance(1)
+  expect(registry.readViews).toBe(true)
+})
+
+test('on a shared broker, views wait until every worker can have been heard', async () => {
+  const { broker, topology, clock, tell } = await setup()
+  const shared = new Proxy(broker, {
+    get: (target, name) => name === 'isDurable' || (target[name]?.bind?.(target) ?? target[name]),
+  })
+  const registry = new WorkerRegistry({ broker: shared, topology, clock, name: 's2' })
+  await registry.start()
+  await tell('new', { queues: ['celeriac.local'], reads_views: true })
+  await expect.poll(() => registry.counts().alive).toBe(1)
+  expect(registry.readViews).toBe(false)
+  clock.advance(3_000)
+  expect(registry.readViews).toBe(true)
+})
+
 test('a lost worker that beats again is alive', async () => {
   const { clock, registry, tell } = await setup()
   await tell('w1')

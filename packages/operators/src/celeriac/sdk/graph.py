@@ -32,6 +32,7 @@ class Settings(TypedDict, total=False):
     on_timeout: Literal["fail", "skip"]
     allow_failure: bool
     cache: bool
+    materialize: bool
     pool: str
     priority: int
     resources: Mapping[str, Any]

@@ -105,6 +105,9 @@ class Transport:
                 error = self._describe_network_failure(problem)
                 had_no_effect = isinstance(problem, exceptions.ConnectTimeoutError)
             except ApiError as problem:
+                # The server has held the request while a worker writes the file of a view, which may take any time.
+                if problem.code == "TABLE_PREPARING":
+                    continue
                 error, had_no_effect = problem, problem.status == 429
             failed_at = failed_at or time.monotonic()
             wait_s = error.details.get("retry_after_s", delay_s)

@@ -10,6 +10,7 @@ import {
 } from '@celeriac/core'
 import { bindParameters } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
+import { type MaterializeDeps, materializeTaken } from '../../tables/materialize-view.ts'
 import { findReplacedRun, inheritOrigin } from '../replacement.ts'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
@@ -85,7 +86,7 @@ function inheritedValues(
 export async function submitSelection(
   submission: Submission & Pick<SelectedRun, 'replaces'>,
   selection: RunSelection,
-  deps: Deps,
+  deps: Deps & MaterializeDeps,
 ): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
   const runId = deps.newId()
   const { sourceId, isSourceHeld, given, settled, replaced } = await planSelection(
@@ -97,6 +98,7 @@ export async function submitSelection(
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
   const origin = replaced === null ? {} : await inheritOrigin(replaced, submission.dag.plan, deps)
   const { pool = origin.pool, priority = origin.priority } = submission
+  await materializeTaken(submission.dag.plan, settled, deps)
   // If this process dies before the run is stored, retention finds the folder by this note.
   await deps.store.noteLooseFile({ kind: 'run', key: runId })
   let mayExist = false

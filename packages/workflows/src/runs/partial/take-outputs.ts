@@ -152,7 +152,8 @@ class LinkedCopy {
 
   async #copyFolder(from: string, to: string, except?: string): Promise<boolean> {
     for await (const { key, name, isFolder } of this.#runs.list(from)) {
-      if (name === except) continue
+      // A draft is the file of a view that a worker is writing. It may be renamed at any moment.
+      if (name === except || name.startsWith('_draft-')) continue
       const target = `${to}/${name}`
       if (!(await (isFolder ? this.#copyFolder(key, target) : this.#runs.copy(key, target)))) return false
     }

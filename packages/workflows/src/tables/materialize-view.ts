@@ -1,0 +1,106 @@
+/** The scheduler never evaluates a view. It asks a worker to write the view's file, and then reads that like any table's. */
+import { type ArtifactLayout, locateFile, readSidecar, unlessUnreadable } from '@celeriac/artifacts'
+import type { Topology } from '@celeriac/broker'
+import { materializeCommand, materializeReplySchema, type MaterializeReply } from '@celeriac/contracts'
+import { AppError, type Broker, type DagPlan, type SettledTask } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
+import type { WorkerInfo } from '@celeriac/engine'
+import { ControlRequests } from '@celeriac/queue'
+import { systemClock, type Logger } from '@celeriac/runtime'
+import { createHash } from 'node:crypto'
+import { findWrittenPorts } from './view-ports.ts'
+
+export interface MaterializeDeps {
+  readonly artifacts: ArtifactLayout
+  readonly broker: Broker
+  readonly topology: Topology
+  readonly logger: Logger
+  readonly workers: () => readonly WorkerInfo[]
+}
+
+/** Together they stay below the 30 s after which clients give up. */
+const [waitS, transitS] = [15, 5]
+
+export const isView = (sidecar: Readonly<Record<string, unknown>>): boolean =>
+  sidecar['type'] === 'Table' && sidecar['view'] !== undefined
+
+/**
+ * Resolves when the table has its Parquet file, and at once for a table that is no view. Throws TABLE_PREPARING while a
+ * worker is still writing it, EXECUTOR_UNAVAILABLE, BROKER_UNAVAILABLE, NOT_FOUND_OUTPUT and the failures of the store.
+ */
+export async function materializeView(uri: string, deps: MaterializeDeps): Promise<void> {
+  if (!isView(await unlessUnreadable(readSidecar(uri, deps.artifacts), {}))) return
+  const { store, key } = locateFile(uri, 'table.parquet', deps.artifacts)
+  if ((await store.head(key)) !== null) return
+  const worker = chooseWorker(uri, deps)
+  if (worker === undefined)
+    throw new AppError(
+      'EXECUTOR_UNAVAILABLE',
+      'the table is a view, and no worker that can write its file is running; start one with `celeriac worker`',
+    )
+  const reply = await askWorker(worker, uri, deps)
+  if (reply?.state === 'written') return
+  if (reply?.state === 'working')
+    throw new AppError('TABLE_PREPARING', `the table is a view, and ${worker} is writing its file; try again`)
+  const isGone = reply?.state === 'failed' && reply.code === 'TASK_ARTIFACT_NOT_FOUND'
+  if (isGone) throw new AppError('NOT_FOUND_OUTPUT', `${worker} cannot find the files of the view`)
+  const why = reply?.state === 'failed' ? reply.message : 'it did not answer'
+  throw new AppError(
+    'EXECUTOR_UNAVAILABLE',
+    `the table is a view, and ${worker} could not write its file: ${why}`,
+  )
+}
+
+/** A partial run may hand a table to an operator that its first run did not have. Throws as `materializeView` does. */
+export async function materializeTaken(
+  plan: DagPlan,
+  settled: readonly SettledTask[],
+  deps: MaterializeDeps & { readonly algorithms: AlgorithmCatalog },
+): Promise<void> {
+  const written = findWrittenPorts(plan, deps.algorithms)
+  for (const { ordinal, result } of settled)
+    for (const port of written[ordinal] ?? []) {
+      const output = result.outputs[port]
+      if (output?.type === 'Table') await materializeView(output.uri, deps)
+    }
+}
+
+/** Every scheduler chooses the same worker for a view, so that it is written once. */
+function chooseWorker(uri: string, { workers, topology }: MaterializeDeps): string | undefined {
+  const queue = topology.executorQueue('local')
+  const rank = (name: string): string =>
+    createHash('sha256')
+      .update(name + uri)
+      .digest('hex')
+  return workers()
+    .filter(
+      ({ queues, paused, readsViews }) =>
+        readsViews === true && queues.includes(queue) && paused === undefined,
+    )
+    .map(({ name }) => name)
+    .toSorted((a, b) => rank(a).localeCompare(rank(b)))[0]
+}
+
+async function askWorker(
+  worker: string,
+  uri: string,
+  { broker, topology, logger, artifacts }: MaterializeDeps,
+): Promise<MaterializeReply | undefined> {
+  const requests = new ControlRequests({
+    broker: async () => broker,
+    prefix: topology.prefix,
+    serializer: 'json',
+    clock: systemClock,
+    logger,
+  })
+  try {
+    const given = { uri, artifact_root: artifacts.root, wait_s: waitS }
+    const replies = await requests.request(materializeCommand, given, {
+      destination: [worker],
+      timeout: waitS + transitS,
+    })
+    return materializeReplySchema.safeParse(replies.get(worker)).data
+  } finally {
+    await requests.stop()
+  }
+}

@@ -1,0 +1,81 @@
+import { createAlgorithmCatalog, parseDagDocument } from '@celeriac/dag'
+import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
+import { expect, test } from 'vitest'
+import { createViewPorts } from '../src/tables/view-ports.ts'
+
+const builtin = await loadAlgorithms([builtinAlgorithmsDir()])
+const custom = { ...builtin.get('describe'), algo_name: 'algo_local_mine', plain_name: undefined }
+const algorithms = createAlgorithmCatalog([...builtin.all(), custom])
+
+const step = (name, more = {}) => ({ algo_name: name, ...more })
+const train = step('algo_local_model_2c_l', { params: { x_cols: ['x'], y_col: 'y' } })
+
+/** Parses read → scale → `chain`. */
+function parse(chain, scale = {}) {
+  const operators = [step('read_file', { params: { data_id: 1 } }), step('standardize', scale), ...chain]
+  const dag = {
+    operator_details: Object.fromEntries(operators.map((details, index) => [`o${index}`, details])),
+    operator_rels: Object.fromEntries(
+      operators
+        .slice(1)
+        .map((_, index) => [`o${index}`, [{ target: `o${index + 1}`, source_index: 0, target_index: 0 }]]),
+    ),
+  }
+  const parsed = parseDagDocument(JSON.stringify({ dag }), { algorithms, executors: ['local', 'dc', 'slow'] })
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
+  return parsed
+}
+
+function portsOf(chain, { scale, mode = 'auto', readViews = true, head = {}, ordinal = 1 } = {}) {
+  const { plan } = parse(chain, scale)
+  return createViewPorts(algorithms, mode, { readViews })({ head, plan }, plan.operators[ordinal])
+}
+
+test.each([
+  ['a built-in algorithm', [step('describe')]],
+  ['a trainer', [train]],
+  ['a built-in algorithm behind a model', [train, step('describe')]],
+  ['a built-in algorithm behind an operator that passes it on', [step('pass_through'), step('describe')]],
+  ['a step whose own table goes to a custom algorithm', [step('standardize'), step('mine')]],
+])('a table that is read by %s may be a view', (_, chain) => {
+  expect(portsOf(chain)).toEqual([0])
+})
+
+test.each([
+  ['nobody', []],
+  ['a custom algorithm', [step('mine')]],
+  ['a custom executor', [step('describe', { executor: 'slow' })]],
+  ['Spark', [step('algo_dc_describe')]],
+  ['a Python step', [step('python', { params: { code: 'def run(table):\n  return table' } })]],
+  ['the items of a for_each', [step('describe', { for_each: [1, 2] })]],
+  ['a custom algorithm behind a model', [train, step('mine')]],
+  [
+    'Spark behind operators that pass it on',
+    [step('pass_through'), step('pass_through'), step('algo_dc_describe')],
+  ],
+  ['an operator that passes it on and must give a file', [step('pass_through', { materialize: true })]],
+])('a table that is read by %s is written', (_, chain) => {
+  expect(portsOf(chain)).toBeUndefined()
+})
+
+test.each([
+  ['it says materialize', { scale: { materialize: true } }],
+  ['it is repeated', { scale: { for_each: [1, 2] } }],
+  ['it runs on a custom executor', { scale: { executor: 'slow' } }],
+  ['it reads a file', { ordinal: 0 }],
+  ['its run is a child', { head: { parent: { runId: 'r' } } }],
+  ['a worker cannot read views', { readViews: false }],
+  ['views are off', { mode: 'never' }],
+])('an operator writes its table if %s', (_, options) => {
+  expect(portsOf([step('describe')], options)).toBeUndefined()
+})
+
+test('with `always`, the workers are not asked', () => {
+  expect(portsOf([step('describe')], { mode: 'always', readViews: false })).toEqual([0])
+})
+
+test('a document that uses `materialize` for something else stays valid', () => {
+  const { plan, warnings } = parse([step('describe')], { materialize: 'incremental' })
+  expect(plan.operators[1]).not.toHaveProperty('materialize')
+  expect(warnings).toMatchObject([{ code: 'ignored_key', path: 'dag.operator_details.o1.materialize' }])
+})
