@@ -18,6 +18,8 @@ export interface ObjectHead {
   readonly bytes: number
   /** By the clock of the storage. A store that keeps no time for folders reports 0 for them. */
   readonly modifiedAt: number
+  /** Present for a file on a disk that has several names: which file it is, and how many it has. */
+  readonly links?: { readonly file: string; readonly count: number }
 }
 
 export interface ByteRange {

@@ -28,7 +28,9 @@ export class DiskStore implements ArtifactStore {
     const stats = real && (await unlessMissing(fs.stat(real.path)))
     if (!real || !stats || !(stats.isFile() || stats.isDirectory())) return null
     const isFolder = stats.isDirectory()
-    return { key: real.key, isFolder, bytes: isFolder ? 0 : stats.size, modifiedAt: stats.mtimeMs }
+    const head = { key: real.key, isFolder, bytes: isFolder ? 0 : stats.size, modifiedAt: stats.mtimeMs }
+    if (isFolder || stats.nlink < 2) return head
+    return { ...head, links: { file: `${stats.dev}:${stats.ino}`, count: stats.nlink } }
   }
 
   async get(key: string, range?: ByteRange): Promise<Buffer | null> {

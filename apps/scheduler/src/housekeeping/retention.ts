@@ -124,11 +124,12 @@ export class Retention implements Service {
     const limits = await this.#limits()
     const counts = await store.countExpired(limits)
     let [bytes, measuredRuns] = [0, 0]
+    const seenLinks = new Map<string, Set<string>>()
     const measure = async (kind: FileRemovalKind, finishedBefore: number | null): Promise<void> => {
       if (finishedBefore === null || measuredRuns >= mostMeasured) return
       const query = { kind, finishedBefore, limit: mostMeasured - measuredRuns }
       for (const runId of await store.listExpiredRuns(query)) {
-        bytes += await measureRunFiles({ runId, kind }, this.#deps, this.#loop.signal)
+        bytes += await measureRunFiles({ runId, kind }, this.#deps, this.#loop.signal, seenLinks)
         measuredRuns += 1
       }
     }

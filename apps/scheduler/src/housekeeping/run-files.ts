@@ -106,11 +106,15 @@ export const isMounted = async (
     ? readStoreId(artifacts.root)
     : openStore(`${artifacts.root}/${folder}`).head(''))) !== null
 
-/** Bytes of all files of a run that this kind of removal takes. What disappears meanwhile has none. */
+/**
+ * The bytes that this kind of removal frees of a run. What disappears meanwhile has none. A file with hard links, such as
+ * the base of a view, counts with its last name; `seenLinks` has the names that were measured before, by file.
+ */
 export async function measureRunFiles(
   { runId, kind }: FileRemoval,
   { store, artifacts }: RunFilesDeps,
   signal: AbortSignal,
+  seenLinks = new Map<string, Set<string>>(),
 ): Promise<number> {
   const runs = openFolder(artifacts, 'runs')
   const run = kind === 'run' ? null : await store.findRun(runId)
@@ -123,6 +127,11 @@ export async function measureRunFiles(
     return bytes
   }
   const keys = kind === 'run' ? [runId] : run === null ? [] : filesOf(run, kind, runs)
-  for await (const key of keys) for await (const found of walk(runs, key, signal)) bytes += found.bytes
+  for await (const key of keys)
+    for await (const { links, ...found } of walk(runs, key, signal)) {
+      const names = links && (seenLinks.get(links.file) ?? new Set<string>()).add(found.key)
+      if (links && names) seenLinks.set(links.file, names)
+      if (names?.size === links?.count) bytes += found.bytes
+    }
   return bytes
 }

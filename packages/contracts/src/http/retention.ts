@@ -82,7 +82,10 @@ export const retentionPreviewSchema = named(
       .number()
       .int()
       .describe('Runs whose files an earlier pass marked for deletion but has not removed yet.'),
-    bytes: z.number().int().describe('Size of the files of the measured runs.'),
+    bytes: z
+      .number()
+      .int()
+      .describe('Size of the files of the measured runs, without those that a hard link keeps.'),
     measured_runs: z
       .number()
       .int()
