@@ -194,8 +194,9 @@ def test_reading_in_parts_gives_the_table_of_reading_whole(read, workspace, monk
     whole = workspace.run("algo_local_read_file", {"data_id": workspace.dataset("d", content)})
     monkeypatch.setattr(text_blocks, "BLOCK_BYTES", block)
     monkeypatch.setattr(table_output, "HELD_BYTES", 20)
+    monkeypatch.delattr("celeriac.context.Context.write_table")
     parts = read({"a.csv": content}, "a.csv")
-    assert parts.sidecar()["reduced"]
+    assert parts.sidecar()["columns"] == whole.sidecar()["columns"]
     assert (parts.table(), parts.sidecar()["reading"]) == (whole.table(), whole.sidecar()["reading"])
     with pytest.raises(InvalidInput, match=r'a.csv: line 11, column "n": "5.5" is not int; the first 2 rows'):
         read({}, "a.csv", infer_rows=2)

@@ -179,11 +179,11 @@ def test_a_large_result_is_streamed_and_has_the_same_hash_each_time(db, monkeypa
     monkeypatch.setattr("celeriac.databases.database.PART_BYTES", 2_000)
     monkeypatch.setattr("celeriac.databases.postgresql.PART_BYTES", 500)
     monkeypatch.setattr("celeriac.table_parts.HELD_BYTES", 1_000)
+    monkeypatch.delattr("celeriac.context.Context.write_table")
     db.sql("CREATE TABLE t (id int, price decimal(9, 2))")
     db.sql("INSERT INTO t VALUES " + ", ".join(f"({n}, {n}.25)" for n in range(300)))
     first, second = (db.read("SELECT id, price FROM t ORDER BY id") for _ in range(2))
     assert first.columns() == {"id": list(range(300)), "price": [Decimal(f"{n}.25") for n in range(300)]}
-    assert first.sidecar()["reduced"]
     assert first.sidecar()["columns"][1]["max"] == 299.25
     assert first.sidecar()["data_hash"] == second.sidecar()["data_hash"]
 

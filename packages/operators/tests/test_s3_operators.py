@@ -227,7 +227,7 @@ from celeriac.runner.host import Host
 
 def write():
     outputs, part = commit.Outputs(sys.argv[1]), pyarrow.table({"x": numpy.random.random(1 << 20)})
-    writer = table_writer.TableWriter(outputs.place("0"), part.schema, sample=part)
+    writer = table_writer.TableWriter(outputs.place("0"), part.schema)
     for _ in range(128):
         writer.write(part)
     writer.close({})
@@ -251,3 +251,19 @@ def test_a_table_of_one_gibibyte_is_streamed_up_and_down_in_bounded_memory(on_s3
     rows, peak_kib = map(int, printed.split())
     assert rows == 128 << 20
     assert peak_kib < 300 << 10
+
+
+def test_a_columnar_copy_is_copied_within_the_store_and_checked(on_s3, monkeypatch, capsys):
+    monkeypatch.setattr("celeriac.columnar_copy.LEAST_BYTES", 1)
+    monkeypatch.setattr("celeriac.cache.code.installed", dict)
+    data_id = on_s3.dataset("d", "a,b\n1,x\n2,y\n")
+    copies = uris.join(uris.parent(on_s3.datasets[data_id]["uri"]), "columnar")
+
+    def is_reused() -> bool:
+        assert on_s3.run("algo_local_read_file", {"data_id": data_id}).columns() == {"a": [1, 2], "b": ["x", "y"]}
+        return "taken from the columnar copy" in capsys.readouterr().out
+
+    assert [is_reused(), is_reused()] == [False, True]
+    [name] = (name for name in storage.list_files(copies) if name.endswith(".parquet"))
+    storage.write_bytes(uris.join(copies, name), b"damaged")
+    assert [is_reused(), is_reused()] == [False, True]

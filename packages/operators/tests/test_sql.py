@@ -171,12 +171,15 @@ def test_a_query_gets_half_of_the_memory_of_its_slot(workspace: Workspace, task:
     assert result.columns() == {"v": [limit]}
 
 
-def test_a_sorted_cross_join_beyond_the_memory_goes_through_the_disk(workspace: Workspace, small_slot: Path) -> None:
+def test_a_sorted_cross_join_beyond_the_memory_goes_through_the_disk(
+    workspace: Workspace, small_slot: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delattr("celeriac.context.Context.write_table")
     side = workspace.table({"n": list(range(1000))})
     query = "SELECT a.n::HUGEINT AS a, b.n AS b, repeat('x', 60) AS pad FROM t1 a, t1 b ORDER BY b DESC, a"
     result = workspace.run("algo_local_sql", {"query": query}, side)
     table = result.table()
-    assert (result.metrics["rows"], result.sidecar()["reduced"]) == (1000 * 1000, True)
+    assert result.metrics["rows"] == 1000 * 1000
     assert table.select(["a", "b"]).take([0, table.num_rows - 1]).to_pydict() == {"a": [0, 999], "b": [999, 0]}
     assert table.schema.field("a").type == pa.int64()
     assert list(small_slot.iterdir()) == []

@@ -15,6 +15,7 @@ from hypothesis import strategies as st
 
 from celeriac import regression_metrics
 from celeriac.artifacts import statistics, storage, table_writer, uris
+from celeriac.artifacts.column_summary import ColumnSummary
 from celeriac.artifacts.columns import normalised
 from celeriac.artifacts.distribution import histogram, moments
 
@@ -38,9 +39,9 @@ def described(column: pa.Array) -> dict:
 def test_the_range_of_long_ids_keeps_its_digits():
     ids = pa.array([3544790567247868102, 7, None, 3544790567247868101])
     assert [described(ids)[end] for end in ("min", "max")] == [7, "3544790567247868102"]
-    in_parts = table_writer._Statistics(pa.field("a", pa.int64()))
+    in_parts = ColumnSummary(pa.field("a", pa.int64()))
     for part in (ids[:2], ids[2:3], ids[3:]):
-        in_parts.add(pa.chunked_array([part]))
+        in_parts.add(pa.chunked_array([part]), pa.array([0]))
     assert [in_parts.describe()[end] for end in ("min", "max")] == [7, "3544790567247868102"]
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Generator, Iterable, Iterator
 from typing import Any
 
 import pyarrow as pa
@@ -11,7 +11,17 @@ import pyarrow.csv as pacsv
 
 from .artifacts import storage
 from .artifacts.columns import is_text
-from .reading import ARROW_TYPES, HEAD_BYTES, NULL_TOKENS, CsvOptions, blank_lines, check_names, header_names
+from .reading import (
+    ARROW_TYPES,
+    HEAD_BYTES,
+    NULL_TOKENS,
+    CsvOptions,
+    blank_lines,
+    check_names,
+    convert,
+    header_names,
+    without_tokens,
+)
 from .transforms import FillMissing
 
 TYPE_LETTERS = {"i": "int", "f": "float", "b": "bool", "d": "datetime", "s": "string"}
@@ -47,45 +57,85 @@ def as_uploaded(options: CsvOptions, pin: dict[str, Any]) -> CsvOptions:
     )
 
 
-def read_decided(uri: str, options: CsvOptions, progress: Callable[[int, int], None]) -> pa.Table | None:
-    """Parses a file straight into the types that the upload found, without holding its text.
+class Unstreamable(Exception):
+    """This way of reading does not suit the file. `read_csv` reads any file, or says what is wrong with it."""
 
-    Gives None where `read_csv` has to do the work: for types that are open, and for what Arrow does not parse by
-    itself, such as a quoted null token among numbers or a time with a zone.
+
+def stream_csv(
+    uri: str, options: CsvOptions, progress: Callable[[int, int], None], *, as_text: bool, use_threads: bool = False
+) -> Generator[pa.Table, None, None]:
+    """Parses a file block by block into the types that the upload found. Yields at least one table.
+
+    Arrow converts the cells itself, unless they are read `as_text`. That is slower, but copes with the step's own
+    `types`, a quoted null token among numbers and a time with a zone. Raises Unstreamable, also after the first block.
     """
-    if not options.decided or options.delimiter is None or options.types:
-        return None
+    if not options.decided or options.delimiter is None or (options.types and not as_text):
+        raise Unstreamable
     with storage.open_for_arrow(uri) as file:
         head = file.read(HEAD_BYTES).decode("utf-8-sig", "ignore")
         names = [(options.rename or {}).get(name, name) for name in header_names(head, options.delimiter, options)]
-        if len(names) != len(options.decided):
-            return None
-        check_names(names, options)
+        kinds = [options.type_of(name, at) or "" for at, name in enumerate(names)]
         size = file.seek(0, 2)
+        file.seek(max(0, size - 1))
+        # Without a final line break, Arrow may take an empty last cell for a quoted one.
+        if not names or not all(kinds) or max(options.decided) >= len(names) or (as_text and file.read(1) != b"\n"):
+            raise Unstreamable
+        check_names(names, options)
         file.seek(0)
-        schema = pa.schema([(names[at], ARROW_TYPES[kind]) for at, kind in options.decided.items()])
-        batches, rows = [], 0
+        schema = pa.schema([(name, ARROW_TYPES[kind]) for name, kind in zip(names, kinds, strict=True)])
+        parsed = pa.schema([(name, pa.string()) for name in names]) if as_text else schema
+        yield schema.empty_table()
+        first_cells: dict[str, pa.ChunkedArray] = {}
         try:
-            with open_csv(file, schema, options, blank_lines(head), BLOCK_BYTES) as reader:
-                for batch in reader:
-                    batches.append(batch)
-                    rows += batch.num_rows
-                    progress(min(len(batches) * BLOCK_BYTES, size - 1), size)
-                    if options.limit is not None and rows >= options.limit:
-                        break
-        except pa.ArrowInvalid:
-            return None
-    return pa.Table.from_batches(batches, schema).slice(0, options.limit)
+            with open_csv(file, parsed, options, blank_lines(head), BLOCK_BYTES, use_threads=use_threads) as reader:
+                blocks = (pa.Table.from_batches([batch]) for batch in reader)
+                for count, block in enumerate(take_rows(blocks, options.limit), 1):
+                    progress(min(count * BLOCK_BYTES, size - 1), size)
+                    yield _convert_block(block, kinds, options, first_cells) if as_text else block
+        except pa.ArrowInvalid as problem:
+            raise Unstreamable from problem
+
+
+def take_rows(parts: Iterable[pa.Table], limit: int | None) -> Iterator[pa.Table]:
+    """The first `limit` rows. No part is read beyond them."""
+    for part in parts:
+        yield part.slice(0, limit)
+        if limit is not None and (limit := limit - part.num_rows) <= 0:
+            return
+
+
+def _convert_block(
+    block: pa.Table, kinds: list[str], options: CsvOptions, first_cells: dict[str, pa.ChunkedArray]
+) -> pa.Table:
+    columns = {}
+    for name, kind, column in zip(block.column_names, kinds, block.columns, strict=True):
+        cells = column if kind == "string" else without_tokens(column, options.null_tokens)
+        if (converted := convert(cells, kind)) is None:
+            raise Unstreamable
+        if kind == "datetime" and cells.null_count < len(cells):
+            # Times with and without a zone must not mix, also when they are in different blocks.
+            own = cells.drop_null().slice(0, 1)
+            if convert(pa.chunked_array([*first_cells.setdefault(name, own).chunks, *own.chunks]), kind) is None:
+                raise Unstreamable
+        columns[name] = converted
+    return pa.table(columns)
 
 
 def open_csv(
-    file: Any, schema: pa.Schema, options: CsvOptions, skipped: int, block_bytes: int, columns: list[str] | None = None
+    file: Any,
+    schema: pa.Schema,
+    options: CsvOptions,
+    skipped: int,
+    block_bytes: int,
+    columns: list[str] | None = None,
+    *,
+    use_threads: bool = False,
 ) -> pacsv.CSVStreamingReader:
     """The rows of a stored data set, block by block. `skipped` is the number of empty lines above its header."""
     return pacsv.open_csv(
         file,
         read_options=pacsv.ReadOptions(
-            use_threads=False,
+            use_threads=use_threads,
             column_names=schema.names,
             skip_rows=skipped,
             skip_rows_after_names=1,
@@ -115,6 +165,15 @@ def reading_fact(table: pa.Table, options: CsvOptions, also_kept: Iterable[str] 
     if options.is_trimmed:  # A column keeps its padding if quotes protected some.
         fact["trimmed"] = [name for name in kept if not _has_padding(table.column(name))]
     return fact
+
+
+def add_reading(facts: dict[str, Any], reading: dict[str, Any]) -> None:
+    """Merges the `reading_fact` of a further part into `facts["reading"]`."""
+    merged = facts.setdefault("reading", reading)
+    for name, tokens in reading["kept"].items():
+        merged["kept"][name] = list(dict.fromkeys([*merged["kept"][name], *tokens]))
+    if "trimmed" in reading:
+        merged["trimmed"] = [name for name in merged["trimmed"] if name in reading["trimmed"]]
 
 
 def _has_padding(column: pa.ChunkedArray) -> bool:

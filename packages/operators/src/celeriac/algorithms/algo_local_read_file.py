@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
-from contextlib import ExitStack
+from collections.abc import Generator
+from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import Any
 
 import pyarrow as pa
 
 from ..artifacts import storage
-from ..artifacts.columns import normalised, require
-from ..artifacts.tables import open_parquet, read_parquet
+from ..artifacts.batches import iterate_parquet
+from ..artifacts.columns import normalised
+from ..artifacts.tables import open_parquet
+from ..columnar_copy import locate_copy
 from ..connections import find_connection
 from ..context import Context
-from ..dataset_reading import as_uploaded, read_decided, reading_fact
+from ..dataset_output import Stored, store_dataset
+from ..dataset_reading import Unstreamable, as_uploaded, stream_csv, take_rows
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
 from ..files.file_set import FileSet
 from ..files.listing import find_files
 from ..files.table_output import store_files
+from ..learning.processors import arrow_threads
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
-from ..stray_text import warn_of_stray_text
+from ..stray_text import WARNING_CODE
 
 PARQUET_MAGIC = b"PAR1"
 UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
@@ -59,24 +63,48 @@ def read_dataset(ctx: Context) -> tuple[int, int]:
         raise ctx.invalid("connection", "needs a path, not a data set")
     if ctx.params["format"] == "jsonl":
         raise ctx.invalid("format", "a data set is stored as CSV or Parquet, whatever was uploaded; leave format out")
+    copy = locate_copy(ctx, uri)
+    if copy is not None and (entry := copy.take(ctx, uri)) is not None:
+        print("the rows are taken from the columnar copy of the data set")
+        report(ctx, entry["remarks"])
+        return entry["sidecar"]["rows"], len(entry["sidecar"]["columns"])
     kind = file_format(ctx, uri, declared, read_content(uri, len(PARQUET_MAGIC)))
     rename = {**rename, **(ctx.params["rename"] or {})}
-    facts: dict[str, Any] = {"source": {"uri": uri, "format": kind}}
+    source = {"uri": uri, "format": kind}
+    log: list[str] = []
     if kind == "parquet":
-        table = from_parquet(ctx, uri, rename)
+        stored = store_dataset(ctx, stream_parquet(ctx, uri, rename, log), source, None)
     else:
-        options = csv_options(ctx, rename)
-        table = read_decided(uri, options, lambda done, size: ctx.progress(done, size, "bytes"))
-        if table is None:
-            table = read_csv(read_content(uri), options)
-        facts["reading"] = reading_fact(table, options)
-    columns = ctx.params["columns"]
-    if columns is not None:
-        require(table, columns)
-        table = table.select(columns)
-    warn_of_stray_text(ctx, table)
-    ctx.write_table(0, table, facts=facts)
-    return table.num_rows, table.num_columns
+        stored = store_csv(ctx, source, csv_options(ctx, rename))
+    remarks = {"log": log, "stray_text": stored.stray_text}
+    report(ctx, remarks)
+    if copy is not None:
+        copy.keep(ctx, remarks)
+    return stored.rows, stored.columns
+
+
+def report(ctx: Context, remarks: dict[str, list[str]]) -> None:
+    for line in remarks["log"]:
+        print(line)
+    for message in remarks["stray_text"]:
+        ctx.warn(WARNING_CODE, message)
+
+
+def store_csv(ctx: Context, source: dict[str, str], options: CsvOptions) -> Stored:
+    """Tries the quickest way of reading first. Only the last one holds the file in memory."""
+
+    def progress(done: int, size: int) -> None:
+        ctx.progress(done, size, "bytes")
+
+    for as_text in (False, True):
+        with suppress(Unstreamable), arrow_threads() as use_threads:
+            parts = stream_csv(source["uri"], options, progress, as_text=as_text, use_threads=use_threads)
+            return store_dataset(ctx, parts, source, options)
+
+    def read_whole() -> Generator[pa.Table, None, None]:
+        yield read_csv(read_content(source["uri"]), options)
+
+    return store_dataset(ctx, read_whole(), source, options)
 
 
 def locate(ctx: Context) -> tuple[str, str, dict[str, str]]:
@@ -132,20 +160,23 @@ def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
     return as_uploaded(given, ctx.datasets.get(str(params["data_id"]), {}))
 
 
-def from_parquet(ctx: Context, uri: str, rename: dict[str, str]) -> pa.Table:
+def stream_parquet(ctx: Context, uri: str, rename: dict[str, str], log: list[str]) -> Generator[pa.Table, None, None]:
     if ctx.params["types"]:
         raise InvalidParams("algo_local_read_file: types: a Parquet file defines its own types")
     try:
         with open_parquet(uri) as file:
             schema = file.schema_arrow
-        names = flat_names(ctx, schema, rename)
-        table = read_parquet(uri, names if len(names) < len(schema) else None, ctx.params["limit"])
+            names = flat_names(ctx, schema, rename, log)
+            renamed = [rename.get(name, name) for name in names]
+            flat = pa.schema([field for field in schema if not pa.types.is_nested(field.type)])
+            yield normalised(flat.empty_table().rename_columns(renamed))
+            for part in take_rows(iterate_parquet(file, names), ctx.params["limit"]):
+                yield normalised(part.rename_columns(renamed))
     except pa.ArrowInvalid as problem:
         raise InvalidInput(f"the file is not Parquet: {problem}") from problem
-    return normalised(table.rename_columns([rename.get(name, name) for name in table.column_names]))
 
 
-def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str]) -> list[str]:
+def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str], log: list[str]) -> list[str]:
     """The columns that are not nested. Warns about the others, and refuses if they are needed."""
     nested = [field for field in schema if pa.types.is_nested(field.type)]
     names = [field.name for field in schema if not pa.types.is_nested(field.type)]
@@ -154,5 +185,5 @@ def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str]) -> list[
         if not names or rename.get(field.name, field.name) in wanted:
             raise InvalidInput(f'column "{field.name}" is nested ({field.type})', column=field.name)
     if nested and ctx.params["columns"] is None:
-        print("warning: nested columns were left out:", ", ".join(f'"{field.name}"' for field in nested))
+        log.append("warning: nested columns were left out: " + ", ".join(f'"{field.name}"' for field in nested))
     return names

@@ -41,7 +41,7 @@ def run(ctx: Context) -> None:
         batches = read_batches(reader)
         head, is_whole = read_head(batches, memory)
         if not is_whole:
-            print(f"the result exceeds {memory // MIB} MiB, so it is written in parts, with fewer column statistics")
+            print(f"the result exceeds {memory // MIB} MiB, so it is written in parts")
             write_in_parts(ctx, reader.schema, itertools.chain(drain(head), batches))
     if is_whole:
         found = pa.Table.from_batches(head, reader.schema)

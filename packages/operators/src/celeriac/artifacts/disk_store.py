@@ -42,7 +42,7 @@ class DiskStore(ArtifactStore):
         path = self._prepare(key)
         with _write_draft(path, content, durable=True) as draft:
             try:
-                _link_or_copy(draft, path)
+                link_or_copy(draft, path)
             except FileExistsError:
                 return False
         return True
@@ -68,7 +68,7 @@ class DiskStore(ArtifactStore):
         shutil.rmtree(self._root + prefix, ignore_errors=True)
 
     def copy(self, source: str, target: str) -> None:
-        _link_or_copy(self._root + source, self._prepare(target))
+        link_or_copy(self._root + source, self._prepare(target))
 
     def move(self, source: str, target: str) -> None:
         """Also moves a whole prefix in one step, which fails if the target prefix holds anything."""
@@ -107,7 +107,7 @@ def _write_draft(path: str, content: bytes, durable: bool) -> Iterator[str]:
             os.unlink(draft)
 
 
-def _link_or_copy(source: str, target: str) -> None:
+def link_or_copy(source: str, target: str) -> None:
     """Raises FileExistsError if the target exists."""
     try:
         os.link(source, target)

@@ -1,4 +1,4 @@
-"""Chooses the encodings of Parquet files."""
+"""Writes Parquet files cheaply, in encodings that every reader knows: plain, dictionary and Snappy."""
 
 from __future__ import annotations
 
@@ -9,28 +9,36 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from .hashed_file import HashedFile
+from .row_groups import regroup
 
 SAMPLE_ROWS = 4_096
 
 
 def write_parquet(file: HashedFile, table: pa.Table) -> None:
-    """Measurements are stored as they are: a dictionary and compression cost much time on them and save little."""
-    packed = [name for name, column in zip(table.column_names, table.columns, strict=True) if not _is_measured(column)]
-    if len(packed) == table.num_columns:
-        pq.write_table(table, file)
-    else:
-        pq.write_table(table, file, use_dictionary=packed, compression=dict.fromkeys(packed, "snappy"))
+    with open_writer(file, table.schema, table) as writer:
+        for group in regroup([table]):
+            writer.write_table(group)
 
 
-def choose_encodings(sample: pa.Table) -> dict[str, Any]:
-    """Options for a file that is written in small parts. Arrow would try a dictionary for every column of each."""
-    columns = dict(zip(sample.column_names, sample.slice(0, SAMPLE_ROWS).columns, strict=True))
-    repeating = [name for name, column in columns.items() if pc.count_distinct(column).as_py() < SAMPLE_ROWS / 2]
-    compression = {name: "none" if _is_measured(column) else "snappy" for name, column in columns.items()}
-    return {"use_dictionary": repeating, "compression": compression}
+def open_writer(file: HashedFile, schema: pa.Schema, first_rows: pa.Table) -> pq.ParquetWriter:
+    """A writer whose encodings suit the first rows.
+
+    A dictionary of values that hardly repeat takes five times as long as the rest of writing, in every row group again.
+    Such floats are measurements, which do not compress either.
+    """
+    varied = {field.name for field, column in zip(schema, first_rows.columns, strict=True) if _is_varied(column)}
+    options: dict[str, Any] = {}
+    if varied:
+        measured = {field.name for field in schema if field.name in varied and pa.types.is_floating(field.type)}
+        options["use_dictionary"] = [name for name in schema.names if name not in varied]
+        options["compression"] = {name: "none" if name in measured else "snappy" for name in schema.names}
+    return pq.ParquetWriter(file, schema, **options)
 
 
-def _is_measured(column: pa.ChunkedArray) -> bool:
-    if not pa.types.is_floating(column.type) or len(column) < SAMPLE_ROWS:
+def _is_varied(column: pa.ChunkedArray) -> bool:
+    kinds = (pa.types.is_floating, pa.types.is_integer, pa.types.is_timestamp, pa.types.is_string)
+    if len(column) < SAMPLE_ROWS or not any(is_kind(column.type) for is_kind in kinds):
         return False
-    return pc.count_distinct(column.slice(0, SAMPLE_ROWS)).as_py() > 0.95 * SAMPLE_ROWS
+    head = column.slice(0, SAMPLE_ROWS)
+    present = SAMPLE_ROWS - head.null_count
+    return present >= SAMPLE_ROWS / 4 and bool(pc.count_distinct(head).as_py() > 0.95 * present)

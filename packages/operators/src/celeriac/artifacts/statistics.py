@@ -28,7 +28,7 @@ log = logging.getLogger(__name__)
 
 
 def describe(table: pa.Table) -> list[dict[str, Any]]:
-    """Statistics per column, in order: name, dtype, nulls, distinct, and by type min, max, mean, std, histogram, top.
+    """Exact statistics per column: name, dtype, nulls, distinct, and by type min, max, mean, std, histogram, top.
 
     `std` has one degree of freedom less than values (ddof 1). `top` lists value and count, most frequent first. A
     column that cannot be described has its name, dtype and nulls only: the table is right without the rest.
@@ -107,13 +107,16 @@ def _described(column: pa.ChunkedArray, dtype: str) -> dict[str, Any]:
     if is_numeric(column.type):
         return _numeric(column)
     if dtype == "datetime":
-        bounds = pc.min_max(column)
-        least, greatest = (cell(_values(pa.array([bounds[end]]))[0]) for end in ("min", "max"))
-        return {"distinct": _distinct(column), "min": least, "max": greatest}
+        return {"distinct": _distinct(column)} | describe_times(column)
     if is_text(column.type):
         longest = pc.max(pc.utf8_length(pc.cast(column, pa.string()))).as_py()
         return _counts(column, _distinct(column), always=True) | {"max_length": longest}
     return {}
+
+
+def describe_times(column: pa.ChunkedArray | pa.Array) -> dict[str, Any]:
+    bounds = pc.min_max(column)
+    return {end: cell(_values(pa.array([bounds[end]]))[0]) for end in ("min", "max")}
 
 
 def _numeric(column: pa.ChunkedArray) -> dict[str, Any]:
@@ -151,11 +154,14 @@ def _counts(column: pa.ChunkedArray, distinct: int, *, always: bool) -> dict[str
     out: dict[str, Any] = {"distinct": distinct}
     if distinct > 0 and (always or distinct <= TOP_UP_TO):
         counted = pc.value_counts(pc.drop_null(column))
-        values, counts = counted.field("values"), counted.field("counts")
-        order = np.argsort(-counts.to_numpy(), kind="stable")[:TOP_VALUES]
-        top = _values(values.take(pa.array(order)))
-        out["top"] = [[cell(value), int(counts[int(i)].as_py())] for value, i in zip(top, order, strict=True)]
+        out["top"] = list_top(counted.field("values"), counted.field("counts").to_numpy())
     return out
+
+
+def list_top(values: pa.Array, counts: np.ndarray) -> list[list[Any]]:
+    order = np.argsort(-counts, kind="stable")[:TOP_VALUES]
+    top = _values(values.take(pa.array(order)))
+    return [[cell(value), int(counts[i])] for value, i in zip(top, order, strict=True)]
 
 
 def _distinct(column: pa.ChunkedArray) -> int:

@@ -8,7 +8,7 @@ import pyarrow as pa
 
 from ..artifacts.table_writer import TableWriter
 from ..context import Context
-from ..dataset_reading import reading_fact
+from ..dataset_reading import add_reading, reading_fact
 from ..reading import CsvOptions
 from ..stray_text import warn_of_stray_text
 from .doubts import warn_of_doubts
@@ -18,7 +18,7 @@ HELD_BYTES = 96 << 20
 
 
 def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) -> int:
-    """Returns the number of rows. A table that fits into HELD_BYTES is written whole, which gives it histograms."""
+    """Returns the number of rows. A table that fits into HELD_BYTES is written whole."""
     facts: dict[str, Any] = {"source": {"uri": source, "format": files.format}}
     writer: TableWriter | None = None
     held, size = [files.schema.empty_table()], 0
@@ -31,7 +31,7 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
         if writer is None and files.format == "csv":
             warn_of_doubts(ctx, table)
         if files.format == "csv":
-            _add_reading(facts, reading_fact(table, options))
+            add_reading(facts, reading_fact(table, options))
         return table
 
     try:
@@ -55,9 +55,3 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
         raise
     ctx.end_table(0, writer, facts)
     return writer.rows
-
-
-def _add_reading(facts: dict[str, Any], reading: dict[str, Any]) -> None:
-    kept = facts.setdefault("reading", reading)["kept"]
-    for name, tokens in reading["kept"].items():
-        kept[name] = list(dict.fromkeys([*kept[name], *tokens]))

@@ -135,6 +135,7 @@ def _column(field: pa.Field, rows: int, summary: Row | None, counts: list[Row]) 
         out["distinct"] = top[0].different
     else:
         out |= {"distinct": min(summary.estimate, summary.present), "distinct_is_estimate": True}
+        out["approximate"] = ["distinct"]
     if out["dtype"] == "datetime":
         ends = pa.array([summary.earliest, summary.latest], pa.timestamp("us")).cast(kind)
         [earliest], [latest] = statistics.preview(pa.table({"ends": ends}))["rows"]

@@ -1,0 +1,193 @@
+"""A data set is read in parts and only once, and the output is that of reading it whole."""
+
+from __future__ import annotations
+
+import hashlib
+import io
+import shutil
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+import pytest
+
+from celeriac import columnar_copy, dataset_reading
+from celeriac.algorithms import algo_local_read_file as read_file
+from celeriac.artifacts import port_statistics, row_groups, storage, uris
+from celeriac.cache import code
+from celeriac.errors import ArtifactNotFound, InvalidInput
+from celeriac.learning.processors import share_cores
+from celeriac.reading import NULL_TOKENS
+from workspace import Result, Workspace
+
+PLAIN = "".join(f"{n},{n}.5,w{n % 3},2020-01-{n % 28 + 1:02}\n" for n in range(60))
+HEADER = "n,x,text,day\n"
+NUMERALS = PLAIN.replace("w", "")
+ODD_FILES = {
+    "plain": HEADER + PLAIN,
+    "marked, with empty lines": "\ufeff\n" + (HEADER + PLAIN + "\n").replace("\n", "\r\n"),
+    "late quotes": HEADER + PLAIN + '1,NaN,"a\n""b"",",\n2,inf,"NA",NA\n,,"",\n3,1," padded",',
+    "a late quoted token": HEADER + PLAIN + '"NA", 2.5 ,"null",""\n',
+    "zones": HEADER + "".join(f"{n},1,a,2020-01-01T10:00+02:00\n" for n in range(60)),
+    "a row longer than a block": HEADER + PLAIN + f"1,1,{'x' * 900},\n",
+    "placeholders": HEADER + "1,1,#N/A,\n" + NUMERALS + "1,1,?,\n1,1,#N/A,\n",
+    "late real text": HEADER + "1,1,#N/A,\n" + NUMERALS + "1,1,word,\n",
+}
+
+
+@pytest.fixture(autouse=True)
+def low_thresholds(monkeypatch):
+    monkeypatch.setattr(columnar_copy, "LEAST_BYTES", 1)
+    monkeypatch.setattr(dataset_reading, "BLOCK_BYTES", 200)
+    monkeypatch.setattr(port_statistics, "EXACT_ROWS", 20)
+    monkeypatch.setattr(row_groups, "MOST_ROWS", 16)
+    monkeypatch.setattr(code, "installed", lambda: {"celeriac": "1"})
+
+
+def upload(workspace: Workspace, content: str | bytes) -> str:
+    """Stores data set 1 as the scheduler does, and returns its folder."""
+    pin: dict[str, Any] = {"format": "parquet"}
+    if isinstance(content, str):
+        reading = {"delimiter": ",", "decimal": ".", "null_tokens": list(NULL_TOKENS), "types": "ifsd", "declared": []}
+        content, pin = content.encode(), {"format": "csv", "reading": reading | {"trim": True}}
+    folder = uris.join(workspace.uri, "datasets", hashlib.sha256(content).hexdigest())
+    workspace.datasets["1"] = pin | {"uri": uris.join(folder, f"data.{pin['format']}")}
+    storage.write_bytes(workspace.datasets["1"]["uri"], content)
+    return folder
+
+
+def read(workspace: Workspace, **params: Any) -> Result:
+    return workspace.run(
+        "algo_local_read_file", {"data_id": 1, **params}, operator_id=workspace.task("", {})["operator_id"]
+    )
+
+
+def outcome(result: Result) -> tuple[Any, ...]:
+    sidecar = {key: value for key, value in result.sidecar().items() if key not in ("created_at", "created_by")}
+    assert sidecar.pop("lineage") and result.sidecar()["created_by"]["operator_id"] in result.out()["uri"]
+    return result.table(), sidecar, result.metrics, result.raw.get("warnings"), result.out()["rows"]
+
+
+def forbid_parsing(monkeypatch) -> None:
+    monkeypatch.delattr(read_file, "store_dataset")
+
+
+def refuse_stream(*_: Any, **__: Any) -> None:
+    raise dataset_reading.Unstreamable
+
+
+@pytest.mark.parametrize("params", [{}, {"columns": ["text", "n"], "rename": {"x": "y"}}, {"types": {"n": "string"}}])
+@pytest.mark.parametrize("name", ODD_FILES)
+def test_streamed_and_reused_equal_whole(workspace, monkeypatch, name, params):
+    upload(workspace, ODD_FILES[name])
+    with monkeypatch.context() as patch:
+        patch.setattr(read_file, "stream_csv", refuse_stream)
+        patch.setattr(read_file, "locate_copy", lambda *_: None)
+        patch.setattr("celeriac.dataset_output.regroup", iter)
+        patch.setattr("celeriac.dataset_output._hold_small_table", lambda _, groups: (list(groups), True))
+        whole = outcome(read(workspace, **params))
+    assert (whole[3] is not None) == (name == "placeholders")
+    if name not in ("a row longer than a block", "late quotes"):
+        monkeypatch.delattr(read_file, "read_csv")
+    with share_cores(reserved=2, taken=0):
+        assert outcome(read(workspace, **params)) == whole
+    forbid_parsing(monkeypatch)
+    assert outcome(read(workspace, **params)) == whole
+
+
+@pytest.mark.parametrize(
+    ("row", "message"),
+    [
+        ("x,1,a,", 'line 62, column "n": "x" is not int'),
+        ("1,2", "line 62: 2 fields where the first line has 4"),
+    ],
+)
+def test_a_late_error_names_its_line_and_leaves_no_copy(workspace, row, message):
+    folder = upload(workspace, f"{HEADER}{PLAIN}{row}\n")
+    with pytest.raises(InvalidInput, match=message):
+        read(workspace)
+    assert list(storage.list_files(folder)) == ["data.csv"] and not storage.exists(uris.join(folder, "columnar"))
+
+
+def test_times_with_and_without_a_zone_do_not_mix_across_blocks(workspace):
+    # Each row fills a block.
+    rows = [f"1,1,{'a' * 170},2020-01-01T10:00{zone}\n" for zone in ("Z", "Z", "", "")]
+    upload(workspace, HEADER + "".join(rows))
+    with pytest.raises(InvalidInput, match="is not datetime"):
+        read(workspace)
+
+
+def test_a_parquet_file_is_streamed_and_its_warning_repeated(workspace, monkeypatch, capsys):
+    table, file = pa.table({"x": [1.5, float("nan")] * 25, "tags": [[1]] * 50, "none": pa.nulls(50)}), io.BytesIO()
+    pq.write_table(table, file, row_group_size=7)
+    upload(workspace, file.getvalue())
+    assert read(workspace, limit=23).out()["rows"] == 23
+    monkeypatch.delattr("celeriac.context.Context.write_table")
+    first = read(workspace)
+    assert first.table() == pa.table({"x": [1.5, None] * 25, "none": pa.nulls(50, pa.string())})
+    forbid_parsing(monkeypatch)
+    assert outcome(read(workspace)) == outcome(first)
+    assert capsys.readouterr().out.count('warning: nested columns were left out: "tags"') == 3
+
+
+def test_other_options_or_code_get_their_own_copy_and_the_oldest_is_evicted(workspace, monkeypatch):
+    copies = uris.join(upload(workspace, HEADER + PLAIN), "columnar")
+    read(workspace)
+    oldest = set(storage.list_files(copies))
+    read(workspace, limit=5)
+    assert set(storage.list_files(copies)) == oldest
+    workspace.datasets["1"]["reading"]["null_tokens"] = ["w0"]
+    assert read(workspace).columns()["text"][0] is None
+    monkeypatch.setattr(code, "installed", lambda: {"celeriac": "2"})
+    read(workspace)
+    assert oldest < set(storage.list_files(copies))
+    assert read(workspace, columns=["n"]).table().column_names == ["n"]
+    assert len(storage.list_files(copies)) == 6 and oldest.isdisjoint(storage.list_files(copies))
+
+
+DAMAGE = {
+    "a flipped byte": (".parquet", lambda content: content[:99] + bytes([content[99] ^ 1]) + content[100:]),
+    "half a file": (".parquet", lambda content: content[:99]),
+    "no file": (".parquet", None),
+    "no entry": (".json", None),
+    "half an entry": (".json", lambda content: content[:99]),
+    "a changed figure": (".json", lambda content: content.replace(b"60", b"61")),
+}
+
+
+@pytest.mark.parametrize("damage", DAMAGE)
+def test_a_damaged_copy_is_replaced(workspace, monkeypatch, damage):
+    copies = uris.to_path(upload(workspace, HEADER + PLAIN)) / "columnar"
+    expected = outcome(read(workspace))
+    suffix, change = DAMAGE[damage]
+    [file] = copies.glob(f"*{suffix}")
+    content = file.read_bytes()
+    file.unlink()
+    if change:
+        file.write_bytes(change(content))
+    assert outcome(read(workspace)) == expected
+    forbid_parsing(monkeypatch)
+    assert outcome(read(workspace)) == expected
+
+
+def test_a_copy_that_cannot_be_written_fails_no_run(workspace, capsys):
+    (uris.to_path(upload(workspace, HEADER + PLAIN)) / "columnar").write_text("in the way")
+    assert outcome(read(workspace)) == outcome(read(workspace))
+    assert "no columnar copy of the data set is kept" in capsys.readouterr().out
+
+
+def test_outputs_share_the_file_and_outlive_the_data_set(workspace):
+    folder = uris.to_path(upload(workspace, HEADER + PLAIN))
+    first, second = read(workspace), read(workspace)
+    assert (uris.to_path(second.out()["uri"]) / "table.parquet").stat().st_nlink == 3
+    shutil.rmtree(folder)
+    assert first.table() == second.table()
+    with pytest.raises(ArtifactNotFound):
+        read(workspace)
+
+
+def test_a_data_set_that_is_deleted_during_the_read_stays_deleted(workspace, monkeypatch):
+    folder = uris.to_path(upload(workspace, HEADER + PLAIN))
+    monkeypatch.setattr(read_file, "report", lambda *_: shutil.rmtree(folder))
+    assert read(workspace).out()["rows"] == 60
+    assert not folder.exists()
