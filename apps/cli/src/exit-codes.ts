@@ -36,6 +36,7 @@ const reasonByPrefix: readonly (readonly [prefix: string, reason: ExitReason])[]
   ['STORE_', 'unavailable'],
   ['EXECUTOR_', 'unavailable'],
   ['PREDICT_', 'unavailable'],
+  ['TABLE_', 'unavailable'],
   ['STREAM_', 'unavailable'],
   ['SERVICE_', 'unavailable'],
 ]

@@ -17,7 +17,7 @@ import { outputParams } from '../http/path-params.ts'
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
 
 const outputErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'] as const
-const viewErrors = ['TABLE_PREPARING', 'EXECUTOR_UNAVAILABLE', 'BROKER_UNAVAILABLE'] as const
+export const viewErrors = ['TABLE_PREPARING', 'EXECUTOR_UNAVAILABLE', 'BROKER_UNAVAILABLE'] as const
 const tableErrors = [...outputErrors, ...viewErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
 
 export interface OutputDeps extends MaterializeDeps {

@@ -29,6 +29,7 @@ import {
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
+import { viewErrors } from './output-routes.ts'
 import { selectionErrors } from './plan-routes.ts'
 import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
 import { documentBody } from '../dags/document-body.ts'
@@ -65,6 +66,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
       ...selectionErrors,
+      ...viewErrors,
       'NOT_FOUND_POOL',
     ],
     takesWork: true,
@@ -121,6 +123,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       'CONFLICT_IDEMPOTENCY_KEY',
       'LIMIT_OPEN_RUNS',
       ...selectionErrors,
+      ...viewErrors,
     ],
     takesWork: true,
     async handle({ params, body, headers, caller }, deps) {
