@@ -11,6 +11,8 @@ export interface ColumnProfile {
   readonly histogram?: { readonly min: number; readonly max: number; readonly counts: readonly number[] }
   /** Most frequent values with their counts. */
   readonly top?: readonly (readonly [value: unknown, count: number])[]
+  /** Names of the figures above that are estimated from a sample. */
+  readonly approximate?: readonly string[]
 }
 
 type Labels = { readonly name: string; readonly title: string }

@@ -1,4 +1,5 @@
 import { useTranslation } from 'react-i18next'
+import { Small } from '../../learn/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './output.module.css'
@@ -16,7 +17,7 @@ export function ColumnsTable({
   const { number, percent } = useFormats()
   const shown = (value: ColumnProfile['min']): string =>
     typeof value === 'number' ? number(value) : (value ?? '–')
-  return (
+  const table = (
     <Table
       label={t('output.columns')}
       rows={columns}
@@ -47,35 +48,52 @@ export function ColumnsTable({
         {
           title: t('output.distinct'),
           align: 'end',
-          cell: ({ distinct }) => (distinct === undefined ? '–' : number(distinct)),
+          cell: (column) =>
+            column.distinct === undefined ? '–' : markEstimate(column, 'distinct') + number(column.distinct),
         },
         {
           title: t('output.range'),
-          cell: ({ min, max }) => (min === undefined ? '–' : `${shown(min)} … ${shown(max)}`),
+          cell: (column) =>
+            column.min === undefined
+              ? '–'
+              : `${markEstimate(column, 'min')}${shown(column.min)} … ${shown(column.max)}`,
         },
         {
           title: t('output.mean'),
           align: 'end',
-          cell: ({ mean }) => (mean === undefined || mean === null ? '–' : number(mean)),
+          cell: (column) =>
+            typeof column.mean === 'number' ? markEstimate(column, 'mean') + number(column.mean) : '–',
         },
       ]}
     />
   )
+  const hasEstimates = columns.some(({ approximate = [] }) => approximate.length > 0)
+  return (
+    <>
+      {table}
+      {hasEstimates && <Small>{t('output.estimated')}</Small>}
+    </>
+  )
 }
+
+/** The sign that precedes a figure which is estimated from a sample. */
+const markEstimate = ({ approximate = [] }: ColumnProfile, figure: keyof ColumnProfile): string =>
+  approximate.includes(figure) ? '≈ ' : ''
 
 /** The most frequent values where they are few, else how numbers are spread. */
 export function Values({ column, rows }: { readonly column: ColumnProfile; readonly rows: number }) {
   const { number, percent } = useFormats()
   const { top, histogram } = column
   if (top !== undefined && top.length > 0) {
-    const whole = top.map(([value, count]) => `${String(value)}: ${number(count)}`).join('\n')
+    const mark = markEstimate(column, 'top')
+    const whole = top.map(([value, count]) => `${String(value)}: ${mark}${number(count)}`).join('\n')
     return (
       <ul className={styles['top']} title={whole}>
         {top.slice(0, 3).map(([value, count]) => (
           <li key={String(value)}>
             <span style={{ width: `${(count / Math.max(1, rows)) * 100}%` }} />
             <b className="ellipsis">{String(value)}</b>
-            <small className="ellipsis">{percent(count / Math.max(1, rows))}</small>
+            <small className="ellipsis">{mark + percent(count / Math.max(1, rows))}</small>
           </li>
         ))}
       </ul>
@@ -84,13 +102,15 @@ export function Values({ column, rows }: { readonly column: ColumnProfile; reado
   if (histogram === undefined) return '–'
   const most = Math.max(1, ...histogram.counts)
   const width = (histogram.max - histogram.min) / histogram.counts.length
-  const label = `${column.name}: ${number(histogram.min)} … ${number(histogram.max)}`
+  const mark = markEstimate(column, 'histogram')
+  const label = `${column.name}: ${mark}${number(histogram.min)} … ${number(histogram.max)}`
   return (
     <div className={styles['histogram']} role="img" aria-label={label}>
+      {mark !== '' && <small>{mark}</small>}
       {histogram.counts.map((count, index) => (
         <span
           key={index}
-          title={`${number(histogram.min + index * width)} … ${number(histogram.min + (index + 1) * width)}: ${number(count)}`}
+          title={`${number(histogram.min + index * width)} … ${number(histogram.min + (index + 1) * width)}: ${mark}${number(count)}`}
         >
           <i style={{ height: `${(count / most) * 100}%` }} />
         </span>
