@@ -29,6 +29,7 @@ const detailKeys = [
   'trigger_rule',
   'when',
   'cache',
+  'materialize',
   'pool',
   'priority',
   'resources',

@@ -42,6 +42,7 @@ const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'trigger_rule',
   'when',
   'cache',
+  'materialize',
   'pool',
   'priority',
   'executor',
@@ -114,6 +115,9 @@ export function OperatorPanel({
                 <Names operator={operator} onChange={change} />
                 <SettingsForm
                   usualExecutor={manifest?.executor}
+                  isPreparation={
+                    manifest?.executor === 'local' && ['preprocess', 'feature'].includes(manifest.category)
+                  }
                   references={choices}
                   operator={operator}
                   faults={faults}

@@ -16,6 +16,8 @@ export interface SettingsFormProps {
   readonly operator: Operator
   /** That of its algorithm. */
   readonly usualExecutor?: string | undefined
+  /** Its algorithm prepares tables, and so may commit views. */
+  readonly isPreparation?: boolean
   /** Lists the references that `for_each` can hold. */
   readonly references?: () => readonly string[]
   readonly faults: ReadonlyMap<string, readonly FieldFault[]>
@@ -85,11 +87,39 @@ export function ForEachFields({
   )
 }
 
-export function FailureFields({
-  operator: { details, flow, algoName },
+/** A setting that is false unless it is written. */
+export function SwitchField({
+  setting,
+  operator: { details },
   faults,
   onChange,
-}: SettingsFormProps) {
+}: SettingsFormProps & { readonly setting: 'allow_failure' | 'materialize' }) {
+  const { t } = useTranslation('editor')
+  const isOn = details[setting] === true
+  return (
+    <FieldFrame
+      label={t(`settings.${setting}`)}
+      description={t(`settings.${setting}More`)}
+      faults={faults.get(setting)}
+    >
+      {(names) => (
+        <label className={styles['switch']} data-default={!isOn || undefined}>
+          <input
+            {...names}
+            type="checkbox"
+            checked={isOn}
+            onChange={({ target }) => onChange(setting, target.checked || undefined)}
+          />
+          {t(isOn ? 'form.yes' : 'form.no')}
+        </label>
+      )}
+    </FieldFrame>
+  )
+}
+
+export function FailureFields(props: SettingsFormProps) {
+  const { operator, faults, onChange } = props
+  const { details, flow, algoName } = operator
   const { t } = useTranslation('editor')
   // A Python step waits by calling `ctx.not_yet()`.
   const canWait = isWait(flow) || flow === 'run' || isPythonStep(algoName)
@@ -114,25 +144,7 @@ export function FailureFields({
           )}
         </FieldFrame>
       )}
-      {(flow !== 'approval' || isAllowed) && (
-        <FieldFrame
-          label={t('settings.allow_failure')}
-          description={t('settings.allow_failureMore')}
-          faults={faults.get('allow_failure')}
-        >
-          {(names) => (
-            <label className={styles['switch']} data-default={!isAllowed || undefined}>
-              <input
-                {...names}
-                type="checkbox"
-                checked={isAllowed}
-                onChange={({ target }) => onChange('allow_failure', target.checked || undefined)}
-              />
-              {t(isAllowed ? 'form.yes' : 'form.no')}
-            </label>
-          )}
-        </FieldFrame>
-      )}
+      {(flow !== 'approval' || isAllowed) && <SwitchField {...props} setting="allow_failure" />}
     </>
   )
 }

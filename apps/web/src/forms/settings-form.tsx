@@ -5,7 +5,7 @@ import { objectIn } from '../document/json.ts'
 import { DraftScope } from './drafts.tsx'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
-import { FailureFields, ForEachFields, type SettingsFormProps } from './outcome-fields.tsx'
+import { FailureFields, ForEachFields, SwitchField, type SettingsFormProps } from './outcome-fields.tsx'
 import { readScalar, showValue } from './param-kind.ts'
 import { readTyped } from './read-typed.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
@@ -183,6 +183,9 @@ function SettingsFields(props: SettingsFormProps) {
           faults={faults}
           onChange={onChange}
         />
+      )}
+      {(props.isPreparation === true || 'materialize' in details) && (
+        <SwitchField {...props} setting="materialize" />
       )}
       {(canReserve || 'resources' in details) && (
         <ResourcesField

@@ -33,6 +33,7 @@ export type OperatorSetting =
   | 'trigger_rule'
   | 'when'
   | 'cache'
+  | 'materialize'
   | 'pool'
   | 'priority'
   | 'executor'

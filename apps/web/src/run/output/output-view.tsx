@@ -17,6 +17,7 @@ import styles from './output.module.css'
 import { ReportCharts } from '../../report/report-chart.tsx'
 import type { Sidecar } from '../../report/sidecar.ts'
 import { TableRows } from './table-rows.tsx'
+import { ViewDownload } from './view-download.tsx'
 
 export interface OutputViewProps {
   readonly run: string
@@ -79,13 +80,14 @@ function TableOutput({ output, sidecar, run }: TableOutputProps) {
   const [part, setPart] = useSearchState<Part>('part', 'columns')
   const { columns = [] } = sidecar
   const rows = output.rows ?? 0
+  const size = sidecar.bytes === undefined ? '–' : bytes(sidecar.bytes)
   return (
     <>
       <Facts
         facts={[
           [t('output.rows'), number(rows)],
           [t('output.columns'), number(columns.length)],
-          [t('output.size'), sidecar.bytes === undefined ? '–' : bytes(sidecar.bytes)],
+          [t('output.size'), output.is_view === true ? t('output.view') : size],
           [t('output.download'), <Downloads key="files" output={output} sidecar={sidecar} run={run} />],
         ]}
       />
@@ -111,18 +113,23 @@ function TableOutput({ output, sidecar, run }: TableOutputProps) {
 }
 
 /** CSV of the whole table is there only where its operator wrote one; of all others the first rows can be had as such. */
-function Downloads({ output: { preview, operator_id: operator, port }, sidecar, run }: TableOutputProps) {
+function Downloads({ output, sidecar, run }: TableOutputProps) {
+  const { preview, operator_id: operator, port } = output
   const { t } = useTranslation('runs')
   const hasCsv = sidecar.files?.some((name) => name.endsWith('.csv')) === true
   const formats = hasCsv ? (['parquet', 'csv', 'spreadsheet'] as const) : (['parquet'] as const)
   return (
     <span className={styles['files']}>
       <Download size={14} aria-hidden />
-      {formats.map((format) => (
-        <a key={format} href={api.urlOf(requests.downloadOutput(run, operator, port, { format }))} download>
-          {t(`output.${format}`)}
-        </a>
-      ))}
+      {output.is_view === true ? (
+        <ViewDownload run={run} output={output} />
+      ) : (
+        formats.map((format) => (
+          <a key={format} href={api.urlOf(requests.downloadOutput(run, operator, port, { format }))} download>
+            {t(`output.${format}`)}
+          </a>
+        ))
+      )}
       {!hasCsv && preview !== null && (
         <button
           type="button"

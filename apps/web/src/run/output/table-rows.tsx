@@ -15,6 +15,7 @@ const limit = 50
 
 /** All rows of a table, a page at a time. */
 export function TableRows({ run, output }: { readonly run: string; readonly output: OutputView }) {
+  const { t } = useTranslation('runs')
   const [offset, setOffset] = useState(0)
   // An artifact never changes, and a new attempt writes another one.
   const page = useQuery({
@@ -24,6 +25,7 @@ export function TableRows({ run, output }: { readonly run: string; readonly outp
     placeholderData: keepPreviousData,
     staleTime: Infinity,
   })
+  if (page.isPending && output.is_view === true) return <p role="status">{t('output.preparing')}</p>
   return (
     <Loaded from={page}>
       {(loaded) => (
