@@ -41,6 +41,12 @@ def execute(
         from .preview.step import run_step
 
         return run_step(task)
+    if "materialize" in task:
+        from .artifacts.materialize import materialize
+
+        with inventory.session():
+            materialize(task["materialize"])
+        return {"outputs": {}, "metrics": {}, "compat": []}
     patience = outages.waiting(math.inf) if uris.is_s3(task["output_prefix"]) else contextlib.nullcontext()
     with patience, inventory.session():
         return _execute(task, report, shield, create_context)
