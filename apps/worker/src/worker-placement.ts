@@ -46,7 +46,8 @@ export async function placementOf(
     resources,
     ...(kinds.length > 0 && { connections: Object.fromEntries(kinds) }),
   }
-  return { options, host: { copies, shares_gpus: Boolean(settings.gpus) } }
+  const declared = resources && { cpus: Math.ceil(resources.milliCpu / 1_000) }
+  return { options, host: { copies, shares_gpus: Boolean(settings.gpus), ...declared } }
 }
 
 function resourcesOf({

@@ -102,6 +102,8 @@ export type RequestFrame =
       readonly soft_time_limit_s: number | null
       readonly host?: object | undefined
       readonly memory_limit_bytes: number | null
+      /** The cores that the other running attempts of the pool occupy. */
+      readonly taken_cores?: number
     }
   | {
       readonly type: 'predict'

@@ -10,12 +10,19 @@ interface LocalAttemptOptions extends AttemptOptions {
   readonly host: JsonObject | undefined
   readonly memoryBytes: number | null
   readonly stopNoticeMs: number
+  readonly countTakenCores: () => number
 }
 
 /** An attempt that waits for a Python process of the pool and runs in it. While it waits, a cancel ends it at once. */
 export class LocalAttempt extends Attempt<LocalAttemptOptions> {
   #child: PoolChild | null = null
   #withdraw?: () => void
+
+  /** A running attempt occupies the cores that it reserved, and at least one. */
+  get takenCores(): number {
+    if (this.#child === null) return 0
+    return Math.max(1, Math.ceil((this.options.attempt.grant?.milliCpu ?? 0) / 1_000))
+  }
 
   start(): void {
     this.#withdraw = this.options.pool.acquire({
@@ -45,6 +52,7 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
           soft_time_limit_s: attempt.softTimeLimitS,
           memory_limit_bytes: memoryBytes,
           host: this.options.host,
+          taken_cores: this.options.countTakenCores(),
         },
         logs: {
           budget: new LogBudget(logs, clock),

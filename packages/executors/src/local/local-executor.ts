@@ -48,7 +48,7 @@ export interface LocalExecutorOptions {
   /** Name of the executor. @default 'local' */
   readonly name?: string
   readonly python: PythonCommand
-  /** Tells Python where this host keeps copies of tables, and whether its GPUs are shared out. */
+  /** Tells Python where this host keeps copies of tables, how many CPUs it declares and whether it shares out GPUs. */
   readonly host?: JsonObject | undefined
   /** The number of Python processes. @default CPUs × 2 */
   readonly poolSize?: number
@@ -98,6 +98,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     meter?.leaking(pool.leaks)
   })
   const attempts = new Attempts<LocalAttempt>()
+  const countTakenCores = (): number => [...attempts.values()].reduce((sum, each) => sum + each.takenCores, 0)
   let deliveries = 0
 
   const run = (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
@@ -109,6 +110,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
       deliveryId: `d${++deliveries}`,
       pool,
       host: options.host,
+      countTakenCores,
       clock,
       memoryBytes: limits.memoryBytes,
       stopNoticeMs: limits.stopNoticeMs ?? 0,

@@ -13,19 +13,25 @@ from ..artifacts import inventory, local_copies
 from ..artifacts.local_copies import LocalCopies
 from ..artifacts.tables import TableArtifact
 from ..errors import OperatorError
-from ..learning.processors import GRANTED_VARIABLE
+from ..learning.processors import GRANTED_VARIABLE, share_cores
 
 GPUS_VARIABLE = "CUDA_VISIBLE_DEVICES"
 
 
 class Host:
-    """Acts on the `host` of a run frame and on the `grant` of its task."""
+    """Acts on the `host` and `taken_cores` of a run frame and on the `grant` of its task."""
 
     def __init__(self, frame: dict[str, Any]) -> None:
         self._host = frame.get("host") or {}
         self._grant = frame["task"].get("grant") or {"milli_cpu": 0, "gpus": []}
+        self._reserved_cores = math.ceil(self._grant["milli_cpu"] / 1000)
+        self._taken_cores: int = frame.get("taken_cores", 0)
 
     def run(self, execute: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+        with share_cores(reserved=self._reserved_cores, taken=self._taken_cores, declared=self._host.get("cpus")):
+            return self._run(execute)
+
+    def _run(self, execute: Callable[[], dict[str, Any]]) -> dict[str, Any]:
         if not self._host:
             return execute()
         self._set_variables()
@@ -61,8 +67,8 @@ class Host:
     def _set_variables(self) -> None:
         if self._host["shares_gpus"]:
             os.environ[GPUS_VARIABLE] = ",".join(self._grant["gpus"])
-        if self._grant["milli_cpu"]:
-            os.environ[GRANTED_VARIABLE] = str(math.ceil(self._grant["milli_cpu"] / 1000))
+        if self._reserved_cores:
+            os.environ[GRANTED_VARIABLE] = str(self._reserved_cores)
         else:
             os.environ.pop(GRANTED_VARIABLE, None)
 
