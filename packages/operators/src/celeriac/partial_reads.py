@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 
 import numpy as np
 import pyarrow as pa
 
-from .artifacts.columns import require
-from .artifacts.features import Describe, Feature, feature_matrix
+from .artifacts import uris
+from .artifacts.columns import matrix, require
+from .artifacts.features import Describe, Feature, feature_matrix, plain_feature
 from .artifacts.tables import TableArtifact
 from .context import Context
+from .errors import InvalidInput, OperatorError
 from .labelled_rows import leave_out_unlabelled
+from .learning.processors import read_ahead
 
 # Every read parses the file's footer, so a wide table is not read one column at a time.
 GROUP_CELLS = 4_000_000
@@ -30,16 +34,38 @@ def row_batches(source: TableArtifact, names: list[str], rows: int) -> Iterator[
     return source.batches(names, rows)
 
 
+def prefetch_batches(source: TableArtifact, names: list[str]) -> Iterator[pa.Table]:
+    """The named columns in batches, which a spare core reads ahead."""
+    # A remote read may wait for its store without end, and a cancel interrupts only the main thread.
+    return read_ahead(source.batches(names)) if uris.is_local(source.uri) else source.batches(names)
+
+
 def read_features(source: TableArtifact, names: Sequence[str], describe: Describe) -> tuple[list[Feature], np.ndarray]:
     """The features as `describe` sees the columns, and their matrix. Raises InvalidInput."""
     require(source.schema.empty_table(), names, "feature")
-    features: list[Feature] = []
     x = np.empty((source.rows, len(names)))
+    if describe is plain_feature and x.size > GROUP_CELLS:
+        # An error would count rows within its batch. The columns below raise it with the numbers of the whole table.
+        with suppress(InvalidInput):
+            return _fill_by_rows(source, names, x), x
+    features: list[Feature] = []
     for group in column_groups(source, names):
         described = list(map(describe, group.column_names, group.columns))
         x[:, len(features) : len(features) + len(described)] = feature_matrix(group, described)
         features += described
     return features, x
+
+
+def _fill_by_rows(source: TableArtifact, names: Sequence[str], x: np.ndarray) -> list[Feature]:
+    """Plain features need no look at a whole column, so one pass fills the matrix in the order of its memory."""
+    start = 0
+    for batch in prefetch_batches(source, list(dict.fromkeys(names))):
+        matrix(batch, names, out=x[start : start + batch.num_rows])
+        start += batch.num_rows
+    if start != len(x):
+        raise OperatorError(f"{source.uri} has {start} rows, and its sidecar says {len(x)}")
+    shape = source.schema.empty_table()
+    return [plain_feature(name, shape.column(name)) for name in names]
 
 
 def evaluated_columns(ctx: Context) -> pa.Table:

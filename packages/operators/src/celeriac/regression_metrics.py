@@ -59,8 +59,11 @@ def measure(truth: Array, predicted: Array, weights: Array | None) -> dict[str, 
 
 def training_measures(model: Any, data: Any) -> dict[str, float | None]:
     """How a fitted model does on the TrainingSet `data`: train_accuracy, or train_r2, train_mae and train_rmse."""
+    from sklearn import config_context
+
     starts = range(0, len(data.x), BATCH_ROWS)
-    predicted = np.concatenate([model.predict(data.x[start : start + BATCH_ROWS]) for start in starts])
+    with config_context(assume_finite=True):  # The fit has checked these rows.
+        predicted = np.concatenate([model.predict(data.x[start : start + BATCH_ROWS]) for start in starts])
     if data.task == "classification":
         return {"train_accuracy": float(np.average(predicted == data.y, weights=data.weights))}
     measured = measure(data.y, np.asarray(predicted, dtype=np.float64), data.weights)

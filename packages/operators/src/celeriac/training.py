@@ -143,7 +143,7 @@ def target_values(table: pa.Table, target: str) -> np.ndarray:
 def class_values(table: pa.Table, target: str) -> np.ndarray:
     """The labels a classifier learns, (rows,). Raises InvalidInput for missing ones and for huge whole numbers."""
     values = labels(table, target)
-    if values.dtype.kind in "if" and np.abs(values, dtype=np.float64).max() > LARGEST_EXACT:
+    if values.dtype.kind in "if" and max(float(values.max()), -float(values.min())) > LARGEST_EXACT:
         raise InvalidInput(
             f'label column "{target}" has numbers beyond ±2^53, which JSON does not carry exactly: not class labels',
             column=target,
@@ -160,6 +160,10 @@ def class_values(table: pa.Table, target: str) -> np.ndarray:
 
 def distinct_labels(values: np.ndarray) -> list[Any]:
     """The labels in ascending order. Of text, numpy would sort every row by Python's comparison."""
+    if values.dtype.kind in "bi" and len(values):  # Two neighbouring labels, such as 0 and 1, need no hash table.
+        least, greatest = values.min().item(), values.max().item()
+        if greatest - least <= 1:
+            return sorted({least, greatest})
     return sorted(set(values)) if values.dtype == object else np.unique(values).tolist()
 
 

@@ -8,13 +8,13 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
+from ..artifacts.batches import rebatch
 from ..artifacts.columns import refuse, require, with_column, with_columns
 from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
-from ..partial_reads import row_batches
 from ..training import label_text
 from ..unknown_categories import UnknownCategories, warn_of_lost_categories
 
@@ -30,11 +30,15 @@ def run(ctx: Context) -> None:
 
 
 def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
-    """The features are read in batches. The output is held whole, because its statistics need whole columns."""
+    """The rows are prepared and scored in batches. The output is held whole."""
     source, model = ctx.table(0), ctx.model(1)
     preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
     features = preparation.features
     kept, extras = plan_output(ctx, model, preparation)
+    made = {name for plan in extras for name in plan.outputs}
+    passed = list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))
+    # Features that are passed on must be held anyway, so they are read only once.
+    table = source.read(passed) if set(passed).issuperset(features.inputs) else None
     masks: list[np.ndarray] = []
     unknown = UnknownCategories(model)
     explainer, explained = None, []
@@ -50,7 +54,8 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         )
 
     def prepared_batches() -> Iterator[pa.Table]:
-        for batch in row_batches(source, features.inputs, ctx.params["batch_rows"]):
+        names, size = features.inputs, ctx.params["batch_rows"]
+        for batch in source.batches(names, size) if table is None else rebatch([table.select(names)], size):
             prepared, rows = features.apply(batch, unknown)
             unknown.count_features(prepared)
             masks.append(np.full(batch.num_rows, rows is None))
@@ -68,10 +73,8 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     pa.default_memory_pool().release_unused()
     unknown.report(ctx, source.rows)
     warn_of_lost_categories(ctx, source, model, [step.transform for step in features.steps])
-    made = {name for plan in extras for name in plan.outputs}
-    table = source.read(
-        list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))
-    )
+    if table is None:
+        table = source.read(passed)
     if len(labels) < source.rows:
         table = table.filter(np.concatenate(masks))
         report_dropped(ctx, source.rows - len(labels))

@@ -1,0 +1,106 @@
+"""How many cores an attempt may use unasked, and that its results do not depend on them."""
+
+import contextvars
+import os
+import threading
+
+import numpy as np
+import pyarrow as pa
+import pytest
+
+from celeriac import partial_reads
+from celeriac.artifacts import batches
+from celeriac.artifacts.features import plain_feature
+from celeriac.artifacts.tables import TableArtifact
+from celeriac.errors import InvalidInput
+from celeriac.learning import processors
+from celeriac.learning.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
+from celeriac.runner import limits
+from celeriac.runner.host import Host
+
+
+@pytest.fixture(autouse=True)
+def machine(monkeypatch, tmp_path):
+    """A machine of 12 cores, whose cgroup is `tmp_path`."""
+    monkeypatch.setattr(os, "sched_getaffinity", lambda _: set(range(12)), raising=False)
+    monkeypatch.setattr(os, "environ", dict(os.environ))
+    monkeypatch.setattr(processors, "CGROUP", tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("milli_cpu", "taken", "declared", "quota", "expected"),
+    [
+        (0, 0, None, "max 100000", 8),
+        (0, 9, None, "max 100000", 3),
+        (0, 20, None, "max 100000", 1),
+        (0, 1, 4, "max 100000", 3),
+        (0, 1, None, "350000 100000", 2),
+        (0, 0, None, "50000 100000", 1),
+        (2_500, 11, None, "max 100000", 3),
+        (1_000, 0, None, "max 100000", 1),
+        (6_000, 0, None, "200000 100000", 2),
+    ],
+)
+def test_an_attempt_gets_its_reservation_or_the_idle_cores(tmp_path, milli_cpu, taken, declared, quota, expected):
+    (tmp_path / "cpu.max").write_text(f"{quota}\n")
+    task = {"grant": {"milli_cpu": milli_cpu, "gpus": []}}
+    host = {"shares_gpus": False, "copies": None, "cpus": declared}
+    assert Host({"task": task, "host": host, "taken_cores": taken}).run(spare_cores) == expected
+    assert spare_cores() == 1
+
+
+@pytest.mark.parametrize(("quota", "expected"), [("300000", 3), ("-1", None)])
+def test_the_quota_of_cgroup_v1_is_read(tmp_path, quota, expected):
+    (tmp_path / "cpu").mkdir()
+    (tmp_path / "cpu/cpu.cfs_quota_us").write_text(f"{quota}\n")
+    (tmp_path / "cpu/cpu.cfs_period_us").write_text("100000\n")
+    assert read_quota(tmp_path) == expected
+
+
+def test_a_memory_limit_and_a_fork_leave_one_core():
+    with share_cores(reserved=4, taken=0):
+        with limits.memory(1 << 30):
+            assert spare_cores() == 1
+        if (pid := os.fork()) == 0:
+            os._exit(spare_cores())
+        assert (os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]), spare_cores()) == (1, 4)
+
+
+def test_arrow_has_the_cores_only_within_the_block():
+    before = pa.cpu_count()
+    with share_cores(reserved=8, taken=0), arrow_threads() as use_threads:
+        assert (use_threads, pa.cpu_count()) == (True, max(8, before))
+    with arrow_threads() as use_threads:
+        assert (use_threads, pa.cpu_count()) == (False, before)
+
+
+def test_reading_ahead_keeps_the_order_the_context_and_the_error():
+    variable = contextvars.ContextVar("variable")
+    variable.set("set")
+
+    def items():
+        yield from ((number, variable.get(), threading.get_ident()) for number in range(3))
+        raise OSError("unreadable")
+
+    seen, threads = [], threading.active_count()
+    with share_cores(reserved=2, taken=0), pytest.raises(OSError, match="unreadable"):
+        seen.extend(read_ahead(items()))
+    assert [each[:2] for each in seen] == [(0, "set"), (1, "set"), (2, "set")]
+    assert threading.get_ident() not in {each[2] for each in seen}
+    assert threading.active_count() == threads
+
+
+@pytest.mark.parametrize("cores", [1, 2])
+def test_features_read_by_rows_are_those_read_by_columns(workspace, monkeypatch, cores):
+    columns = {"a": np.random.default_rng(0).random(500), "b": np.arange(500), "gaps": [*range(498), None, None]}
+    source = TableArtifact(workspace.table(pa.table(columns))["uri"])
+    features, x = partial_reads.read_features(source, ["b", "a"], plain_feature)
+    monkeypatch.setattr(partial_reads, "GROUP_CELLS", 100)
+    monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 64)
+    monkeypatch.setattr("celeriac.artifacts.columns.STRETCH_ROWS", 10)
+    with share_cores(reserved=cores, taken=0):
+        found = partial_reads.read_features(source, ["b", "a"], plain_feature)
+        with pytest.raises(InvalidInput, match="2 missing or infinite values, the first in row 498"):
+            partial_reads.read_features(source, ["a", "gaps"], plain_feature)
+    assert found[0] == features
+    assert found[1].tolist() == x.tolist() == np.column_stack([columns["b"], columns["a"]]).tolist()
