@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from .artifacts import reports
+from .ranking import Ranking
 
 Array = np.ndarray
 LOG_LOSS_EPSILON = np.finfo(np.float64).eps
@@ -29,17 +30,41 @@ class Bin(NamedTuple):
     weight: float
 
 
+def evaluate(
+    truth: Array, score: Array | None, predicted: Array, weights: Array | None, bins: int
+) -> tuple[dict[str, Any], list[dict]]:
+    """The measures, the confusion matrix, and with a score: ROC, PR, KS, lift, gain and calibration curves."""
+    ranking = _rank(truth, score, weights)
+    out = _measure(truth, score, predicted, weights, ranking)
+    confusion = confusion_chart([[float(out[name]) for name in row] for row in (("tn", "fp"), ("fn", "tp"))])
+    if score is None or ranking is None:
+        return out, [confusion]
+    weight = np.ones(len(truth)) if weights is None else weights
+    index = np.minimum((score * bins).astype(int), bins - 1)
+    return out, [
+        confusion,
+        *threshold_charts(*ranking.roc, *ranking.recall_precision),
+        *gain_charts(_bins(ranking.order, truth, score, weights, bins)),
+        calibration_chart(*(np.bincount(index, weight * each, bins) for each in (1, score, truth))),
+    ]
+
+
 def measure(truth: Array, score: Array | None, predicted: Array, weights: Array | None) -> dict[str, Any]:
     """Flat measures: auc, ks, ap, accuracy, precision, recall, f1, log_loss, brier, tn, fp, fn, tp, and counts.
 
     precision, recall and f1 are 0 where their denominator is, as scikit-learn has it.
     """
-    weight = np.ones(len(truth)) if weights is None else weights
-    tp, fp = weight[truth & predicted].sum(), weight[~truth & predicted].sum()
-    fn, tn = weight[truth & ~predicted].sum(), weight[~truth & ~predicted].sum()
+    return _measure(truth, score, predicted, weights, _rank(truth, score, weights))
+
+
+def _measure(
+    truth: Array, score: Array | None, predicted: Array, weights: Array | None, ranking: Ranking | None
+) -> dict[str, Any]:
+    tp, fp = _weigh(truth & predicted, weights), _weigh(~truth & predicted, weights)
+    fn, tn = _weigh(truth & ~predicted, weights), _weigh(~truth & ~predicted, weights)
     counts = {"tn": tn, "fp": fp, "fn": fn, "tp": tp, "rows": len(truth), "positives": int(truth.sum())}
     out = count_measures(counts, whole=weights is None)
-    return out if score is None else out | _score_measures(truth, score, weights, weight)
+    return out if score is None else out | _score_measures(truth, score, weights, ranking)
 
 
 def count_measures(counts: dict[str, float], *, whole: bool) -> dict[str, Any]:
@@ -51,24 +76,6 @@ def count_measures(counts: dict[str, float], *, whole: bool) -> dict[str, Any]:
     out["f1"] = _ratio(2 * tp, 2 * tp + fp + fn)
     out |= {"log_loss": None, "brier": None}
     return out | {name: int(value) if whole else float(value) for name, value in counts.items()}
-
-
-def charts(truth: Array, score: Array | None, predicted: Array, weights: Array | None, bins: int) -> list[dict]:
-    """Confusion matrix, and with a score: ROC, PR, KS, lift, gain and calibration curves, and the gains table."""
-    from sklearn.metrics import precision_recall_curve, roc_curve
-
-    weight = np.ones(len(truth)) if weights is None else weights
-    cells = [[weight[(truth == t) & (predicted == p)].sum() for p in (False, True)] for t in (False, True)]
-    if score is None or not _has_both(truth, weight):
-        return [confusion_chart(cells)]
-    precision, recall, _ = precision_recall_curve(truth, score, sample_weight=weights)
-    index = np.minimum((score * bins).astype(int), bins - 1)
-    return [
-        confusion_chart(cells),
-        *threshold_charts(*roc_curve(truth, score, sample_weight=weights), recall[::-1], precision[::-1]),
-        *gain_charts(_bins(truth, score, weight, bins)),
-        calibration_chart(*(np.bincount(index, weight * each, bins) for each in (1, score, truth))),
-    ]
 
 
 def confusion_chart(cells: list[list[float]]) -> dict:
@@ -88,28 +95,37 @@ def threshold_charts(fpr: Array, tpr: Array, thresholds: Array, recall: Array, p
     ]
 
 
-def _score_measures(truth: Array, score: Array, weights: Array | None, weight: Array) -> dict[str, Any]:
-    from sklearn.metrics import auc, average_precision_score, roc_curve
+def _score_measures(truth: Array, score: Array, weights: Array | None, ranking: Ranking | None) -> dict[str, Any]:
+    from sklearn.metrics import auc
 
     clipped = np.clip(score, LOG_LOSS_EPSILON, 1 - LOG_LOSS_EPSILON)
     losses = -np.log(np.where(truth, clipped, 1 - clipped))
+    weight = np.ones(len(truth)) if weights is None else weights
     out: dict[str, Any] = {
         "log_loss": float(np.average(losses, weights=weight)),
         "brier": float(np.average((truth - score) ** 2, weights=weight)),
     }
-    if _has_both(truth, weight):
-        fpr, tpr, _ = roc_curve(truth, score, sample_weight=weights)
+    if ranking is not None:
+        fpr, tpr, _ = ranking.roc
         out["auc"] = float(auc(fpr, tpr))
         out["ks"] = float(np.max(tpr - fpr))
-        out["ap"] = float(average_precision_score(truth, score, sample_weight=weights))
+        out["ap"] = ranking.average_precision
     return out
 
 
-def _bins(truth: Array, score: Array, weight: Array, bins: int) -> list[Bin]:
-    """Rows ordered by falling score and cut into `bins` parts of (nearly) equal numbers of rows."""
-    parts = np.array_split(np.argsort(-score, kind="stable"), min(bins, len(score)))
-    hits = weight * truth
-    return [Bin(len(part), score[part[-1]], score[part[0]], hits[part].sum(), weight[part].sum()) for part in parts]
+def _bins(order: Array, truth: Array, score: Array, weights: Array | None, bins: int) -> list[Bin]:
+    """The rows in `order`, cut into `bins` parts of (nearly) equal numbers of rows."""
+    hits = truth if weights is None else weights * truth
+    return [
+        Bin(
+            len(part),
+            score[part[-1]],
+            score[part[0]],
+            float(hits[part].sum()),
+            float(len(part) if weights is None else weights[part].sum()),
+        )
+        for part in np.array_split(order, min(bins, len(score)))
+    ]
 
 
 def gain_charts(bins: list[Bin]) -> list[dict]:
@@ -164,8 +180,14 @@ def calibration_chart(totals: Array, scores: Array, hits: Array) -> dict:
     )
 
 
-def _has_both(truth: Array, weight: Array) -> bool:
-    return bool((weight[truth] > 0).any() and (weight[~truth] > 0).any())
+def _rank(truth: Array, score: Array | None, weights: Array | None) -> Ranking | None:
+    """None without scores, or unless both classes weigh something."""
+    has_both = _weigh(truth, weights) > 0 and _weigh(~truth, weights) > 0
+    return Ranking(truth, score, weights) if score is not None and has_both else None
+
+
+def _weigh(chosen: Array, weights: Array | None) -> float:
+    return float(np.count_nonzero(chosen) if weights is None else weights[chosen].sum())
 
 
 def _ratio(part: float, whole: float) -> float:

@@ -10,7 +10,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import labels, matrix, require
-from ..binary_metrics import charts, measure
+from ..binary_metrics import evaluate, measure
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams
 from ..group_metrics import group_table
@@ -38,8 +38,7 @@ def run(ctx: Context) -> None:
     if table.num_rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     scored, positive, threshold = read_scored(ctx, table, source.sidecar)
-    metrics = measure(scored.truth, scored.score, scored.predicted, scored.weights)
-    shown = charts(scored.truth, scored.score, scored.predicted, scored.weights, ctx.params["bins"])
+    metrics, shown = evaluate(scored.truth, scored.score, scored.predicted, scored.weights, ctx.params["bins"])
     name_sides(shown[0], distinct_labels(labels(table, ctx.params["y_col"])), positive)
     if ctx.params["group_by"] is not None:
         columns = ("positive_share", *GROUP_MEASURES)
@@ -126,9 +125,9 @@ def positive_label(ctx: Context, truth: np.ndarray, sidecar: dict[str, Any]) -> 
 
 def as_positive(predicted: np.ndarray, positive: Any) -> np.ndarray:
     """Which predictions are the positive label. Compared as text, as the two columns may differ in type."""
-    values, index = np.unique(predicted, return_inverse=True)
     wanted = label_text(positive)
-    return np.array([label_text(value) == wanted for value in values.tolist()], dtype=bool)[index]
+    found = [value for value in distinct_labels(predicted) if label_text(value) == wanted]
+    return predicted == found[0] if found else np.zeros(len(predicted), dtype=bool)
 
 
 def score_column(table: pa.Table, sidecar: dict[str, Any], positive: Any) -> str | None:
