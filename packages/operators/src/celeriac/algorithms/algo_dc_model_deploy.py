@@ -8,12 +8,13 @@ import pyarrow as pa
 
 from ..artifacts.tables import TableArtifact
 from ..context import Context
+from ..spaced_rows import require_raw_columns
 from ..spark.columns import column, select
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import sample
 from ..spark.parquet import read_parts
 from ..spark.session import session
-from .algo_local_model_deploy import deploy, require_raw_columns
+from .algo_local_model_deploy import deploy
 
 
 def run(ctx: Context) -> None:

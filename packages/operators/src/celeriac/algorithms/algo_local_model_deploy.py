@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
@@ -12,28 +11,28 @@ from ..answerable import answerable_rows
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
-from ..artifacts.tables import TableArtifact, read_sidecar
+from ..artifacts.tables import read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..context import Context
 from ..drift.reference import build_input_reference, build_score_reference
-from ..errors import InvalidInput, OperatorError
+from ..errors import OperatorError
 from ..extras import import_extra
 from ..model_preparation import read_raw_table, reading_steps
 from ..score_histogram import Sampler
 from ..serving_check.report import announce, build_report
 from ..serving_check.scores import largest_difference, read_answers
 from ..serving_check.steps import find_unserved_steps
+from ..spaced_rows import SpacedRows
 from ..transforms import Transform
 from ..transforms.python_step import PythonStep
 
 ANSWER_TOLERANCE = 1e-9
-CELLS_AT_ONCE = 4_000_000
 MESSAGE_BYTES = 48 * 1024
 VERIFIED_CELLS = 4_000
 
 
 def run(ctx: Context) -> None:
-    deploy(ctx, ctx.model(0), spaced_rows)
+    deploy(ctx, ctx.model(0), SpacedRows())
 
 
 def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
@@ -158,31 +157,6 @@ def sample_rows(
     most = min(ctx.params["sample_rows"], max(1, SAMPLE_CELLS // max(1, len(names))))
     table = read_raw_table(model)
     return answerable_rows(model, chain, lambda count: sampler(table, names, required, count), most)
-
-
-def require_raw_columns(uri: str, present: list[str], names: list[str]) -> None:
-    absent = [name for name in names if name not in present]
-    if absent:
-        raise InvalidInput(f'the raw table {uri} has no column "{absent[0]}" that the model needs', column=absent[0])
-
-
-def spaced_rows(source: TableArtifact, names: list[str], required: list[str], most: int) -> pa.Table:
-    """The Sampler of a local table: its rows are evenly spaced."""
-    require_raw_columns(source.uri, source.schema.names, names)
-    complete = np.ones(source.rows, dtype=bool)
-    for column in columns_in_turn(source, required):
-        complete &= column.is_valid().to_numpy()
-    usable = np.flatnonzero(complete)
-    count = min(most, len(usable))
-    chosen = pa.array(usable[np.linspace(0, len(usable) - 1, count).astype(int)] if count else usable[:0])
-    return pa.table([column.take(chosen) for column in columns_in_turn(source, names)], names)
-
-
-def columns_in_turn(source: TableArtifact, names: list[str]) -> Iterator[pa.ChunkedArray]:
-    """A long table is read one column at a time; a short and wide one would be opened too often for that."""
-    step = max(1, CELLS_AT_ONCE // max(1, source.rows))
-    for start in range(0, len(names), step):
-        yield from source.read(names[start : start + step]).columns
 
 
 def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, tolerance: float = ANSWER_TOLERANCE) -> None:

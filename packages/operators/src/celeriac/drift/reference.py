@@ -68,8 +68,13 @@ def build_input_reference(
         is_complete = rows.num_rows == raw.rows
         if not is_complete and raw.content is None:
             return None  # A table of Spark may be too large to read here.
-        distinct = pc.unique(comparable_values((rows if is_complete else raw.read([name])).column(name), types[name]))
-        return distinct.to_pylist() if len(distinct) <= MAX_CATEGORIES else None
+        known: dict[Any, None] = {}
+        for batch in [rows] if is_complete else raw.batches([name]):
+            distinct = pc.unique(comparable_values(batch.column(name), types[name]))
+            known |= dict.fromkeys(distinct[: MAX_CATEGORIES + 1].to_pylist())
+            if len(known) > MAX_CATEGORIES:
+                return None
+        return list(known)
 
     categorical = {*feature_categories(model), *(name for step in chain for name in encoded_categories(step))}
     try:

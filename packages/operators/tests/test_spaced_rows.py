@@ -1,0 +1,33 @@
+"""The rows that a deployment draws of a table."""
+
+from pathlib import Path
+
+import numpy as np
+import pytest
+
+from celeriac import spaced_rows
+from celeriac.artifacts import batches, uris
+from celeriac.artifacts.tables import TableArtifact
+from celeriac.spaced_rows import SpacedRows
+
+
+@pytest.fixture
+def source(workspace, monkeypatch):
+    monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 16)
+    monkeypatch.setattr(spaced_rows, "ROWS", 11)
+    return TableArtifact(workspace.table({"n": list(range(101)), "odd": [n % 2 or None for n in range(101)]})["uri"])
+
+
+@pytest.mark.parametrize(
+    ("required", "most", "expected"),
+    [(["n"], 3, [0, 50, 100]), (["n", "odd"], 3, [1, 49, 99]), (["odd"], 500, list(range(1, 101, 2)))],
+)
+def test_rows_are_evenly_spaced_among_those_with_the_required_values(source, required, most, expected):
+    assert SpacedRows()(source, ["odd", "n"], required, most).column("n").to_pylist() == expected
+
+
+def test_the_large_draw_after_a_small_one_reads_nothing(source):
+    draw = SpacedRows()
+    draw(source, ["n", "odd"], ["odd"], 4)
+    Path(uris.to_path(source.parts[0])).unlink()
+    assert draw(source, ["n", "odd"], [], 11).column("n").to_pylist() == np.arange(0, 101, 10).tolist()
