@@ -17,6 +17,7 @@ import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
 import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
+import { eagerViews, runWithoutViews } from './views.ts'
 import { takeOverWaitingTask } from './waiting-task.ts'
 import { checkFanOut, refuseNewDocuments, registerFanOut, submitFanOut } from './workflows.ts'
 
@@ -96,8 +97,8 @@ async function untilOwned(scheduler: Service, isEnough: (partitions: number) => 
 }
 
 async function work(old: Version, env: Readonly<Record<string, string>>): Promise<void> {
-  const start = async (version: Version, args: readonly string[]): Promise<Service> => {
-    const service = await Service.start(version, args, env)
+  const start = async (version: Version, args: readonly string[], more = {}): Promise<Service> => {
+    const service = await Service.start(version, args, { ...env, ...more })
     services.push(service)
     log(`${service.label} is ready`)
     return service
@@ -148,9 +149,11 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await newWorker.stop()
   submitted.push(await runWithScheduling(apiOf(secondScheduler)))
   log('the old worker alone has run a document with a pool, a parameter and the cache')
-  const secondWorker = await start(thisVersion, worker)
+  const secondWorker = await start(thisVersion, worker, eagerViews)
   log('the old worker is stopped')
   await oldWorker.stop()
+  submitted.push(await runWithoutViews(apiOf(secondScheduler), old))
+  log('no view was committed that the old worker could not read')
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 
