@@ -5,10 +5,12 @@ import { join } from 'node:path'
 import { ensureSideEnvironment } from './side-environment.mjs'
 import { openVhost } from './celery-suite/services.mjs'
 import { ensureChromium } from './chromium.mjs'
+import { ensureCondaPackages } from './conda-packages.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 
 const programs = [
+  'chain',
   'compare',
   'engine',
   'fairness',
@@ -40,12 +42,12 @@ const isEmbedded = ['console', 'training', 'steps'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
-  ['engine', 'sql', 'workflows'].includes(name) || isEmbedded
+  ['chain', 'engine', 'sql', 'workflows'].includes(name) || isEmbedded
     ? null
     : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
 if (['predict', 'overload', 'compare'].includes(name)) prepareLoad()
-const peers = name === 'predict' ? preparePeers() : {}
+const peers = name === 'predict' ? preparePeers() : name === 'chain' ? prepareChainPeers() : {}
 const program =
   name in fromSource
     ? ['--import', 'tsx', sourceOf(name)]
@@ -91,6 +93,16 @@ function prepareLoad() {
     cwd: load,
     stdio: ['ignore', 2, 2],
   })
+}
+
+/** DBOS, and Temporal with its development server. */
+function prepareChainPeers() {
+  if (args.includes('--no-peers')) return {}
+  const requirements = join(root, 'test', 'bench', 'python', 'chain-requirements.txt')
+  return {
+    BENCH_PEER_PYTHON: ensureSideEnvironment('bench-chain', [requirements]),
+    BENCH_TEMPORAL: join(ensureCondaPackages('temporal'), 'temporal'),
+  }
 }
 
 /** FastAPI and Celery with scikit-learn. */

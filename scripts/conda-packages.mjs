@@ -1,4 +1,4 @@
-// Servers that only the slow tests need, from conda-forge. They are kept in the user's cache, where every checkout finds
+// Servers for slow tests and benchmarks, from conda-forge. They are kept in the user's cache, where every checkout finds
 // them. `node scripts/conda-packages.mjs NAME` installs one set and prints its `bin` folder.
 import { spawnSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
@@ -11,6 +11,7 @@ const sets = {
   minio: ['minio-server=2025.01.20'],
   rabbitmq: ['rabbitmq-server=4.2.5'],
   kubernetes: ['kubernetes-server=1.34.3', 'etcd=3.4.16', 'kubernetes-helm=4.2.0'],
+  temporal: ['temporalio-cli=1.7.0'],
 }
 
 /**

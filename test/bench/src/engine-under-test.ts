@@ -61,6 +61,7 @@ export async function startEngineUnderTest(options: {
   readonly databaseUrl: string
   readonly artifactUrl: string
   readonly poolSources?: EngineDeps['poolSources']
+  readonly logger?: EngineDeps['logger']
 }): Promise<EngineUnderTest> {
   const name = `bench_${randomBytes(4).toString('hex')}`
   const admin = new pg.Client({ connectionString: options.databaseUrl })
@@ -83,7 +84,7 @@ export async function startEngineUnderTest(options: {
     topology,
     artifacts: artifactLayout(options.artifactUrl),
     clock: systemClock,
-    logger: silentLogger(),
+    logger: options.logger ?? silentLogger(),
     // Told by the engine itself, after the commit: polling the database would be part of what is measured.
     metrics: {
       ...metrics,
