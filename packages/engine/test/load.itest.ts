@@ -1,4 +1,5 @@
-import { AppError, type Store } from '@celeriac/core'
+import { AppError, type EngineBatch, type Store } from '@celeriac/core'
+import { runMessage } from '@celeriac/engine'
 import { failed, succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { EngineHarness, planOf } from './engine-harness.ts'
@@ -39,6 +40,33 @@ test('an event is owed until the database has what came of it', async () => {
   isAway = false
   await harness.waitFor(runId, 'succeeded')
   await expect.poll(() => engine.load).toEqual(idle)
+})
+
+test('a burst of wide runs is stored in several batches, and in the order of its events', async () => {
+  const readyRuns: string[][] = []
+  const store = new Proxy(harness.store, {
+    get(target, name) {
+      if (name === 'commitBatch')
+        return (batch: EngineBatch) => {
+          readyRuns.push([
+            ...new Set(batch.tasks.filter(({ task }) => task.state === 'ready').map(({ runId }) => runId)),
+          ])
+          return target.commitBatch(batch)
+        }
+      const value = target[name as keyof Store] as unknown
+      return typeof value === 'function' ? (value.bind(target) as unknown) : value
+    },
+  })
+  const { engine } = await harness.startEngine('s1', store)
+  await expect.poll(() => engine.partitions.length).toBe(8)
+  const plan = planOf(Object.fromEntries(Array.from({ length: 300 }, (_, index) => [`op${index}`, []])))
+  const ids: string[] = []
+  while (ids.length < 3) ids.push(await harness.submit(plan, { announce: false, partition: 0 }))
+  await harness.client.publish(
+    ids.map((id) => runMessage({ event: 'run.created', run_id: id }, 0, harness.topology)),
+  )
+  await expect.poll(() => readyRuns.flat()).toEqual(ids)
+  expect(Math.max(...readyRuns.map((runs) => runs.length))).toBeLessThan(3)
 })
 
 test('ready tasks are in the outbox until the broker confirms them', async () => {

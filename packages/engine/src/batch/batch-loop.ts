@@ -10,6 +10,11 @@ import { reportCommitted } from './report-committed.ts'
 
 /** One transaction stores at most this many deliveries and internal events. */
 const batchLimit = 256
+/**
+ * A batch takes no further item once it has changed this many tasks. One event can make a whole run ready, and workers would
+ * stand idle until the operators of all runs in the batch were stored and encoded.
+ */
+const moveLimit = 512
 const storeRetryMs = 500
 
 /**
@@ -66,12 +71,17 @@ export class BatchLoop {
     if (runs.backpressure.isDue()) partitions.scan()
   }
 
-  async #run(items: readonly InboxItem[]): Promise<void> {
-    const { clock, metrics, runs, dispatcher } = this.#deps
+  /** Items that do not fit into the batch are moved from `items` back to the inbox. */
+  async #run(items: InboxItem[]): Promise<void> {
+    const { clock, metrics, runs, dispatcher, inbox } = this.#deps
     const startedAt = clock.now()
     const draft = new BatchDraft()
     const taken: InboxItem[] = []
-    for (const item of items) {
+    for (const [index, item] of items.entries()) {
+      if (draft.moves.length >= moveLimit) {
+        inbox.putBack(items.splice(index))
+        break
+      }
       try {
         const took = this.#applier.take(draft, item)
         if (typeof took === 'boolean' ? took : await took) taken.push(item)

@@ -82,9 +82,15 @@ export class Inbox {
   }
 
   /** Takes the next batch, which counts as in progress until `settle`. */
-  take(limit: number): readonly InboxItem[] {
-    this.#inProgress = this.#waiting.splice(0, limit)
-    return this.#inProgress
+  take(limit: number): InboxItem[] {
+    const items = this.#waiting.splice(0, limit)
+    this.#inProgress = items
+    return items
+  }
+
+  /** Returns the end of the batch in progress to the head of the line. */
+  putBack(items: readonly InboxItem[]): void {
+    this.#waiting.unshift(...items)
   }
 
   /** The batch in progress is committed, given back or put off. */
