@@ -1,5 +1,6 @@
 import { messageOf } from '@celeriac/core'
 import type { Logger } from './logger.ts'
+import { watchYoungGeneration } from './young-generation.ts'
 
 /**
  * Start and stop of a program's parts.
@@ -109,8 +110,10 @@ export async function runServices(
   signals.on('SIGTERM', onSignal)
   signals.on('SIGINT', onSignal)
   signals.on('SIGQUIT', onQuit)
+  let stopWatching: (() => void) | undefined
   try {
     const running = await startServices(services, { logger, signal: first.signal })
+    stopWatching = watchYoungGeneration()
     onStarted?.()
     await aborted(first.signal)
     const stopped = running.stop().then(() => 'stopped' as const)
@@ -123,6 +126,7 @@ export async function runServices(
     if (error !== first.signal.reason) logger.warn({ reason: messageOf(error) }, 'the start was cut short')
     return 'stopped'
   } finally {
+    stopWatching?.()
     signals.off('SIGHUP', onHangUp)
     signals.off('SIGTERM', onSignal)
     signals.off('SIGINT', onSignal)
