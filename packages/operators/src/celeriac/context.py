@@ -248,11 +248,9 @@ class Context:
         sidecar = write(self._place(port, "Table"), merged | self._created_by())
         return self._written(port, "Table", rows=sidecar["rows"], **({"view": True} if "view" in sidecar else {}))
 
-    def table_writer(
-        self, port: int, schema: pa.Schema, *, with_csv: bool = False, sample: pa.Table | None = None
-    ) -> TableWriter:
+    def table_writer(self, port: int, schema: pa.Schema, *, with_csv: bool = False) -> TableWriter:
         """Writes a table in parts; hand it to `end_table` when all are written."""
-        return TableWriter(self._place(port, "Table"), schema, with_csv=with_csv, sample=sample)
+        return TableWriter(self._place(port, "Table"), schema, with_csv=with_csv)
 
     def end_table(self, port: int, writer: TableWriter, facts: dict[str, Any]) -> str:
         """Ends a table that was written in parts and returns its URI. It inherits nothing but its lineage."""

@@ -61,7 +61,8 @@ def write_view(place: str, source: TableArtifact, step: Step, facts: Json) -> Js
     columns = _describe(source, step, schema)
     steps = _read_steps(source)
     for name in (stored["file"] for stored in steps if "file" in stored):
-        os.link(uris.to_path(source.uri) / VIEW_FOLDER / name, uris.to_path(folder) / name)
+        store, key = storage.locate(uris.join(source.uri, VIEW_FOLDER, name))
+        store.copy(key, storage.locate(uris.join(folder, name))[1])
     steps.append(_store_step(folder, step, len(steps)))
     storage.write_bytes(uris.join(folder, STEPS_FILE), strict_json.dumps(steps))
     own = {key: source.sidecar.get(key) for key in ("rows", "bytes", "data_hash")}
