@@ -12,6 +12,15 @@ interface Tally {
   readonly examples: Map<string, number>
 }
 
+/** Counts the cells of a column that the survey treats alike. */
+export type Counter = Tally | { count: number }
+
+/** Once this is false, it stays false. */
+export const needsExamples = (counter: Counter): counter is Tally =>
+  'form' in counter &&
+  counter.examples.size < mostExamples &&
+  (counter.form === 'text' || counter.count <= 1_000)
+
 /** What the cells of one column are, in memory that does not grow with their number. */
 export class ColumnSurvey {
   readonly name: string
@@ -25,9 +34,10 @@ export class ColumnSurvey {
   readonly #longestToken: number
   readonly #read: CellReader
   #last: Tally | undefined
-  #nulls = 0
+  readonly #bareNulls = { count: 0 }
   /** In a column of text a quoted or padded token is text. */
-  #nullsAsText = 0
+  readonly #otherNulls = { count: 0 }
+  readonly #declaredText = { count: 0 }
   #isRespelled = false
 
   constructor(name: string, notation: Notation, declared: ColumnType | undefined) {
@@ -38,27 +48,16 @@ export class ColumnSurvey {
     this.#read = cellReader(notation, declared)
   }
 
-  /** Returns false for a cell that the declared type cannot hold. */
-  add(cell: string, isQuoted: boolean, line: number): boolean {
-    const text = bare(cell)
-    if (text !== cell && !isQuoted) this.padded ??= cell.slice(0, longestExample)
-    if (text.length <= this.#longestToken && this.#nullTokens.has(text)) {
-      this.#nulls++
-      if (!this.tokens.has(text)) this.tokens.set(text, line)
-      if (!isQuoted && text === cell && !this.keepsToken(cell)) this.#nullsAsText++
-      return true
-    }
-    if (this.declared === 'string') return true
-    const plain = this.#read(text)
-    const form = plain === null ? 'text' : formOf(plain)
-    if (plain !== text) this.#isRespelled = true
-    const tally = this.#last?.form === form ? this.#last : this.#tallyOf(form)
-    if (tally === undefined) return false
-    this.#last = tally
-    tally.count++
-    if (tally.examples.size < mostExamples && (form === 'text' || tally.count <= 1_000))
-      remember(tally, text, line)
-    return true
+  /**
+   * Returns the counter that the cell raised, or null for a cell that the declared type cannot hold. Adding the same cell
+   * again must have no other effect than to raise that counter: `ScannedSurvey` relies on it.
+   */
+  add(cell: string, isQuoted: boolean, line: number): Counter | null {
+    const counter = this.#findCounter(cell, isQuoted, line)
+    if (counter === null) return null
+    counter.count++
+    if (needsExamples(counter)) remember(counter, bare(cell), line)
+    return counter
   }
 
   get type(): ColumnType {
@@ -69,7 +68,7 @@ export class ColumnSurvey {
 
   get column(): DatasetColumn {
     const { name, type } = this
-    return { name, type, nulls: type === 'string' ? this.#nullsAsText : this.#nulls }
+    return { name, type, nulls: this.#bareNulls.count + (type === 'string' ? 0 : this.#otherNulls.count) }
   }
 
   /** True when operators can read the cells as the file has them. */
@@ -87,6 +86,21 @@ export class ColumnSurvey {
   plain(cell: string): string {
     const text = bare(cell)
     return this.#nullTokens.has(text) ? text : (this.#read(text) ?? text)
+  }
+
+  #findCounter(cell: string, isQuoted: boolean, line: number): Counter | null {
+    const text = bare(cell)
+    if (text !== cell && !isQuoted) this.padded ??= cell.slice(0, longestExample)
+    if (text.length <= this.#longestToken && this.#nullTokens.has(text)) {
+      if (!this.tokens.has(text)) this.tokens.set(text, line)
+      return !isQuoted && text === cell && !this.keepsToken(cell) ? this.#bareNulls : this.#otherNulls
+    }
+    if (this.declared === 'string') return this.#declaredText
+    const plain = this.#read(text)
+    const form = plain === null ? 'text' : formOf(plain)
+    if (plain !== text) this.#isRespelled = true
+    if (this.#last?.form !== form) this.#last = this.#tallyOf(form)
+    return this.#last ?? null
   }
 
   #tallyOf(form: CellForm): Tally | undefined {

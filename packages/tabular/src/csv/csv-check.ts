@@ -17,11 +17,15 @@ import { applyRename, type Rename } from '../columns/rename.ts'
 import { shownName } from '../problems/shown-name.ts'
 import { CsvFault, misfit } from './csv-problems.ts'
 import { findDialect, headBytes, type DialectOptions } from './find-dialect.ts'
-import { findLayout, isBlank, type Layout } from './find-layout.ts'
+import { findLayout, isBlank } from './find-layout.ts'
 import { layoutDoubts } from './layout-doubts.ts'
+import { writePlainCopy, type Table } from './plain-copy.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'
-import { readRecords, textPieces, writeRecords } from './records.ts'
-import { TableRows } from './table-rows.ts'
+import { textPieces } from './records.ts'
+import { RowScanner } from './row-scanner.ts'
+import { ScannedSurvey } from './scanned-survey.ts'
+import { keepsRegularRows, TableRows } from './table-rows.ts'
+import { walkRows, type RowVisitor } from './walk-rows.ts'
 
 export interface CheckedCsv {
   readonly rows: number
@@ -34,18 +38,15 @@ export interface CheckedCsv {
   readonly plainCopy: AsyncIterable<Buffer> | null
 }
 
-interface Table {
-  readonly file: Bytes
-  readonly options: DialectOptions
-  readonly dialect: Dialect
-  readonly layout: Layout
-  readonly surveys: readonly ColumnSurvey[]
-}
-
 const maxProblems = 20
 
-/** Throws VALIDATION_DATASET_MALFORMED. */
-export async function checkCsv(file: Bytes, rename: Rename, options: DialectOptions): Promise<CheckedCsv> {
+/** Throws VALIDATION_DATASET_MALFORMED. A null `Scanner` turns the fast path off, which changes nothing but the time. */
+export async function checkCsv(
+  file: Bytes,
+  rename: Rename,
+  options: DialectOptions,
+  Scanner: typeof RowScanner | null = RowScanner,
+): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
   const layout = await findLayout(textPieces(file.chunks()), dialect, options)
   const { notation } = layout
@@ -53,7 +54,10 @@ export async function checkCsv(file: Bytes, rename: Rename, options: DialectOpti
   const surveys = applyRename(layout.names, rename).map(
     (name) => new ColumnSurvey(name, notation, declared.get(name)),
   )
-  const table = { file, options, dialect, layout, surveys }
+  const types = surveys.map((survey) => survey.declared)
+  const scanner =
+    Scanner !== null && keepsRegularRows(layout, options) ? new Scanner(dialect, notation, types) : null
+  const table = { file, options, dialect, layout, surveys, scanner }
   const seen = await surveyRows(table, headerProblems(table, rename))
   const isPlain =
     seen.isPlain &&
@@ -73,7 +77,7 @@ export async function checkCsv(file: Bytes, rename: Rename, options: DialectOpti
       ...rowDoubts(table, seen),
       ...columnDoubts(surveys, notation, { isDecimalGiven, delimiter: dialect.delimiter }),
     ],
-    plainCopy: isPlain ? null : writeRecords(plainRecords(table), dialect.delimiter),
+    plainCopy: isPlain ? null : writePlainCopy(table),
   }
 }
 
@@ -89,23 +93,42 @@ function headerProblems({ layout, options }: Table, rename: Rename): LineProblem
   ]
 }
 
-async function surveyRows({ file, dialect, layout, options, surveys }: Table, problems: LineProblem[]) {
+async function surveyRows(
+  { file, dialect, layout, options, surveys, scanner }: Table,
+  problems: LineProblem[],
+) {
   const picked = new TableRows(dialect, layout, options)
+  const scanned = scanner && new ScannedSurvey(scanner, surveys)
   let rows = 0
-  let last: CsvRecord | null = null
+  let last: CsvRecord['cells'] = []
+  const countRow = (): void => {
+    rows++
+    if (problems.length >= maxProblems) throw datasetMalformed(problems.slice(0, maxProblems))
+  }
+  const visitor: RowVisitor = {
+    onRecord(record) {
+      const row = picked.next(record)
+      if (row === null) return
+      if ('cells' in row) {
+        surveyRow(row, surveys, problems)
+        last = row.cells
+      } else problems.push(row)
+      countRow()
+    },
+    onScanned(line) {
+      scanned?.addRow(line, problems)
+      countRow()
+    },
+    afterScanned() {
+      last = scanner?.readCells() ?? last
+    },
+  }
   try {
-    for await (const records of readRecords(file.chunks(), dialect)) {
-      for (const record of records) {
-        const row = picked.next(record)
-        if (row === null) continue
-        rows++
-        if ('cells' in row) {
-          surveyRow(row, surveys, problems)
-          last = row
-        } else problems.push(row)
-        if (problems.length >= maxProblems) throw datasetMalformed(problems.slice(0, maxProblems))
-      }
-    }
+    for await (const _ of walkRows(
+      file.chunks(),
+      { dialect, lastHeaderLine: layout.lastHeaderLine, scanner },
+      visitor,
+    ));
   } catch (error) {
     if (!(error instanceof CsvFault)) throw error
     const column = layout.names[layout.positions.indexOf(error.position)]
@@ -123,14 +146,14 @@ function surveyRow(
   for (let index = 0; index < surveys.length; index++) {
     const survey = surveys[index]
     const cell = cells[index] ?? ''
-    if (survey?.add(cell, quoted[index] === true, line) === false)
+    if (survey?.add(cell, quoted[index] === true, line) === null)
       problems.push(misfit(survey.column, cell, line))
   }
 }
 
 function rowDoubts(
   { layout, options, surveys }: Table,
-  { last, emptyRows }: { readonly last: CsvRecord | null; readonly emptyRows: number },
+  { last, emptyRows }: { readonly last: CsvRecord['cells']; readonly emptyRows: number },
 ): ReadingDoubt[] {
   const doubts: ReadingDoubt[] = []
   const typedNames = surveys.flatMap((survey, index) =>
@@ -163,7 +186,7 @@ function rowDoubts(
         trim: 'true',
       }),
     )
-  const label = last?.cells.find((cell) => !isBlank(cell))?.trim() ?? ''
+  const label = last.find((cell) => !isBlank(cell))?.trim() ?? ''
   if (
     options.skip_footer === undefined &&
     /^(?:(?:grand )?totals?|sum|summe|gesamt|合计|总计):?$/i.test(label)
@@ -174,30 +197,4 @@ function rowDoubts(
       }),
     )
   return doubts
-}
-
-async function* plainRecords({
-  file,
-  dialect,
-  layout,
-  options,
-  surveys,
-}: Table): AsyncGenerator<CsvRecord[]> {
-  yield [{ cells: layout.names, quoted: [], line: layout.headerLine }]
-  const picked = new TableRows(dialect, layout, options)
-  const isText = surveys.map(({ type }) => type === 'string')
-  const plain = ({ cells, quoted, line }: CsvRecord): CsvRecord => ({
-    cells: surveys.map((survey, at) =>
-      isText[at] === true ? (cells[at] ?? '') : survey.plain(cells[at] ?? ''),
-    ),
-    quoted: surveys.map(
-      (survey, at) => isText[at] === true && (quoted[at] === true || survey.keepsToken(cells[at] ?? '')),
-    ),
-    line,
-  })
-  for await (const records of readRecords(file.chunks(), dialect))
-    yield records.flatMap((record) => {
-      const row = picked.next(record)
-      return row !== null && 'cells' in row ? plain(row) : []
-    })
 }

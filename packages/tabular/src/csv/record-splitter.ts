@@ -53,6 +53,20 @@ export class RecordSplitter {
     this.#record = { cells: [], quoted: [], line: this.#line }
   }
 
+  get line(): number {
+    return this.#line
+  }
+
+  get isOutsideQuotes(): boolean {
+    return this.#state !== 'quoted'
+  }
+
+  /** Continues at this line after whole records were read elsewhere. The last text must have ended a record with LF. */
+  skipTo(line: number): void {
+    this.#line = line
+    this.#record.line = line
+  }
+
   /** Throws CsvFault. */
   write(text: string): void {
     const delimiter = this.#dialect.delimiter.charCodeAt(0)

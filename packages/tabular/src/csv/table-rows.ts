@@ -5,6 +5,10 @@ import { raggedRow } from './csv-problems.ts'
 import { isBlank, type Layout } from './find-layout.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'
 
+/** True if a record with one cell for each column is a row as it stands, unless it is blank or has a bare quote. */
+export const keepsRegularRows = ({ width, names }: Layout, options: ReadingOptions): boolean =>
+  width === names.length && (options.skip_footer ?? 0) === 0 && options.trim !== true
+
 /** Picks the rows of the table out of the records of a file: without header, footer, empty rows and margins. */
 export class TableRows {
   emptyRows = 0
@@ -24,11 +28,9 @@ export class TableRows {
     this.#options = options
     this.#positions = new Set(layout.positions)
     this.isPlain =
-      layout.width === layout.names.length &&
+      keepsRegularRows(layout, options) &&
       layout.renamed.length === 0 &&
-      layout.lastHeaderLine === layout.headerLine &&
-      (options.skip_footer ?? 0) === 0 &&
-      options.trim !== true
+      layout.lastHeaderLine === layout.headerLine
   }
 
   /** Takes each record in order. Gives the next row, what is wrong with it, or null when there is none yet. */

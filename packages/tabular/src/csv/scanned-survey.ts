@@ -1,0 +1,76 @@
+/**
+ * Surveys scanned rows. `ColumnSurvey` decides about every cell that could tell it something new. A cell with the same
+ * bytes as an earlier one, or with a shape that needs no more examples, only raises the counter that the earlier one raised.
+ */
+import { shapeCount, shapes } from '../cells/cell-shape.ts'
+import { needsExamples, type ColumnSurvey, type Counter } from '../cells/column-survey.ts'
+import type { LineProblem } from '../problems/line-problem.ts'
+import { misfit } from './csv-problems.ts'
+import type { RowScanner } from './row-scanner.ts'
+
+const slotBits = 14
+const longestValue = 32
+
+export class ScannedSurvey {
+  readonly #scanner: RowScanner
+  readonly #surveys: readonly ColumnSurvey[]
+  readonly #byShape: (Counter | null)[]
+  /** A cache of recent cells of all columns, in which a cell replaces the one with the same hash. */
+  readonly #byValue = new Array<Counter | null>(2 ** slotBits).fill(null)
+  /** For each slot: the column, quotes and length of its cell, and the bytes. */
+  readonly #keys = new Int32Array(2 ** slotBits)
+  readonly #values = new Uint8Array(longestValue * 2 ** slotBits)
+
+  constructor(scanner: RowScanner, surveys: readonly ColumnSurvey[]) {
+    this.#scanner = scanner
+    this.#surveys = surveys
+    this.#byShape = new Array<Counter | null>(surveys.length * shapeCount).fill(null)
+  }
+
+  /** Adds the row that the scanner holds. */
+  addRow(line: number, problems: LineProblem[]): void {
+    const found = this.#scanner.shapes
+    for (let column = 0; column < found.length; column++) {
+      const shape = found[column] ?? shapes.unknown
+      const known = this.#byShape[column * shapeCount + shape]
+      if (known) known.count++
+      else {
+        const counter = this.#addValue(column, line, problems)
+        if (shape !== shapes.unknown && counter !== null && !needsExamples(counter))
+          this.#byShape[column * shapeCount + shape] = counter
+      }
+    }
+  }
+
+  #addValue(column: number, line: number, problems: LineProblem[]): Counter | null {
+    const { bytes, starts, ends, quoted } = this.#scanner
+    const start = starts[column] ?? 0
+    const length = (ends[column] ?? 0) - start
+    if (length > longestValue) return this.#addCell(column, line, problems)
+    const key = (column << 8) | ((quoted[column] ?? 0) << 7) | length
+    let hash = Math.imul(key, 0x9e3779b1)
+    for (let at = 0; at < length; at++) hash = Math.imul(hash ^ (bytes[start + at] ?? 0), 0x9e3779b1)
+    const slot = hash >>> (32 - slotBits)
+    const values = this.#values
+    const known = this.#keys[slot] === key ? this.#byValue[slot] : null
+    if (known) {
+      let same = 0
+      while (same < length && values[slot * longestValue + same] === bytes[start + same]) same++
+      if (same === length) {
+        known.count++
+        return known
+      }
+    }
+    for (let at = 0; at < length; at++) values[slot * longestValue + at] = bytes[start + at] ?? 0
+    this.#keys[slot] = key
+    return (this.#byValue[slot] = this.#addCell(column, line, problems))
+  }
+
+  #addCell(column: number, line: number, problems: LineProblem[]): Counter | null {
+    const survey = this.#surveys[column]
+    const cell = this.#scanner.readCell(column)
+    const counter = survey?.add(cell, this.#scanner.quoted[column] === 1, line)
+    if (survey !== undefined && counter === null) problems.push(misfit(survey.column, cell, line))
+    return counter ?? null
+  }
+}
