@@ -1,13 +1,19 @@
 import { randomUUID } from 'node:crypto'
-import { constants } from 'node:fs'
+import { appendFile, constants, mkdir } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, resolve, sep } from 'node:path'
+import { promisify } from 'node:util'
 import { missingObject, requireKey } from './artifact-store.ts'
 import type { ArtifactStore, ByteRange, Draft, ListedEntry, ObjectHead } from './artifact-store.ts'
 
 const chunkBytes = 256 * 1024
 const pageEntries = 256
 const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY, COPYFILE_EXCL } = constants
+// Every attempt waits for its log, and these take half the processor time of their twins in `fs/promises`.
+const appendText = promisify(appendFile)
+const makeFolders = promisify(mkdir)
+// Node.js documents numeric flags for the callback API too, but its types list only strings there.
+const appendFlags = (O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW) as unknown as string
 
 /**
  * The artifact store in a directory. Operators can put symbolic links there. Reads and writes follow a link only to a place
@@ -99,7 +105,14 @@ export class DiskStore implements ArtifactStore {
     const path = this.#pathOf(key)
     if (this.#appendFolder !== dirname(path)) await this.#makeFolder(dirname(path))
     this.#appendFolder = dirname(path)
-    await fs.appendFile(path, text, { flag: O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW })
+    await appendText(path, text, { flag: appendFlags })
+  }
+
+  /** Resolves with whether the root was missing, in which case the store is empty. */
+  async createRoot(): Promise<boolean> {
+    const created = await makeFolders(this.#root, { recursive: true })
+    this.#appendFolder = this.#root
+    return created !== undefined
   }
 
   async copy(from: string, to: string): Promise<boolean> {

@@ -86,7 +86,9 @@ function createFileWriter(
 
 /** An unfinished log that was copied from an object store goes on in segments: a longer first file would hide them. */
 async function chooseAppend(store: DiskStore, key: string): Promise<(text: string) => Promise<void>> {
-  if ((await store.head(segmentFolder(key)))?.isFolder !== true) return (text) => store.append(key, text)
+  const isEmpty = await store.createRoot()
+  if (isEmpty || (await store.head(segmentFolder(key)))?.isFolder !== true)
+    return (text) => store.append(key, text)
   const appender = new SegmentAppender({ store, key })
   return (text) => appender.append(Buffer.from(text))
 }
