@@ -60,6 +60,20 @@ test('time and memory limits are passed to the process', async () => {
   expect(outcome).toMatchObject({ result: { metrics: { soft: 30, memory: 1_000 } } })
 })
 
+test('an attempt is told how many cores the running ones occupy', async () => {
+  const executor = await aStartedExecutor({ poolSize: 3 })
+  const echo = () => run(executor, anAttempt({ do: 'echo' }))
+  const sleepers = [{}, { grant: { milliCpu: 2_500, gpus: [] } }].map((overrides) => {
+    const [attempt, listener] = [anAttempt({ do: 'sleep', seconds: 60 }, overrides), aListener()]
+    return { attempt, listener, outcome: run(executor, attempt, listener) }
+  })
+  await Promise.all(sleepers.map(({ listener }) => listener.firstLine))
+  expect(await echo()).toMatchObject({ result: { metrics: { taken: 4 } } })
+  for (const { attempt } of sleepers) executor.cancel(attempt.attemptId, 'enough')
+  await Promise.all(sleepers.map(({ outcome }) => outcome))
+  expect(await echo()).toMatchObject({ result: { metrics: { taken: 0 } } })
+})
+
 test('200 attempts go through a pool of two processes', async () => {
   const executor = await aStartedExecutor()
   // One that is slow to start might find nothing left to do.

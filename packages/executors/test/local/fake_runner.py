@@ -13,7 +13,10 @@ import subprocess
 import sys
 import time
 
-path, token = sys.argv[sys.argv.index("--socket") + 1], os.environ["CELERIAC_RUNNER_TOKEN"]
+path, token = (
+    sys.argv[sys.argv.index("--socket") + 1],
+    os.environ["CELERIAC_RUNNER_TOKEN"],
+)
 
 
 def pack(kind, **fields):
@@ -70,7 +73,9 @@ def child(child_id):
             os._exit(0)
         delivery = frame["delivery_id"]
         if frame["type"] in ("predict", "load", "unload"):
-            answer = {"predict": predict, "load": load, "unload": unload}[frame["type"]](frame)
+            answer = {"predict": predict, "load": load, "unload": unload}[
+                frame["type"]
+            ](frame)
             control.sendall(pack("result", delivery_id=delivery, **answer))
             continue
 
@@ -105,7 +110,14 @@ def child(child_id):
 
 
 def failure(code, message, **more):
-    error = {"code": code, "exc_type": "Fault", "exc_message": [message], "message": message, "traceback": "Traceback", **more}
+    error = {
+        "code": code,
+        "exc_type": "Fault",
+        "exc_message": [message],
+        "message": message,
+        "traceback": "Traceback",
+        **more,
+    }
     return {"status": "FAILURE", "error": error}
 
 
@@ -125,7 +137,10 @@ def load(frame):
     loaded.append(uri)
     _, _, size = uri.rpartition("bytes=")
     sizes = [1, 2, 3] if frame["warm_up"] else []
-    result = {"bytes": int(size) if size.isdigit() else 1, "timings": [[n, 0.0001 + n * 0.00001] for n in sizes]}
+    result = {
+        "bytes": int(size) if size.isdigit() else 1,
+        "timings": [[n, 0.0001 + n * 0.00001] for n in sizes],
+    }
     return {"status": "SUCCESS", "result": result}
 
 
@@ -156,7 +171,10 @@ def predict(frame):
             except FileExistsError:
                 pass
     answer = {"pid": os.getpid(), "batch": len(rows), "loaded": loaded}
-    return {"status": "SUCCESS", "result": {"predictions": [{"predict_result": x, **answer} for x, _ in rows]}}
+    return {
+        "status": "SUCCESS",
+        "result": {"predictions": [{"predict_result": x, **answer} for x, _ in rows]},
+    }
 
 
 def act(control, delivery, frame):
@@ -172,7 +190,15 @@ def act(control, delivery, frame):
         os.write(1, bytes.fromhex(params["hex"]))
     elif do == "progress":
         for current in range(1, 4):
-            control.sendall(pack("progress", delivery_id=delivery, current=current, total=3, message=f"step {current}"))
+            control.sendall(
+                pack(
+                    "progress",
+                    delivery_id=delivery,
+                    current=current,
+                    total=3,
+                    message=f"step {current}",
+                )
+            )
     elif do == "raise":
         raise ValueError(params["message"])
     elif do == "memory":
@@ -196,13 +222,17 @@ def act(control, delivery, frame):
         control.sendall(bytes.fromhex(params["hex"]))
         time.sleep(60)
     elif do == "stale":
-        control.sendall(pack("progress", delivery_id="another", current=1, total=1, message=""))
+        control.sendall(
+            pack("progress", delivery_id="another", current=1, total=1, message="")
+        )
         time.sleep(60)
     elif do == "malformed":
         return {"outputs": {"zero": 1}}
     elif do == "close-stdout":
         os.close(1)
-    elif do == "spawn":  # a process of the operator that outlives it, in its process group
+    elif (
+        do == "spawn"
+    ):  # a process of the operator that outlives it, in its process group
         process = subprocess.Popen(["sleep", "60"])
         metrics["spawned"] = process.pid
         if params.get("die"):
@@ -211,6 +241,7 @@ def act(control, delivery, frame):
     elif do == "echo":
         metrics["soft"] = frame["soft_time_limit_s"] or 0
         metrics["memory"] = frame["memory_limit_bytes"] or 0
+        metrics["taken"] = frame["taken_cores"]
     return {"outputs": {}, "metrics": metrics, "compat": []}
 
 
@@ -231,7 +262,10 @@ def main():
                     os.kill(pid, signal.SIGKILL)
                 return
             buffer += chunk
-            while len(buffer) >= 4 and len(buffer) >= 4 + struct.unpack(">I", buffer[:4])[0]:
+            while (
+                len(buffer) >= 4
+                and len(buffer) >= 4 + struct.unpack(">I", buffer[:4])[0]
+            ):
                 end = 4 + struct.unpack(">I", buffer[:4])[0]
                 frame, buffer = json.loads(buffer[4:end]), buffer[end:]
                 pid = os.fork()
@@ -249,7 +283,15 @@ def main():
             code = os.waitstatus_to_exitcode(status)
             name = signal.Signals(-code).name if code < 0 else None
             exit_code = code if code >= 0 else None
-            control.sendall(pack("exited", child_id=children.pop(pid), pid=pid, exit_code=exit_code, signal=name))
+            control.sendall(
+                pack(
+                    "exited",
+                    child_id=children.pop(pid),
+                    pid=pid,
+                    exit_code=exit_code,
+                    signal=name,
+                )
+            )
 
 
 main()
