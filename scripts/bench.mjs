@@ -21,6 +21,7 @@ const programs = [
   'responsiveness',
   'console',
   'training',
+  'start',
   'steps',
   'workflows',
   'sql',
@@ -38,7 +39,7 @@ ensurePackages()
 build()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
-const isEmbedded = ['console', 'training', 'steps'].includes(name)
+const isEmbedded = ['console', 'training', 'start', 'steps'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
