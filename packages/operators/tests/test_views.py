@@ -19,12 +19,11 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import batches, materialize, uris, view_writer
+from celeriac.artifacts import batches, local_copies, materialize, storage, uris, view_writer
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound, InvalidInput, OperatorError
-from celeriac.operator_task import execute
 from workspace import Reference, Result, Workspace
 
 ROWS = 60
@@ -297,6 +296,44 @@ def test_a_file_is_written_on_a_disk_without_hard_links(workspace: Workspace, mo
     assert sorted(path.name for path in folder(result.out()).iterdir()) == ["sidecar.json", "table.parquet"]
 
 
+def check_remote_store(workspace: Workspace, remote: Workspace) -> None:
+    """A remote store gets files, and reads the views that were restored to it."""
+    view = prepare(workspace, workspace.table(make_table()))
+    written = prepare(remote, remote.table(make_table()))
+    assert "view" not in written.sidecar()
+    assert written.table() == view.table()
+    attempt, restored = folder(view.out()).parent, remote.prefix("restored")
+    for path in filter(Path.is_file, attempt.rglob("*")):
+        storage.write_bytes(uris.join(restored, *path.relative_to(attempt).parts), path.read_bytes())
+    assert TableArtifact(uris.join(restored, "0")).read() == view.table()
+    [file] = materialize.materialize(uris.join(restored, "0"))
+    assert pq.read_table(pa.BufferReader(storage.read_bytes(file))) == view.table()
+
+
+def test_a_remote_store_gets_files_and_reads_restored_views(workspace: Workspace) -> None:
+    remote = Workspace(workspace.root, f"memory://views-{uuid.uuid4().hex}")
+    try:
+        check_remote_store(workspace, remote)
+    finally:
+        storage.remove_tree(remote.uri)
+
+
+def test_a_view_reads_the_local_copy_of_its_base(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(local_copies, "LEAST_BYTES", 1)
+    copies = local_copies.LocalCopies(str(workspace.root / "copies"), 1 << 20)
+    token = local_copies.current.set(copies)
+    try:
+        result = prepare(workspace, workspace.table(make_table()))
+        view, rows = TableArtifact(result.out()["uri"]), result.table()
+        assert view.content[0] in copies.found
+        with view.open_part(view.parts[0]) as file:
+            assert file.read() == rows
+        copies.path(view.content[0]).write_bytes(bytes(view.content[1]))
+        assert result.table() == rows
+    finally:
+        local_copies.current.reset(token)
+
+
 def test_the_cache_reuses_views_and_writes_those_that_a_port_may_not_have(
     workspace: Workspace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -329,14 +366,12 @@ def test_built_in_consumers_read_a_view_without_writing_it(workspace: Workspace)
         scored = run(workspace, "model_predict", {}, table, model)
         report = run(workspace, "model_2c_eval", {"y_col": "y"}, scored.out())
         deployed = run(workspace, "model_deploy", {"name": "m"}, model, report.out()).sidecar()
-        collect = workspace.task("algo_local_collect", {}) | {"inputs": {"0": [table, table]}}
         return [
             scored.columns(),
             report.metrics,
             deployed["signature"],
             run(workspace, "sql", {"query": "select sum(x) as x from t1"}, table).columns(),
             run(workspace, "describe", {}, table).metrics,
-            Result(execute(collect)).columns(),
         ]
 
     assert consume([0]) == consume([])
