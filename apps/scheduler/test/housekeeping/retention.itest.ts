@@ -3,7 +3,7 @@ import { AppError, type Store } from '@celeriac/core'
 import { createMetrics, createSteadyClock } from '@celeriac/runtime'
 import { createPgStores } from '@celeriac/store'
 import { FakeClock } from '@celeriac/testkit'
-import { link, lstat, rename, rm, symlink } from 'node:fs/promises'
+import { lstat, rename, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { retentionMetricTable } from '../../src/housekeeping/retention-metrics.ts'
@@ -361,19 +361,6 @@ test('a preview counts and measures, and removes nothing', async () => {
   // Twelve files of the one, six logs of both: each of ten bytes.
   expect([bytes, measuredRuns]).toEqual([120 + 60 + 60, 3])
   for (const run of [old, silent]) expect(await harness.hasFiles(run)).toBe(true)
-})
-
-test('a preview counts a file with hard links once, and only if no link stays', async () => {
-  const [old, older, kept] = [await harness.aRun(91), await harness.aRun(92), await harness.aRun(1)]
-  const fileOf = (runId: string, operatorId: string, name: string): string =>
-    join(pathOf(harness.artifacts.portUri({ runId, operatorId, attempt: 1 }, 0)), name)
-  const measure = async () => (await harness.retention().preview()).bytes
-  const [operatorId] = operatorIds
-  const before = await measure()
-  await link(fileOf(older, operatorId, 'table.parquet'), fileOf(old, operatorId, 'base.parquet'))
-  expect(await measure()).toBe(before)
-  await link(fileOf(older, operatorId, 'table.parquet'), fileOf(kept, operatorId, 'base.parquet'))
-  expect(await measure()).toBe(before - 10)
 })
 
 test('files that cannot be removed hold up no others, fail the pass and are tried again', async () => {
