@@ -115,7 +115,7 @@ class ColumnarCopy:
             entry = self._load_entry(self._name)
             if entry is not None:
                 with self._store.open_read(f"{self._prefix}/{self._name}.parquet") as file:
-                    found = hashlib.file_digest(file, "sha256").hexdigest()  # type: ignore[arg-type]
+                    found = hashlib.file_digest(file, "sha256").hexdigest()  # type: ignore[call-overload]
                 if f"sha256:{found}" == entry["sidecar"]["data_hash"]:
                     return entry
             print("the columnar copy of the data set is damaged, so the file is read again")

@@ -24,14 +24,14 @@ def open_writer(file: HashedFile, schema: pa.Schema, first_rows: pa.Table) -> pq
     """A writer whose encodings suit the first rows.
 
     A dictionary of values that hardly repeat takes five times as long as the rest of writing, in every row group again.
-    Such floats are measurements, which do not compress either.
+    Such numbers are not compressed either: it saves little, and every reader would take five times as long.
     """
     varied = {field.name for field, column in zip(schema, first_rows.columns, strict=True) if _is_varied(column)}
     options: dict[str, Any] = {}
     if varied:
-        measured = {field.name for field in schema if field.name in varied and pa.types.is_floating(field.type)}
+        raw = {field.name for field in schema if field.name in varied and not pa.types.is_string(field.type)}
         options["use_dictionary"] = [name for name in schema.names if name not in varied]
-        options["compression"] = {name: "none" if name in measured else "snappy" for name in schema.names}
+        options["compression"] = {name: "none" if name in raw else "snappy" for name in schema.names}
     return pq.ParquetWriter(file, schema, **options)
 
 

@@ -20,7 +20,7 @@ CSV_FILE = "table.csv"
 class TableWriter:
     """Writes parts of one schema into the directory `place`. Parts of any size are gathered into row groups."""
 
-    def __init__(self, place: str, schema: pa.Schema, *, with_csv: bool = False, sample: object = None) -> None:
+    def __init__(self, place: str, schema: pa.Schema, *, with_csv: bool = False) -> None:
         self._place, self._schema = place, schema
         self._file = storage.open_hashed(uris.join(place, TABLE_FILE))
         self._parquet: pq.ParquetWriter | None = None
