@@ -15,3 +15,25 @@ test('an output is downloaded for a spreadsheet too', async () => {
   expect(await stub.run(...command)).toMatchObject({ code: 0 })
   expect(stub.asked.at(-1)?.url).toMatch(/read\/outputs\/0\/download\?format=spreadsheet$/)
 })
+
+test('an output names the statistics that are estimated', async () => {
+  const { id } = aRun()
+  const columns = [
+    { name: 'a' },
+    { name: 'b', approximate: ['distinct', 'top'] },
+    { name: 'c', approximate: ['distinct'] },
+  ]
+  const output = {
+    run_id: id,
+    operator_id: 'read',
+    port: 0,
+    attempt: 1,
+    type: 'Table',
+    uri: 'file:///t',
+    rows: 5,
+  }
+  const stub = await stubServer(() => ({ body: { ...output, sidecar: { columns }, preview: null } }))
+  onTestFinished(() => stub.close())
+  const { out } = await stub.run('outputs', 'show', id, 'read')
+  expect(out).toContain('statistics estimated from a sample (see --json): distinct, top')
+})

@@ -32,6 +32,9 @@ export const sidecarFile = 'sidecar.json'
 /** Name of the private folder of an upload below `datasets`, before the upload's id. */
 export const incomingPrefix = '.incoming-'
 
+/** Whether a key below the root is in the columnar copies of a data set. A read step makes them again when they are gone. */
+export const isColumnarCopy = (key: string): boolean => /^datasets\/[^/]+\/columnar(?:\/|$)/.test(key)
+
 export interface AttemptEntry {
   readonly attempt: number
   readonly kind: 'outputs' | 'staging' | 'job' | 'log'

@@ -13,6 +13,7 @@ export {
   type AttemptKey,
   commitMarker,
   incomingPrefix,
+  isColumnarCopy,
   parseAttemptEntry,
   sidecarFile,
   fileUrlOf,

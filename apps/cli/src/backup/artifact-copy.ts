@@ -4,6 +4,7 @@ import {
   ensureStoreId,
   fileUrlOf,
   incomingPrefix,
+  isColumnarCopy,
   isObjectStore,
   openStore,
   parseAttemptEntry,
@@ -37,7 +38,7 @@ export async function copyArtifacts(
     const kind = parseAttemptEntry(name)?.kind
     if (kind === 'staging' || path === 'lost+found' || path.startsWith(`datasets/${incomingPrefix}`))
       return false
-    if (kind !== 'outputs') return true
+    if (kind !== 'outputs') return !isColumnarCopy(path)
     const marker = await unlessGone(stat(join(source, path, commitMarker)))
     return marker === null || marker.mtimeMs <= beganAt
   }

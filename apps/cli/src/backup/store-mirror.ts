@@ -2,6 +2,7 @@
 import {
   commitMarker,
   incomingPrefix,
+  isColumnarCopy,
   openStore,
   parseAttemptEntry,
   type ArtifactStore,
@@ -60,7 +61,8 @@ export class StoreMirror {
     const isUnfinished = (key: string): boolean =>
       key.startsWith(incomingPrefix) || /^\w+\.removing\//.test(key)
     await forEach(stores.from.listObjects(''), objectsAtOnce * runsAtOnce, async (object) => {
-      if (!isUnfinished(object.key)) await this.#update(stores, folder, object, existing.get(object.key))
+      if (isUnfinished(object.key) || isColumnarCopy(`${folder}/${object.key}`)) return
+      await this.#update(stores, folder, object, existing.get(object.key))
     })
   }
 

@@ -108,11 +108,20 @@ const listTable = (outputs: readonly WrittenOutput[], io: Io): string =>
     io,
   )
 
-function outputText({ type, rows, uri, preview, is_view: isView }: OutputView, io: Io): string {
+function outputText({ type, rows, uri, preview, sidecar, is_view: isView }: OutputView, io: Io): string {
   const size = rows === null ? '' : `, ${rows} rows`
-  const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}`
+  const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}${estimatesLine(sidecar)}`
   if (preview === null || preview.rows.length === 0) return headline
   return `${headline}\n\n${rowTable(preview, io)}`
+}
+
+/** Names the statistics in `--json` that are not exact. */
+function estimatesLine({ columns }: OutputView['sidecar']): string {
+  const described = Array.isArray(columns) ? (columns as readonly { approximate?: string[] }[]) : []
+  const figures = new Set(described.flatMap(({ approximate = [] }) => approximate))
+  return figures.size === 0
+    ? ''
+    : `\nstatistics estimated from a sample (see --json): ${[...figures].join(', ')}`
 }
 
 const rowTable = ({ columns, rows }: NonNullable<OutputView['preview']>, io: Io): string =>

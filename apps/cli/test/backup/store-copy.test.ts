@@ -53,6 +53,7 @@ test('both layouts are copied, without unfinished uploads and outputs', async ()
   const unfinished = [
     'datasets/.incoming-1/data',
     'datasets/a.removing/1',
+    'datasets/a/columnar/0f.parquet',
     '.probe/1',
     'runs/r/a/1.staging-ff/0/table',
     `runs/r/a/2/${token}/0/table`,

@@ -352,7 +352,7 @@ export const outputSchema = named(
         'True for a table that is stored as a view. A worker writes its file when rows or a download are first asked for.',
       ),
     sidecar: jsonObjectSchema.describe(
-      "The artifact's description: schema, statistics, metrics, charts; what it holds depends on the type.",
+      "The artifact's description: schema, statistics, metrics, charts; what it holds depends on the type. Each of a table's `columns` may have `approximate`: the names of its figures that are estimated from a sample.",
     ),
     preview: z
       .object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
