@@ -6,11 +6,18 @@ export interface Bytes {
 }
 
 const chunkBytes = 65_536
+/** Each read and write is a round trip to another thread, so the file gets many chunks at once. */
+const batchBytes = 16 * chunkBytes
 
 /** A stream that goes to a file as far as somebody reads it. So a bad upload is refused before its rest arrives. */
 export class Spool implements Bytes {
   readonly #file: IncomingFile
   readonly #source: AsyncIterator<Buffer>
+  #bytes = 0
+  #unwritten: Buffer[] = []
+  #unwrittenBytes = 0
+  /** The latest write, which runs while the reader works on. A failure is thrown by the next write or read. */
+  #writing: Promise<void> = Promise.resolve()
   #fault: { readonly error: unknown } | null = null
 
   constructor(file: IncomingFile, source: AsyncIterable<Buffer>) {
@@ -19,15 +26,19 @@ export class Spool implements Bytes {
   }
 
   get bytes(): number {
-    return this.#file.bytes
+    return this.#bytes
   }
 
   async *chunks(): AsyncGenerator<Buffer> {
     for (let at = 0; ;) {
-      const chunk = at < this.bytes ? await this.#file.read(at, chunkBytes) : await this.#pull()
-      if (chunk === null) return
-      at += chunk.length
-      yield chunk
+      const isStored = at < this.#bytes
+      const batch = isStored ? await this.#read(at) : await this.#pull()
+      if (batch === null) return
+      at += batch.length
+      if (!isStored) yield batch
+      else
+        for (let from = 0; from < batch.length; from += chunkBytes)
+          yield batch.subarray(from, from + chunkBytes)
     }
   }
 
@@ -39,7 +50,27 @@ export class Spool implements Bytes {
   async discard(): Promise<void> {
     // This is not awaited, because the source may be waiting for a sender that stalls.
     void this.#source.return?.().catch(() => undefined)
+    await this.#writing.catch(() => undefined)
     await this.#file.discard()
+  }
+
+  async #read(at: number): Promise<Buffer> {
+    await this.#flush()
+    return this.#file.read(at, Math.min(batchBytes, this.#bytes - at))
+  }
+
+  /** Waits for the previous write only. */
+  async #startWrite(): Promise<void> {
+    await this.#writing
+    if (this.#unwritten.length === 0) return
+    this.#writing = this.#file.write(Buffer.concat(this.#unwritten.splice(0)))
+    this.#writing.catch(() => undefined)
+    this.#unwrittenBytes = 0
+  }
+
+  async #flush(): Promise<void> {
+    await this.#startWrite()
+    await this.#writing
   }
 
   async #pull(): Promise<Buffer | null> {
@@ -47,8 +78,15 @@ export class Spool implements Bytes {
     if (this.#fault !== null) throw this.#fault.error
     try {
       const next = await this.#source.next()
-      if (next.done === true) return null
-      await this.#file.write(next.value)
+      if (next.done === true) {
+        await this.#flush()
+        return null
+      }
+      this.#bytes += next.value.length
+      this.#unwrittenBytes += next.value.length
+      // A sender of tiny chunks must not fill the memory with their objects.
+      if (this.#unwritten.push(next.value) >= 256 || this.#unwrittenBytes >= batchBytes)
+        await this.#startWrite()
       return next.value
     } catch (error) {
       this.#fault = { error }
