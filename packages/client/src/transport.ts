@@ -164,7 +164,13 @@ export class Transport {
       total,
       onProgress,
     )
-    return fetch(url, { ...init, body: chunks, duplex: 'half' } as unknown as RequestInit).catch(
+    // A stream cannot be sent again after a redirect. Unless redirects are ruled out, Node.js keeps all of it in memory.
+    return fetch(url, {
+      ...init,
+      body: chunks,
+      duplex: 'half',
+      redirect: 'error',
+    } as unknown as RequestInit).catch(
       // fetch wraps the failure of a body in its own error.
       (error: Error) => Promise.reject(error.cause instanceof ApiError ? error.cause : error),
     )
