@@ -56,8 +56,8 @@ export function createPredictions(parts: PredictionParts): Predictions {
   const saver = new DriftSaver({ watch: scores, store: parts.registry, clock, logger })
   const reader = new RowReader({ clock })
   const rowReader = canReadInThread ? reader : undefined
-  const deps = { rowReader, routes, signatures, client, shadow, metrics, scores, clock, random: Math.random }
-  const gateway = new PredictGateway(deps)
+  const deps = { rowReader, routes, signatures, client, shadow, metrics, clock, random: Math.random }
+  const gateway = new PredictGateway({ ...deps, scores: observeAfterAnswer(scores, logger) })
   reportScores(parts.metrics, scores)
   reportLimits(parts.metrics, gateway)
   reportWaiting(parts.metrics, { gateway, client })
@@ -78,4 +78,16 @@ export function createPredictions(parts: PredictionParts): Predictions {
       await saver.stop()
     },
   }
+}
+
+/** A caller does not wait for its rows to be counted. The next tick comes after the answer and before any other request. */
+function observeAfterAnswer(scores: ScoreWatch, logger: Logger): Pick<ScoreWatch, 'observe'> {
+  const observe: ScoreWatch['observe'] = (...served) => {
+    try {
+      scores.observe(...served)
+    } catch (err) {
+      logger.error({ err }, 'a prediction was not counted for drift')
+    }
+  }
+  return { observe: (...served) => process.nextTick(observe, ...served) }
 }
