@@ -3,7 +3,7 @@
  * progress and a table with the bars of the design on standard error.
  *
  *   --rounds 3          rounds; in each every subject has its turn, figures are medians
- *   --calls 1000        calls one after the other, after 1,000 that do not count; of Celery half of both
+ *   --calls 3000        calls one after the other, after 1,000 that do not count; of Celery half of both
  *   --warm-up 4000      calls before those, once for each model: a service in production has compiled its code. The
  *                       first 200 of them are the figure `cold`
  *   --seconds 8         of load
@@ -42,7 +42,7 @@ import { quantile } from './tasks/report.ts'
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
-    calls: { type: 'string', default: '1000' },
+    calls: { type: 'string', default: '3000' },
     'warm-up': { type: 'string', default: '4000' },
     seconds: { type: 'string', default: '8' },
     connections: { type: 'string', default: '64' },

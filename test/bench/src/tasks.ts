@@ -4,7 +4,7 @@
  *
  *   --rounds 5          rounds; in each every subject has its turn, figures are medians
  *   --tasks 30000       no-op tasks per round of the fast subjects; Celery's workers get a fifth
- *   --calls 500         round trips per round
+ *   --calls 1000        round trips per round, after four rounds that do not count; the first of those is `cold_p99`
  *   --only on_redis,…   parts (throughput, latency, on_redis, history), subjects (celeriac, celery_prefork, celery_solo,
  *                       raw, bullmq), or both
  *   --skip history,…    parts
@@ -27,7 +27,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     tasks: { type: 'string', default: '30000' },
-    calls: { type: 'string', default: '500' },
+    calls: { type: 'string', default: '1000' },
     only: { type: 'string' },
     skip: { type: 'string', default: '' },
     save: { type: 'boolean', default: false },
@@ -37,6 +37,9 @@ const { values } = parseArgs({
 const rounds = Number(values.rounds)
 const tasks = Number(values.tasks)
 const calls = Number(values.calls)
+const turnsPerRound = 4
+/** As in the predict benchmark: a service in production has compiled its code. */
+const warmUpRounds = 4
 const partNames = ['throughput', 'latency', 'on_redis', 'history'] as const
 const allSubjects = [...subjectNames, 'bullmq'] as const
 const only = values.only === undefined ? [] : namesIn(values.only, [...partNames, ...allSubjects], '--only')
@@ -141,33 +144,40 @@ async function runThroughput(): Promise<void> {
     )
 }
 
+/** The subjects take short turns in alternating order, so that a disturbance of the machine lands in every tail. */
+async function takeTurns(peers: readonly RoundTrips[]): Promise<ReadonlyMap<SubjectName, readonly number[]>> {
+  const taken = new Map<SubjectName, number[]>(peers.map(({ subject }) => [subject, []]))
+  for (let turn = 0; turn < turnsPerRound; turn++)
+    for (const peer of turn % 2 === 0 ? peers : peers.toReversed())
+      taken.get(peer.subject)?.push(...(await peer.measure(Math.ceil(calls / turnsPerRound), 20)))
+  return taken
+}
+
 async function runLatency(backend: BackendName): Promise<void> {
   const options = { amqpUrl, redisUrl, commands }
   const peers: RoundTrips[] = []
-  const seen = new Map<SubjectName, number[][]>()
+  const seen: ReadonlyMap<SubjectName, readonly number[]>[] = []
   try {
     for (const name of subjects)
       if (name !== 'raw' || backend === 'rpc') peers.push(await startRoundTrips(name, backend, options))
-    for (const peer of peers) await peer.measure(1, Math.max(50, calls))
-    for (let index = 1; index <= rounds; index++)
-      for (const peer of peers) {
-        const { subject } = peer
-        const taken = await peer.measure(calls, 20)
-        seen.set(subject, [...(seen.get(subject) ?? []), [...taken]])
-        say(`round ${index} ${subject} ${backend}: ${quantile(taken, 0.5).toFixed(2)} ms`)
-      }
+    // The first call waits for its worker's start, which must not disturb another subject's turn.
+    for (const peer of peers) await peer.measure(1, 0)
+    for (let index = 1 - warmUpRounds; index <= rounds; index++) {
+      seen.push(await takeTurns(peers))
+      say(`${backend}: ${index > 0 ? `round ${index}` : 'warm-up'}`)
+    }
   } finally {
     for (const peer of peers) await peer.stop()
   }
-  for (const [suffix, share] of [
-    ['p50', 0.5],
-    ['p99', 0.99],
-  ] as const)
-    record(
-      `${backend}_${suffix}`,
-      'ms',
-      new Map([...seen].map(([name, each]) => [name, each.map((taken) => quantile(taken, share))])),
-    )
+  for (const [suffix, share, counted] of [
+    ['p50', 0.5, seen.slice(warmUpRounds)],
+    ['p99', 0.99, seen.slice(warmUpRounds)],
+    ['cold_p99', 0.99, seen.slice(0, 1)],
+  ] as const) {
+    const figuresOf = (name: SubjectName): number[] =>
+      counted.map((taken) => quantile(taken.get(name) ?? [], share))
+    record(`${backend}_${suffix}`, 'ms', new Map(peers.map(({ subject }) => [subject, figuresOf(subject)])))
+  }
 }
 
 try {
