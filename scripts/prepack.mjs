@@ -16,4 +16,5 @@ if (isPacking) {
   execFileSync(process.execPath, [compiler, '-b', 'apps/cli'], { cwd: root, stdio: ['ignore', 2, 2] })
   execFileSync(process.execPath, [join(root, 'scripts', 'build-console.mjs')], { stdio: ['ignore', 2, 2] })
   importByPath(root)
+  execFileSync(process.execPath, [join(root, 'scripts', 'bundle-cli.mjs')], { stdio: ['ignore', 2, 2] })
 }

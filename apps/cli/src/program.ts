@@ -2,77 +2,13 @@ import { ApiError } from '@celeriac/client'
 import { Command, CommanderError } from 'commander'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
-import { algorithmCommands } from './commands/algorithms.ts'
-import { approvalCommands } from './commands/approvals.ts'
-import { attentionCommand } from './commands/attention.ts'
-import { itemsCommand } from './commands/items.ts'
-import { auditCommand, userCommands } from './commands/users.ts'
+import { clientCommands, findClientCommands } from './client-commands.ts'
 import { addCommandHelp } from './command-help.ts'
-import { batchPredictCommand } from './commands/batch-predict.ts'
-import { completionCommand } from './commands/completion.ts'
-import { consoleCommand } from './commands/console.ts'
-import { contextCommands } from './commands/contexts.ts'
-import { dagCommands } from './commands/dags.ts'
-import { datasetCommands } from './commands/datasets.ts'
-import { experimentCommands } from './commands/experiments.ts'
-import { explainCommand } from './commands/explain.ts'
-import { connectionCommands } from './commands/connections.ts'
-import { fleetCommands } from './commands/fleet.ts'
-import { initCommand } from './commands/init.ts'
-import { loginCommands } from './commands/login.ts'
-import { logsCommand } from './commands/logs.ts'
-import { modelCommands } from './commands/models.ts'
-import { notificationCommands } from './commands/notifications.ts'
-import { outputCommands } from './commands/outputs.ts'
-import { poolCommands } from './commands/pools.ts'
-import { retentionCommand } from './commands/retention.ts'
-import { runChangeCommands } from './commands/run-changes.ts'
-import { runCommands } from './commands/runs.ts'
-import { backfillCommands } from './commands/backfill.ts'
-import { scheduleCommands } from './commands/schedules.ts'
-import { taskCommand } from './commands/task.ts'
-import { tokenCommands } from './commands/tokens.ts'
-import { trainCommand } from './commands/train.ts'
-import { validateCommand } from './commands/validate.ts'
 import { exitCodeHelp, exitCodes, type ExitReason } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { legibleIo } from './output/legible.ts'
 import { problemLines, rowProblemLines } from './output/problem-lines.ts'
 import { cliVersion } from './version.ts'
-
-const clientCommands = [
-  initCommand,
-  validateCommand,
-  runCommands,
-  runChangeCommands,
-  experimentCommands,
-  approvalCommands,
-  itemsCommand,
-  logsCommand,
-  outputCommands,
-  explainCommand,
-  dagCommands,
-  scheduleCommands,
-  backfillCommands,
-  datasetCommands,
-  algorithmCommands,
-  modelCommands,
-  trainCommand,
-  batchPredictCommand,
-  taskCommand,
-  attentionCommand,
-  fleetCommands,
-  connectionCommands,
-  poolCommands,
-  retentionCommand,
-  notificationCommands,
-  consoleCommand,
-  contextCommands,
-  loginCommands,
-  userCommands,
-  tokenCommands,
-  auditCommand,
-]
 
 export interface Interrupt {
   readonly signal: () => AbortSignal
@@ -116,19 +52,19 @@ export async function runCommandLine(
  * The commands. Those that bring more along are left out when `args` names another one; without `args` all are there.
  */
 export async function buildProgram(cli: Cli, args: readonly string[] = []): Promise<Command> {
-  const named = args.find((arg) => !arg.startsWith('-'))
-  const light = assemble(cli, clientCommands)
-  if (isThere(light, named) || args[0] === '--version' || args[0] === '-V') return light
+  const groups = findClientCommands(args)
+  if (groups !== null) return assemble(cli, await loadGroups(groups))
   const { serviceCommands } = await import('./commands/services.ts')
   const { demoCommand } = await import('./commands/demo.ts')
   const { setupCommand } = await import('./commands/setup.ts')
   const services = assemble(cli, [serviceCommands, demoCommand, setupCommand])
-  if (isThere(services, named)) return services
+  if (isThere(services, args[0])) return services
   const { computeCommands } = await import('./commands/compute.ts')
   const { taskCommands } = await import('./commands/tasks.ts')
+  const { completionCommand } = await import('./commands/completion.ts')
   return assemble(cli, [
     serviceCommands,
-    ...clientCommands,
+    ...(await loadGroups(clientCommands)),
     taskCommands,
     demoCommand,
     setupCommand,
@@ -136,6 +72,9 @@ export async function buildProgram(cli: Cli, args: readonly string[] = []): Prom
     completionCommand, // of all commands, so it is there only beside all of them
   ])
 }
+
+const loadGroups = (groups: typeof clientCommands): Promise<AddCommands[]> =>
+  Promise.all(groups.map(([, load]) => load()))
 
 const isThere = ({ commands }: Command, name: string | undefined): boolean =>
   commands.some((command) => command.name() === name)

@@ -1,10 +1,11 @@
 import { createClient, operations, type ApiRequest, type Client } from '@celeriac/client'
 import * as schemas from '@celeriac/contracts/http'
 import { CliFault } from '../cli-fault.ts'
+import { quickFetch } from './quick-fetch.ts'
 
 /** A client whose answers are checked against the schemas of this version. `toFault` converts its errors. */
 export const createCheckedClient = (server: string, token: string | null): Client =>
-  createClient({ server, token, parse: checkAnswer })
+  createClient({ server, token, fetch: quickFetch, parse: checkAnswer })
 
 function checkAnswer(answer: unknown, { operation, path }: ApiRequest): unknown {
   const [, name = 'file', more = {}] = operation === undefined ? [] : operations[operation]

@@ -1,8 +1,11 @@
 import stringWidth from 'string-width'
 import { legible, oneLine } from './legible.ts'
 
+/** ASCII and the signs that the command itself prints. */
+const narrowText = /^[ -~·▸↻…✓✗○–]*$/
+
 /** Width in terminal cells: a Chinese character takes two. */
-export const widthOf = (text: string): number => stringWidth(text)
+export const widthOf = (text: string): number => (narrowText.test(text) ? text.length : stringWidth(text))
 
 /** Text cut to a width, with an ellipsis where something is left out. Control characters are blanks in it. */
 export function fit(text: string, width: number): string {

@@ -54,7 +54,7 @@ async function findInterpreter(io: Io): Promise<string> {
   const active = venv || conda
   if (chosen) return chosen
   if (active) return path.join(active, 'bin', 'python')
-  const { pythonCommand } = await import('@celeriac/worker')
+  const { pythonCommand } = await import('@celeriac/worker/python')
   return (await pythonCommand({ python: null, algorithmsDir: null }, (line) => io.err(line))).command
 }
 

@@ -1,0 +1,32 @@
+import { findClientCommands } from '../client-commands.ts'
+
+export interface BundleChoice {
+  readonly bundle: 'client' | 'full'
+  /** Name of the code cache. It holds only the code that has run, so commands do not share one. */
+  readonly cache: string
+}
+
+/** Loaders, instrumentation and debuggers work on single modules. */
+const moduleOptions =
+  /(^|\s)(-r|-C|--(import|require|conditions|(experimental-)?loader|enable-source-maps|inspect))/
+
+/** A user's modules import `celeriac`, and must get the same classes and state as the worker that runs them. */
+const userModuleFlags = /^--(import|executor|config)(=|$)/
+const userModuleVariables = /^CELERIAC_(IMPORT|EXECUTOR_MODULES|CONFIG)(_FILE)?$/
+
+/** The bundle that can run this command line, or null if it needs the modules themselves. */
+export function chooseBundle(
+  args: readonly string[],
+  env: Readonly<Record<string, string | undefined>>,
+  nodeOptions: readonly string[],
+): BundleChoice | null {
+  if (moduleOptions.test([...nodeOptions, env['NODE_OPTIONS'] ?? ''].join(' '))) return null
+  const [command = ''] = args
+  const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')
+  if (findClientCommands(args) !== null) return { bundle: 'client', cache: isHelp ? 'help' : command }
+  const mayLoadUserModules =
+    args.some((arg) => userModuleFlags.test(arg)) ||
+    Object.keys(env).some((name) => userModuleVariables.test(name))
+  if (mayLoadUserModules) return null
+  return { bundle: 'full', cache: command === 'standalone' && !isHelp ? command : 'other' }
+}

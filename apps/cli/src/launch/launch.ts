@@ -1,0 +1,13 @@
+/**
+ * Starts the command. Node.js spends most of a start on finding and compiling hundreds of modules, so
+ * `scripts/bundle-cli.mjs` joins them into bundles. Without a current bundle, the modules run as they are.
+ */
+import type * as Program from '../run-process.ts'
+import { chooseBundle } from './choose-bundle.ts'
+import { loadBundle } from './load-bundle.ts'
+
+const args = process.argv.slice(2)
+const choice = chooseBundle(args, process.env, process.execArgv)
+const bundle = choice && loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache)
+const { runProcess } = (bundle ?? (await import('../run-process.ts'))) as typeof Program
+process.exitCode = await runProcess()

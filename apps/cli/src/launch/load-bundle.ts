@@ -1,0 +1,96 @@
+import type * as Fs from 'node:fs'
+import { createRequire } from 'node:module'
+import type * as Path from 'node:path'
+import type * as Vm from 'node:vm'
+
+// Importing a built-in module evaluates its lazy exports too, which takes longer than the rest of this file.
+const require = createRequire(import.meta.url)
+const fs = require('node:fs') as typeof Fs
+const path = require('node:path') as typeof Path
+const { Script } = require('node:vm') as typeof Vm
+
+/** `bundle.json`, as `scripts/bundle-cli.mjs` writes it. */
+interface Manifest {
+  /** The file of the code. Its name holds a hash, because V8 compares only the length of a source with its cache. */
+  readonly file: string
+  /** The bundle is stale if one of these files is newer than the manifest. An installed package has none of them. */
+  readonly inputs: readonly string[]
+}
+
+/** A service may never exit by itself, and V8 drops code that has not run for a while. */
+const saveAfterMs = 15_000
+
+/**
+ * Runs the bundle in this folder and returns its exports, or null if it is missing or stale. Compiled code is cached
+ * beside it, like Python's `__pycache__`: the folder is as trustworthy as the code, and a rebuild clears it.
+ */
+export function loadBundle(folder: string, cacheName: string): unknown {
+  const bundle = process.features.require_module ? readCurrentBundle(folder) : null
+  if (bundle === null) return null
+  const { filename, source } = bundle
+  const cacheFile = `${filename}.${cacheName}.${process.version}-${process.arch}.cache`
+  const cachedData = readCache(cacheFile, filename)
+  const script = new Script(source, { filename, cachedData })
+  if (script.cachedDataRejected !== false) {
+    const save = (exitCode = 0): void => {
+      process.off('exit', save)
+      // A command that failed has compiled too little.
+      if (exitCode === 0) writeCache(cacheFile, () => script.createCachedData())
+    }
+    process.on('exit', save)
+    setTimeout(save, saveAfterMs).unref()
+  }
+  const module = { exports: {} }
+  const run = script.runInThisContext() as (module: object, require: NodeJS.Require, folder: string) => void
+  run(module, createRequire(filename), path.dirname(filename))
+  return module.exports
+}
+
+function readCurrentBundle(folder: string): { filename: string; source: string } | null {
+  try {
+    const manifestFile = path.join(folder, 'bundle.json')
+    const builtAt = fs.statSync(manifestFile).mtimeMs
+    const { file, inputs } = JSON.parse(fs.readFileSync(manifestFile, 'utf8')) as Manifest
+    const changedAt = (input: string): number =>
+      fs.statSync(path.join(folder, input), { throwIfNoEntry: false })?.mtimeMs ?? 0
+    if (inputs.some((input) => changedAt(input) > builtAt)) return null
+    const filename = path.join(folder, file)
+    return { filename, source: fs.readFileSync(filename, 'utf8') }
+  } catch {
+    return null
+  }
+}
+
+/** A cache is executable. Accept it only if no one but this user or the owner of the code can have written it. */
+function readCache(file: string, codeFile: string): Buffer | undefined {
+  let descriptor: number | undefined
+  try {
+    descriptor = fs.openSync(file, 'r')
+    const { uid, mode } = fs.fstatSync(descriptor)
+    const hasTrustedOwner = uid === process.geteuid?.() || uid === fs.statSync(codeFile).uid
+    return hasTrustedOwner && (mode & 0o022) === 0 ? fs.readFileSync(descriptor) : undefined
+  } catch {
+    return undefined
+  } finally {
+    if (descriptor !== undefined) fs.closeSync(descriptor)
+  }
+}
+
+function writeCache(file: string, serialize: () => Buffer): void {
+  const draft = `${file}.${process.pid}`
+  try {
+    // Open first, so that a read-only installation does not pay for serializing.
+    const descriptor = fs.openSync(draft, 'wx', 0o644)
+    try {
+      fs.writeFileSync(descriptor, serialize())
+      // V8 does not verify a checksum, so the file must be whole even after a power failure.
+      fs.fsyncSync(descriptor)
+      fs.renameSync(draft, file)
+    } finally {
+      fs.closeSync(descriptor)
+      fs.rmSync(draft, { force: true })
+    }
+  } catch {
+    // The next start compiles again.
+  }
+}

@@ -1,0 +1,58 @@
+/** The built command, as `npm run build` leaves it, against its modules. */
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { beforeAll, expect, onTestFinished, test } from 'vitest'
+import { stubServer } from './cli-harness.ts'
+
+const root = join(import.meta.dirname, '../../..')
+const command = join(root, 'apps/cli/bin/celeriac.mjs')
+const node = (...args: string[]) =>
+  promisify(execFile)(process.execPath, args, { cwd: root, env: { ...process.env, NODE_OPTIONS: '' } }).then(
+    (ended) => ({ ...ended, code: 0 }),
+    ({ stdout, stderr, code }: { stdout: string; stderr: string; code: number }) => ({
+      stdout,
+      stderr,
+      code,
+    }),
+  )
+
+beforeAll(async () => expect(await node('scripts/bundle-cli.mjs')).toMatchObject({ code: 0 }))
+
+async function serveRuns(): Promise<string[]> {
+  const server = await stubServer(() => ({ body: { items: [], next_cursor: null } }))
+  onTestFinished(() => server.close())
+  return ['runs', '--server', server.url, '--token', 't']
+}
+
+/** Runs the command after a preamble, and reports the files and built-in modules that it has loaded. */
+async function observe(args: string[], preamble = '') {
+  const program = `${preamble}
+    process.argv.splice(1, 0, ${JSON.stringify(command)})
+    process.on('exit', () => console.error(JSON.stringify([...Object.keys(require.cache), ...process.moduleLoadList])))
+    const { Script } = require('node:vm')
+    const run = Script.prototype.runInThisContext
+    Script.prototype.runInThisContext = function () { console.log('from a bundle'); return run.call(this) }
+    import(require('node:url').pathToFileURL(process.argv[1]))`
+  const { stdout, stderr } = await node('--eval', program, ...args)
+  return { stdout, loaded: JSON.parse(stderr) as string[] }
+}
+
+test('listing runs starts from a bundle, and loads neither a library nor fetch', async () => {
+  const { stdout, loaded } = await observe(await serveRuns())
+  expect(stdout).toBe('from a bundle\nno runs\n')
+  expect(loaded.filter((name) => /node_modules|undici/.test(name))).toEqual([])
+})
+
+test('a dispatcher, such as that of a proxy, gets the request', async () => {
+  const preamble = `globalThis[Symbol.for('undici.globalDispatcher.1')] = { dispatch() { console.log('dispatched'); process.exit() } }`
+  expect((await observe(await serveRuns(), preamble)).stdout).toContain('dispatched')
+})
+
+test.for(['runs --stat failed', 'validate examples/demo.yaml --json', 'rnus'])(
+  'celeriac %s prints and exits as it does from its modules',
+  async (line) => {
+    const args = line.split(' ')
+    expect(await node(command, ...args)).toEqual(await node('apps/cli/dist/main.js', ...args))
+  },
+)
