@@ -11,7 +11,6 @@ import {
   type HttpServerOptions,
   type Logger,
   type MetricsRegistry,
-  newId,
   reportArtifactStore,
   reportBuild,
   reportDisk,
@@ -21,20 +20,18 @@ import {
   systemClock,
 } from '@celeriac/runtime'
 import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/tasks'
-import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
-import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
-import { operatorExecutors, type OperatorSettings } from './operator-executors.ts'
+import type { OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
 import { hasInlineTasks, noPlainTasks, plainTasksOf, type PlainTaskSettings } from './plain-tasks.ts'
+import { newNodeName, prepareWorker, type PreparedWorker } from './prepare-worker.ts'
 import { sharePause } from './shared-pause.ts'
 import { StoreGuard } from './store-guard.ts'
 import { chooseBroker, type ConfigWithOptionalBroker } from './worker-broker.ts'
 import { ownExecutorsOf } from './worker-executors.ts'
-import { placementOf } from './worker-placement.ts'
 import { queuesToServe, workerTopology } from './worker-queues.ts'
 
 /** The settings that a worker needs when it is given its broker. */
@@ -57,6 +54,8 @@ export interface WorkerParts {
   /** The address of /metrics, /healthz and /readyz. It is null for an embedded worker, which serves none. */
   readonly http: Pick<HttpServerOptions, 'host' | 'port' | 'early'> | null
   readonly version: string
+  /** The result of `prepareWorker` for the same settings, clock and metrics. @default it is prepared now */
+  readonly prepared?: PreparedWorker | undefined
   /** It is called when remote control tells the worker to end. @default the worker stops, the program goes on */
   readonly onShutdown?: () => void
 }
@@ -86,18 +85,12 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     parts.clock === undefined
       ? new ClockWatch({ clock, logger: logger.child({ component: 'clock' }), metrics })
       : null
+  // Loaded on demand, so that an embedded platform launches Python before it loads Express.
+  const { createHealthApp } = await import('./http-server.ts')
   const broker = measureBroker(parts.broker, metrics)
   reportBuild(metrics, { service: 'worker', version: parts.version })
-  const nodeName = settings.name ?? newNodeName()
-  const served = queuesToServe(settings, topology)
-  const placement = await placementOf(settings, nodeName, served.executors)
-  const operators = await operatorExecutors(served.executors, settings, {
-    topology,
-    logger,
-    clock,
-    metrics,
-    host: placement?.host,
-  })
+  const { nodeName, served, placement, operators } =
+    parts.prepared ?? (await prepareWorker(settings, { topology, logger, clock, metrics }))
   const plain = served.plain.length === 0 ? null : await plainTasksOf(settings, served.plain, logger)
   const { artifactUrl = null, dataDir = '.' } = settings
   const ownRoot = artifactRootUrl({ artifactUrl, dataDir })
@@ -190,8 +183,6 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
   logger.info({ worker: nodeName, url: server?.url, versions: pool?.versions }, 'worker is ready')
   return { nodeName, url: server?.url ?? null, stop: () => end('stop'), abort: () => end('abort') }
 }
-
-const newNodeName = (): string => `worker-${newId().slice(-8)}@${hostname()}`
 
 function hasProcess(executor: LocalExecutor): boolean {
   const { idle, busy } = executor.counts()

@@ -37,7 +37,7 @@ def directory(tmp_path: Path) -> Path:
     made = tmp_path / "data"
     for folder in ("pglite", "artifacts", "algorithms", "demo/pglite"):
         (made / folder).mkdir(parents=True)
-    for name in ("token", "token.server", "login.json", "pglite.lock", "rows.csv", "artifacts/table"):
+    for name in ("token", "token.server", "login.json", "pglite.lock", "pglite.lock.1", "rows.csv", "artifacts/table"):
         (made / name).write_text("x")
     made.chmod(0o700)
     return made

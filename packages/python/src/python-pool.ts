@@ -45,6 +45,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
   readonly #starting = new Map<string, () => void>()
   /** The children that have connected and were not idle yet, likewise. */
   readonly #unproven = new Map<PoolChild, () => void>()
+  #started: Promise<void> | null = null
   #forks = 0
   #extra = 0
   #cancelOutage: (() => void) | null = null
@@ -88,8 +89,12 @@ export class PythonPool extends ProcessPool<PoolChild> {
     return this.live.flatMap(({ memory }) => memory.leaks)
   }
 
-  /** When it rejects, no process is left behind. */
-  async start(): Promise<void> {
+  /** When it rejects, no process is left behind. All calls until `stop` share one start. */
+  start(): Promise<void> {
+    return (this.#started ??= this.#start())
+  }
+
+  async #start(): Promise<void> {
     this.isStopped = false
     try {
       await this.runner.start()
@@ -100,6 +105,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
   }
 
   override async stop(): Promise<void> {
+    this.#started = null
     this.#endOutage()
     for (const childId of this.#starting.keys()) endTimeout(this.#starting, childId)
     await super.stop()

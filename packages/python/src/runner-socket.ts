@@ -70,7 +70,15 @@ export class RunnerSocket {
       options.logger.warn({ reason }, 'a connection to the runner socket was refused')
       connection.destroy()
     }
-    const cancelTimeout = options.clock.after(helloTimeoutMs, () => refuse('no hello in time'))
+    let refusal: NodeJS.Immediate | undefined
+    // If this process was blocked, for example by a migration, the hello may be waiting to be read.
+    const cancelTimer = options.clock.after(helloTimeoutMs, () => {
+      refusal = setImmediate(refuse, 'no hello in time')
+    })
+    const cancelTimeout = (): void => {
+      cancelTimer()
+      clearImmediate(refusal)
+    }
     connection.once('close', cancelTimeout)
     const onData = (chunk: Buffer): void => {
       decoder.push(chunk)

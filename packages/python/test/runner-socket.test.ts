@@ -63,3 +63,13 @@ test('who says nothing is turned away in time', async () => {
   await once(connection, 'close')
   expect(clock.pending).toBe(0)
 })
+
+test('a hello that arrived while this process was blocked is in time', async () => {
+  const { clock, socket, handshakes, connect, hello } = await setup()
+  const connection = connect()
+  await expect.poll(() => clock.pending).toBe(1)
+  await new Promise((resolve) => setTimeout(resolve))
+  connection.write(hello(socket.token))
+  clock.advance(10_000)
+  await expect.poll(() => handshakes).toHaveLength(1)
+})

@@ -58,7 +58,8 @@ def hide(directory: Path) -> None:
 
 
 def _is_secret(entry: Path) -> bool:
-    if entry.name in SECRETS or entry.name.startswith("token."):
+    # The prefixes also cover drafts, which come and go while the database and the scheduler start.
+    if entry.name in SECRETS or entry.name.startswith(("token.", "pglite.lock.")):
         return True
     return entry.is_dir() and not entry.is_symlink() and any((entry / name).exists() for name in ("token", "pglite"))
 

@@ -169,6 +169,7 @@ class Parent:
 
 def preload() -> None:
     """Imports what operators use, and takes it out of the garbage collector's sight: pages stay shared after forks."""
+    gc.disable()  # Imports leave little garbage, and looking for it takes a sixth of their time.
     for name in PRELOADED:
         importlib.import_module(name)
     from .. import registry
@@ -176,8 +177,8 @@ def preload() -> None:
 
     registry.import_builtins()
     tracing.prepare()
-    gc.collect()
     gc.freeze()
+    gc.enable()
 
 
 def versions() -> dict[str, str]:
