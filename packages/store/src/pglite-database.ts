@@ -5,12 +5,16 @@ import { drizzle } from 'drizzle-orm/pglite'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
 import type { Database, Queryable, RunScript, Statement } from './database.ts'
+import { initializeInChild } from './initialize-pglite.ts'
 import { OwnerOnlyFs } from './owner-only-fs.ts'
 
 /** Data in the memory of this process, gone with it. */
 export const memoryDataDir = 'memory://'
 
 const vacuumEveryMs = 15_000
+
+/** Emscripten's `mmap` fills all 128 MB of buffers with zeros. System V memory is touched only when it is used. */
+const startParams = [...PGlite.defaultStartParams, '-c', 'shared_memory_type=sysv']
 
 /**
  * PostgreSQL inside this process (PGlite): one connection, so calls follow one another. A commit survives the end of the
@@ -105,9 +109,10 @@ export class PgliteDatabase implements Database {
 async function openClient(dataDir: string): Promise<PGlite> {
   if (dataDir === memoryDataDir) return PGlite.create(dataDir)
   await makeOwnDirectory(dataDir)
+  await initializeInChild(dataDir)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
   await closeToOthers(dataDir)
-  return PGlite.create({ fs: new OwnerOnlyFs(dataDir) })
+  return PGlite.create({ fs: new OwnerOnlyFs(dataDir), startParams })
 }
 
 /** A crash resets the statistics, so a table of some size with no recorded vacuum is due as well. */

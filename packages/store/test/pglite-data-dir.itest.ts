@@ -1,10 +1,11 @@
-import { chmod, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { createPgliteStore, migrate, migrationStatus } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
+import { initializeInChild } from '../src/initialize-pglite.ts'
 import { PgliteDatabase } from '../src/pglite-database.ts'
 
 let folder: string
@@ -56,6 +57,15 @@ test('the database vacuums and analyzes itself, so the space of deleted rows is 
   }
 })
 
+test('a child process creates the database, and a folder with other files is left alone', async () => {
+  await initializeInChild(folder)
+  const made = await readdir(folder)
+  expect(made).toEqual(expect.arrayContaining(['PG_VERSION', 'base', 'global']))
+  await rm(join(folder, 'PG_VERSION'))
+  await initializeInChild(folder)
+  expect(await readdir(folder)).toEqual(made.filter((name) => name !== 'PG_VERSION'))
+})
+
 test('a data directory in use is refused to a second store; a stale lock is not', async () => {
   const dataDir = join(folder, 'database')
   // A process id that lives, but with another start time: what a crash and a reboot leave behind.
@@ -87,7 +97,11 @@ test('the files of an embedded database are its owner’s alone, also those that
 
 test('an embedded database can be migrated beforehand, and tells its status', async () => {
   const dataDir = join(folder, 'database')
+  // A first start that was killed has left its draft.
+  await mkdir(join(dataDir, 'initdb-killed', 'base'), { recursive: true })
   expect(await migrate({ dataDir })).not.toEqual([])
+  expect((await readdir(dataDir)).filter((name) => name.startsWith('initdb-'))).toEqual([])
+  expect(await openToOthers(dataDir)).toEqual([])
   expect(await migrationStatus({ dataDir })).toMatchObject({ state: 'current' })
 })
 
