@@ -31,3 +31,15 @@ def test_the_large_draw_after_a_small_one_reads_nothing(source):
     draw(source, ["n", "odd"], ["odd"], 4)
     Path(uris.to_path(source.parts[0])).unlink()
     assert draw(source, ["n", "odd"], [], 11).column("n").to_pylist() == np.arange(0, 101, 10).tolist()
+
+
+@pytest.mark.parametrize("most", [0, 7, 500])
+def test_a_view_gives_the_rows_of_its_table(workspace, source, monkeypatch, most):
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    table = workspace.table({"n": list(range(101)), "text": [None, *"abcd" * 25]})
+    for name, params in [("split_data", {}), ("fill_missing", {}), ("split_data", {}), ("label_encode", {})]:
+        table = workspace.run(f"algo_local_{name}", params, table, view_ports=[0]).out()
+    view = TableArtifact(table["uri"])
+    assert view.is_view
+    chosen = np.linspace(0, view.rows - 1, min(most, view.rows)).astype(int)
+    assert SpacedRows()(view, ["text", "n"], [], most) == view.read(["text", "n"]).take(chosen)

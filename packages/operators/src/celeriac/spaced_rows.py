@@ -8,7 +8,8 @@ import numpy as np
 import pyarrow as pa
 from numpy.typing import NDArray
 
-from .artifacts.tables import TableArtifact
+from .artifacts import uris, views
+from .artifacts.tables import VIEW_FOLDER, TableArtifact
 from .drift.input_histograms import MAX_INPUTS
 from .errors import InvalidInput
 from .score_histogram import ROWS
@@ -66,6 +67,8 @@ def _spread(rows: int, most: int) -> Rows:
 
 
 def _take(source: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
+    if source.is_view:
+        return _take_from_view(source, names, rows)
     parts, start = [], 0
     for batch in source.batches(names):
         first, last = np.searchsorted(rows, [start, start + batch.num_rows])
@@ -73,3 +76,16 @@ def _take(source: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
         start += batch.num_rows
     taken = pa.concat_tables(parts).combine_chunks() if parts else source.schema.empty_table().select(names)
     return pa.table(taken.columns, names)
+
+
+def _take_from_view(source: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
+    """The steps of a view work row by row, so the rows are taken from its base and only they are transformed."""
+    view, schema = source.sidecar["view"], pa.schema(map(source.schema.field, names))
+    steps: list[views.Step] = []
+    for stored in reversed(views.read_definition(source.uri, view)):
+        if isinstance(step := views.load_step(source.uri, stored), views.Mask):
+            rows = np.flatnonzero(step.keep.to_numpy())[rows]
+        else:
+            steps.insert(0, step)
+    base = TableArtifact(uris.join(source.uri, VIEW_FOLDER), {"files": [view["base"]["file"]]})
+    return pa.concat_tables(views.evaluate(steps, lambda needed: [_take(base, needed, rows)], schema))
