@@ -2,6 +2,7 @@
  * Fast path for regular rows: finds their cells and shapes in the bytes, without making strings. It declines every record
  * that `RecordSplitter` or `TableRows` would refuse, change or leave out, and those two then read it.
  */
+import { isAscii } from 'node:buffer'
 import type { ColumnType } from '../cells/cell-form.ts'
 import {
   findFractionEnd,
@@ -18,6 +19,7 @@ import type { CsvRecord, Dialect } from './record-splitter.ts'
 
 const newline = 0x0a
 const carriageReturn = 0x0d
+const space = 0x20
 const { unknown, integer, decimal } = shapes
 
 /** The scanner takes so much at a time. It is far below `maxRecordBytes`, so no scanned row is too long. */
@@ -41,6 +43,7 @@ export class RowScanner {
   readonly #longestUnknown: Int32Array
   readonly #view = new DataView(this.bytes.buffer, this.bytes.byteOffset, this.bytes.length)
   #length = 0
+  #isAscii = true
   #latin1: string | null = null
 
   constructor(dialect: Dialect, notation: Notation, declared: readonly (ColumnType | undefined)[]) {
@@ -70,6 +73,7 @@ export class RowScanner {
   /** Takes the whole lines of a piece of valid UTF-8. */
   load(piece: Buffer): void {
     this.#length = piece.copy(this.bytes, 0, 0, piece.lastIndexOf(newline) + 1)
+    this.#isAscii = isAscii(piece)
     this.#latin1 = null
   }
 
@@ -85,6 +89,7 @@ export class RowScanner {
     if (from >= this.#length) return -1
     this.lines = 1
     let isFilled = false
+    let padded = 0
     for (let column = 0, start = from; column < width; column++) {
       let shape: number = integer
       let end = findIntegerEnd(bytes, start)
@@ -102,7 +107,9 @@ export class RowScanner {
         if (end < 0) return -1
         next = bytes.getUint8(end + quotes)
         shape = shapeOf(bytes, start, end, this.#decimalSign)
-        isFilled ||= shape !== unknown || (end > start && bytes.getInt8(start) > 0x20)
+        isFilled ||= shape !== unknown || (end > start && bytes.getInt8(start) > space)
+        // Padded cells need strings, and the splitter makes many of those faster.
+        if (end > start && bytes.getUint8(start) === space && 2 * ++padded >= width) return -1
       }
       starts[column] = start
       ends[column] = end
@@ -122,7 +129,7 @@ export class RowScanner {
     const end = this.ends[column]
     // Slicing a string is several times as fast as decoding each cell.
     const ascii = (this.#latin1 ??= this.bytes.toString('latin1', 0, this.#length)).slice(start, end)
-    const text = /[\x80-\xff]/.test(ascii) ? this.bytes.toString('utf8', start, end) : ascii
+    const text = !this.#isAscii && /[\x80-\xff]/.test(ascii) ? this.bytes.toString('utf8', start, end) : ascii
     const { quote } = this.#dialect
     return this.quoted[column] === 1 ? text.replaceAll(quote + quote, quote) : text
   }

@@ -11,12 +11,14 @@ import type { RowScanner } from './row-scanner.ts'
 const slotBits = 14
 const longestValue = 32
 
+const noCounters = (length: number): (Counter | null)[] => Array.from({ length }, () => null)
+
 export class ScannedSurvey {
   readonly #scanner: RowScanner
   readonly #surveys: readonly ColumnSurvey[]
   readonly #byShape: (Counter | null)[]
   /** A cache of recent cells of all columns, in which a cell replaces the one with the same hash. */
-  readonly #byValue = new Array<Counter | null>(2 ** slotBits).fill(null)
+  readonly #byValue = noCounters(2 ** slotBits)
   /** For each slot: the column, quotes and length of its cell, and the bytes. */
   readonly #keys = new Int32Array(2 ** slotBits)
   readonly #values = new Uint8Array(longestValue * 2 ** slotBits)
@@ -24,20 +26,22 @@ export class ScannedSurvey {
   constructor(scanner: RowScanner, surveys: readonly ColumnSurvey[]) {
     this.#scanner = scanner
     this.#surveys = surveys
-    this.#byShape = new Array<Counter | null>(surveys.length * shapeCount).fill(null)
+    this.#byShape = noCounters(surveys.length * shapeCount)
   }
 
   /** Adds the row that the scanner holds. */
   addRow(line: number, problems: LineProblem[]): void {
     const found = this.#scanner.shapes
-    for (let column = 0; column < found.length; column++) {
+    const byShape = this.#byShape
+    const width = found.length
+    for (let column = 0; column < width; column++) {
       const shape = found[column] ?? shapes.unknown
-      const known = this.#byShape[column * shapeCount + shape]
-      if (known) known.count++
+      const known = byShape[column * shapeCount + shape] ?? null
+      if (known !== null) known.count++
       else {
         const counter = this.#addValue(column, line, problems)
         if (shape !== shapes.unknown && counter !== null && !needsExamples(counter))
-          this.#byShape[column * shapeCount + shape] = counter
+          byShape[column * shapeCount + shape] = counter
       }
     }
   }
