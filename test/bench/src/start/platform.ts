@@ -27,7 +27,8 @@ export const commandOf = (checkout: string): string => join(checkout, 'apps/cli/
 const csv = ['x,label', ...Array.from({ length: 100 }, (_, row) => `${row},${row % 2}`)].join('\n')
 // It uses pandas, Arrow and scikit-learn, so imports that were merely put off would show.
 const dag = {
-  operator_rels: { read: ['cluster'] },
+  operator_list: ['read', 'cluster'],
+  operator_rels: { read: [{ target: 'cluster', source_index: 0, target_index: 0 }] },
   operator_details: {
     read: { algo_name: 'algo_local_read_file', params: { data_id: 1 } },
     cluster: { algo_name: 'algo_local_kmeans', params: {} },
