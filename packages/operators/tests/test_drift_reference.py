@@ -101,3 +101,17 @@ def test_the_raw_inputs_are_described(workspace: Workspace) -> None:
     assert (found["store"]["categories"], found["store"]["rare"]) == ([1, 2], [])
     assert "input_histograms" not in deployed.raw["deployment"]
     assert deployed.raw["deployment"]["watched_inputs"] == 3
+
+
+def test_the_rare_categories_of_a_view_are_those_of_its_rows(workspace: Workspace, monkeypatch: Any) -> None:
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    monkeypatch.setattr("celeriac.drift.reference.ROWS", 40)
+    cities = ["Oslo", "Bern", None, "Lima", *["Oslo", "Oslo", "Rome"] * 332]
+    table = workspace.table({"city": cities, "n": list(range(1000)), "y": [0, 1] * 500})
+    conditions = [{"column": "n", "op": "!=", "value": 3}]
+    kept = workspace.run("algo_local_filter", {"conditions": conditions}, table, view_ports=[0])
+    assert kept.out()["view"]
+    encoded = workspace.run("algo_local_label_encode", {"columns": ["city"]}, kept.out(), view_ports=[0])
+    model = workspace.run("algo_local_model_2c_l", {"y_col": "y", "x_cols": ["city"]}, encoded.out())
+    (city,) = workspace.run("algo_local_model_deploy", {"sample_rows": 2}, model.out()).sidecar()["input_histograms"]
+    assert sorted(city["categories"] + city["rare"]) == ["Bern", "Oslo", "Rome"]

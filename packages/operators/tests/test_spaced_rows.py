@@ -8,6 +8,7 @@ import pytest
 from celeriac import spaced_rows
 from celeriac.artifacts import batches, uris
 from celeriac.artifacts.tables import TableArtifact
+from celeriac.learning import processors
 from celeriac.spaced_rows import SpacedRows
 
 
@@ -33,8 +34,10 @@ def test_the_large_draw_after_a_small_one_reads_nothing(source):
     assert draw(source, ["n", "odd"], [], 11).column("n").to_pylist() == np.arange(0, 101, 10).tolist()
 
 
+@pytest.mark.parametrize("cores", [1, 2])
 @pytest.mark.parametrize("most", [0, 7, 500])
-def test_a_view_gives_the_rows_of_its_table(workspace, source, monkeypatch, most):
+def test_a_view_gives_the_rows_of_its_table(workspace, source, monkeypatch, most, cores):
+    monkeypatch.setattr(processors, "_share", cores)
     monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
     table = workspace.table({"n": list(range(101)), "text": [None, *"abcd" * 25]})
     for name, params in [("split_data", {}), ("fill_missing", {}), ("split_data", {}), ("label_encode", {})]:
@@ -43,3 +46,18 @@ def test_a_view_gives_the_rows_of_its_table(workspace, source, monkeypatch, most
     assert view.is_view
     chosen = np.linspace(0, view.rows - 1, min(most, view.rows)).astype(int)
     assert SpacedRows()(view, ["text", "n"], [], most) == view.read(["text", "n"]).take(chosen)
+
+
+def test_views_of_one_base_share_a_pass_if_it_took_their_rows_and_columns(workspace, source, monkeypatch):
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    table = workspace.table({"n": list(range(101)), "gaps": [None, *range(100)], "text": [None, *"abcd" * 25]})
+    split = workspace.run("algo_local_split_data", {"ext1": 0.5}, table, view_ports=[0, 1])
+    scaled = workspace.run("algo_local_standardize", {"columns": ["n"]}, split.out(), view_ports=[0])
+    raw, other, training = (TableArtifact(each["uri"]) for each in (split.out(), split.out(1), scaled.out()))
+    passes, take, draw = [], spaced_rows._take, SpacedRows()
+    monkeypatch.setattr(spaced_rows, "_take", lambda *given: passes.append(1) or take(*given))
+    draw(raw, ["n", "gaps"], ["gaps"], 4)
+    for view, names, count in [(training, ["gaps", "n"], 1), (other, ["n"], 2), (training, ["text"], 3)]:
+        assert view.is_view
+        assert draw(view, names, [], 11) == view.read(names).take(np.linspace(0, view.rows - 1, 11).astype(int))
+        assert len(passes) == count

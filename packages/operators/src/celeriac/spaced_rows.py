@@ -12,6 +12,8 @@ from .artifacts import uris, views
 from .artifacts.tables import VIEW_FOLDER, TableArtifact
 from .drift.input_histograms import MAX_INPUTS
 from .errors import InvalidInput
+from .learning.parallel import map_ahead
+from .learning.processors import spare_cores
 from .score_histogram import ROWS
 
 Rows = NDArray[Any]
@@ -20,26 +22,49 @@ Rows = NDArray[Any]
 class SpacedRows:
     """The Sampler of one deployment.
 
-    A deployment draws a few rows of its raw table, and later `ROWS` of them for its drift reference. Any draw decodes
-    the whole table, so a small one also takes the rows of the large one and keeps them.
+    A deployment draws a few rows of its raw table, and later `ROWS` of the raw and of the training table. Any draw
+    decodes a whole file, so a small one also takes the rows of the large one and keeps them. They are kept by the hash
+    of that file, because the two tables are often views of one base.
     """
 
     def __init__(self) -> None:
-        self._kept: dict[tuple[str, ...], pa.Table] = {}
+        self._kept: dict[str, tuple[Rows, pa.Table]] = {}
 
     def __call__(self, source: TableArtifact, names: list[str], required: list[str], most: int) -> pa.Table:
         require_raw_columns(source.uri, source.schema.names, names)
-        key = (source.uri, *names)
-        if most == ROWS and not required and key in self._kept:
-            return self._kept.pop(key)
+        key = source.content[0] if source.content else source.uri
         chosen = _choose(source, required, most)
-        if most >= ROWS or len(names) > MAX_INPUTS:
-            return _take(source, names, chosen)
-        later = _choose(source, [], ROWS)
-        both = np.union1d(chosen, later)
-        taken = _take(source, names, both)
-        self._kept[key] = taken.take(np.searchsorted(both, later))
-        return taken.take(np.searchsorted(both, chosen))
+        later = _choose(source, [], ROWS if most < ROWS and len(names) <= MAX_INPUTS else 0)
+        if not source.is_view:
+            return self._draw(key, source, names, chosen, later)
+        # The steps of a view work row by row, so the rows are taken from its base and only they are transformed.
+        view, schema = source.sidecar["view"], pa.schema(map(source.schema.field, names))
+        steps: list[views.Step] = []
+        for stored in reversed(views.read_definition(source.uri, view)):
+            if isinstance(step := views.load_step(source.uri, stored), views.Mask):
+                remaining = np.flatnonzero(step.keep.to_numpy())
+                chosen, later = remaining[chosen], remaining[later]
+            else:
+                steps.insert(0, step)
+        base = TableArtifact(uris.join(source.uri, VIEW_FOLDER), {"files": [view["base"]["file"]]})
+        return pa.concat_tables(
+            views.evaluate(steps, lambda needed: [self._draw(key, base, needed, chosen, later)], schema)
+        )
+
+    def _draw(self, key: str, stored: TableArtifact, names: list[str], chosen: Rows, later: Rows) -> pa.Table:
+        """The `chosen` rows of a table that is no view. If it must be read, the `later` rows are kept too."""
+        rows, taken = self._kept.get(key, (None, None))
+        if (
+            rows is None
+            or taken is None
+            or not set(names) <= set(taken.column_names)
+            or not np.isin(chosen, rows).all()
+        ):
+            rows = np.union1d(chosen, later)
+            taken = _take(stored, list(dict.fromkeys(names)), rows)
+            if len(later):
+                self._kept[key] = rows, taken
+        return taken.select(names).take(np.searchsorted(rows, chosen))
 
 
 def require_raw_columns(uri: str, present: list[str], names: list[str]) -> None:
@@ -66,26 +91,23 @@ def _spread(rows: int, most: int) -> Rows:
     return np.linspace(0, rows - 1, min(most, rows)).astype(int)
 
 
-def _take(source: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
-    if source.is_view:
-        return _take_from_view(source, names, rows)
-    parts, start = [], 0
-    for batch in source.batches(names):
+def _take(stored: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
+    """Each spare core decodes some of the columns. A remote read stays on the thread that a cancel interrupts."""
+    cores = spare_cores() if uris.is_local(stored.uri) else 1
+    if cores == 1 or len(names) < 2:
+        return _take_columns(stored, names, rows)
+    groups = [names[start::cores] for start in range(min(cores, len(names)))]
+    parts = map_ahead(lambda group: _take_columns(stored, group, rows), groups)
+    return pa.table({name: part.column(name) for part in parts for name in part.column_names})
+
+
+def _take_columns(stored: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
+    """Text that is stored as codes is decoded for these rows only."""
+    schema, parts, start = pa.schema(map(stored.schema.field, names)), [], 0
+    for batch in stored.batches_after([], schema, keeps_codes=True):
         first, last = np.searchsorted(rows, [start, start + batch.num_rows])
         parts.append(batch.take(rows[first:last] - start))
         start += batch.num_rows
-    taken = pa.concat_tables(parts).combine_chunks() if parts else source.schema.empty_table().select(names)
+    decoded = views.evaluate([], lambda _: parts, schema)
+    taken = pa.concat_tables(decoded).combine_chunks() if parts else schema.empty_table()
     return pa.table(taken.columns, names)
-
-
-def _take_from_view(source: TableArtifact, names: list[str], rows: Rows) -> pa.Table:
-    """The steps of a view work row by row, so the rows are taken from its base and only they are transformed."""
-    view, schema = source.sidecar["view"], pa.schema(map(source.schema.field, names))
-    steps: list[views.Step] = []
-    for stored in reversed(views.read_definition(source.uri, view)):
-        if isinstance(step := views.load_step(source.uri, stored), views.Mask):
-            rows = np.flatnonzero(step.keep.to_numpy())[rows]
-        else:
-            steps.insert(0, step)
-    base = TableArtifact(uris.join(source.uri, VIEW_FOLDER), {"files": [view["base"]["file"]]})
-    return pa.concat_tables(views.evaluate(steps, lambda needed: [_take(base, needed, rows)], schema))

@@ -69,8 +69,9 @@ def build_input_reference(
         if not is_complete and raw.content is None:
             return None  # A table of Spark may be too large to read here.
         known: dict[Any, None] = {}
-        for batch in [rows] if is_complete else raw.batches([name]):
-            distinct = pc.unique(comparable_values(batch.column(name), types[name]))
+        wanted = pa.schema([raw.schema.field(name)])
+        for batch in [rows] if is_complete else raw.batches_after([], wanted, keeps_codes=True):
+            distinct = pc.unique(comparable_values(_without_repeated_codes(batch.column(name)), types[name]))
             known |= dict.fromkeys(distinct[: MAX_CATEGORIES + 1].to_pylist())
             if len(known) > MAX_CATEGORIES:
                 return None
@@ -83,3 +84,11 @@ def build_input_reference(
     except (InvalidInput, pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
         print(f"drift: inputs will not be watched, because the raw table does not fit the signature ({error})")
         return []
+
+
+def _without_repeated_codes(column: pa.ChunkedArray) -> pa.ChunkedArray:
+    """A dictionary column is decoded once for each code that occurs. Its dictionary may have values of other rows."""
+    if not pa.types.is_dictionary(column.type):
+        return column
+    values = [chunk.dictionary.take(pc.unique(chunk.indices)) for chunk in column.chunks]
+    return pa.chunked_array(values, column.type.value_type)
