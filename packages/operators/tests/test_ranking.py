@@ -16,6 +16,7 @@ def test_the_points_are_those_of_scikit_learn(rows, decimals, is_weighted):
     truth = np.r_[True, False, random.random(rows - 2) < 0.2 + score[2:] / 2]
     weights = np.r_[1, 2, random.random(rows - 2) * (random.random(rows - 2) < 0.8)] if is_weighted else None
     ranking = Ranking(truth, score, weights)
+    assert ranking.order.tolist() == np.argsort(-score, kind="stable").tolist()
     precision, recall, _ = precision_recall_curve(truth, score, sample_weight=weights)
     expected = [*roc_curve(truth, score, sample_weight=weights), recall[::-1], precision[::-1]]
     assert [each.tolist() for each in (*ranking.roc, *ranking.recall_precision)] == [each.tolist() for each in expected]

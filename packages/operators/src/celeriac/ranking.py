@@ -21,8 +21,7 @@ class Ranking:
     def __init__(self, truth: Array, score: Array, weights: Array | None) -> None:
         if not np.isfinite(score).all():
             raise ValueError("the scores contain NaN or infinity")
-        # Row numbers by falling score. Equal scores keep the order of their rows.
-        self.order = np.argsort(-score, kind="stable")
+        self.order = _order_by_falling(score)
         counted = self.order if weights is None else self.order[weights[self.order] != 0]
         ordered, is_positive = score[counted], truth[counted]
         ends = np.r_[np.flatnonzero(np.diff(ordered)), len(ordered) - 1]
@@ -54,3 +53,20 @@ class Ranking:
         recall, precision = self.recall_precision
         # Summed from the lowest threshold up, as scikit-learn does, so that the rounding is the same.
         return float(max(0.0, -np.sum(np.diff(recall[::-1]) * precision[:0:-1])))
+
+
+def _order_by_falling(score: Array) -> Array:
+    """Row numbers by falling score. Equal scores keep the order of their rows.
+
+    Only numpy's unstable sort is vectorized. It takes half the time, even with a second sort that orders the ties.
+    """
+    order = np.argsort(-score)
+    ordered = score[order]
+    is_step = ordered[1:] != ordered[:-1]
+    if is_step.all():
+        return order
+    offsets = np.r_[0, np.cumsum(is_step)] * len(score)
+    order += offsets
+    order.sort()
+    order -= offsets
+    return order
