@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable, Iterator
+from contextlib import closing
 from typing import Any
 
 import pyarrow as pa
@@ -11,6 +12,7 @@ import pyarrow.csv as pacsv
 
 from .artifacts import storage
 from .artifacts.columns import is_text
+from .csv_blocks import parse_blocks
 from .reading import (
     ARROW_TYPES,
     HEAD_BYTES,
@@ -62,7 +64,7 @@ class Unstreamable(Exception):
 
 
 def stream_csv(
-    uri: str, options: CsvOptions, progress: Callable[[int, int], None], *, as_text: bool, use_threads: bool = False
+    uri: str, options: CsvOptions, progress: Callable[[int, int], None], *, as_text: bool
 ) -> Generator[pa.Table, None, None]:
     """Parses a file block by block into the types that the upload found. Yields at least one table.
 
@@ -81,14 +83,17 @@ def stream_csv(
         if not names or not all(kinds) or max(options.decided) >= len(names) or (as_text and file.read(1) != b"\n"):
             raise Unstreamable
         check_names(names, options)
-        file.seek(0)
         schema = pa.schema([(name, ARROW_TYPES[kind]) for name, kind in zip(names, kinds, strict=True)])
         parsed = pa.schema([(name, pa.string()) for name in names]) if as_text else schema
         yield schema.empty_table()
         first_cells: dict[str, pa.ChunkedArray] = {}
+        skipped = blank_lines(head)
+
+        def settings(has_header: bool) -> dict[str, Any]:
+            return _build_settings(parsed, options, skipped if has_header else None, BLOCK_BYTES)
+
         try:
-            with open_csv(file, parsed, options, blank_lines(head), BLOCK_BYTES, use_threads=use_threads) as reader:
-                blocks = (pa.Table.from_batches([batch]) for batch in reader)
+            with closing(parse_blocks(file, settings, BLOCK_BYTES)) as blocks:
                 for count, block in enumerate(take_rows(blocks, options.limit), 1):
                     progress(min(count * BLOCK_BYTES, size - 1), size)
                     yield _convert_block(block, kinds, options, first_cells) if as_text else block
@@ -128,28 +133,32 @@ def open_csv(
     skipped: int,
     block_bytes: int,
     columns: list[str] | None = None,
-    *,
-    use_threads: bool = False,
 ) -> pacsv.CSVStreamingReader:
     """The rows of a stored data set, block by block. `skipped` is the number of empty lines above its header."""
-    return pacsv.open_csv(
-        file,
-        read_options=pacsv.ReadOptions(
-            use_threads=use_threads,
+    return pacsv.open_csv(file, **_build_settings(schema, options, skipped, block_bytes, columns))
+
+
+def _build_settings(
+    schema: pa.Schema, options: CsvOptions, skipped: int | None, block_bytes: int, columns: list[str] | None = None
+) -> dict[str, Any]:
+    """`skipped` is None for rows without the header."""
+    return {
+        "read_options": pacsv.ReadOptions(
+            use_threads=False,
             column_names=schema.names,
-            skip_rows=skipped,
-            skip_rows_after_names=1,
+            skip_rows=skipped or 0,
+            skip_rows_after_names=int(skipped is not None),
             block_size=block_bytes,
         ),
-        parse_options=pacsv.ParseOptions(delimiter=options.delimiter, newlines_in_values=True),
-        convert_options=pacsv.ConvertOptions(
+        "parse_options": pacsv.ParseOptions(delimiter=options.delimiter, newlines_in_values=True),
+        "convert_options": pacsv.ConvertOptions(
             column_types=schema,
             include_columns=columns,
             null_values=list(options.null_tokens),
             strings_can_be_null=True,
             quoted_strings_can_be_null=False,
         ),
-    )
+    }
 
 
 def reading_fact(table: pa.Table, options: CsvOptions, also_kept: Iterable[str] = ()) -> dict[str, Any]:

@@ -21,7 +21,6 @@ from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidPa
 from ..files.file_set import FileSet
 from ..files.listing import find_files
 from ..files.table_output import store_files
-from ..learning.processors import arrow_threads
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
 from ..stray_text import WARNING_CODE
@@ -97,8 +96,8 @@ def store_csv(ctx: Context, source: dict[str, str], options: CsvOptions) -> Stor
         ctx.progress(done, size, "bytes")
 
     for as_text in (False, True):
-        with suppress(Unstreamable), arrow_threads() as use_threads:
-            parts = stream_csv(source["uri"], options, progress, as_text=as_text, use_threads=use_threads)
+        with suppress(Unstreamable):
+            parts = stream_csv(source["uri"], options, progress, as_text=as_text)
             return store_dataset(ctx, parts, source, options)
 
     def read_whole() -> Generator[pa.Table, None, None]:
