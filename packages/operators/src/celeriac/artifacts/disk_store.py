@@ -13,6 +13,9 @@ from typing import IO, Any
 
 from .store import ArtifactStore
 
+WRITEBACK_BYTES = 16 << 20
+SYNC_FILE_RANGE_WRITE = 2
+
 
 class DiskStore(ArtifactStore):
     """Creates the folders that a key names. Writing a key without folders fails if `root` is missing."""
@@ -119,11 +122,24 @@ def link_or_copy(source: str, target: str) -> None:
 class _DurableFile(io.FileIO):
     """A run is recorded as succeeded right after its artifacts are written: they must outlive a power cut."""
 
+    _waiting = 0
+
     def write(self, data: Any) -> int:
         view, written = memoryview(data).cast("B"), 0
         while written < len(view):  # a raw write may be short
             written += super().write(view[written:])
+        self._waiting += written
+        if self._waiting >= WRITEBACK_BYTES:
+            self._start_writeback()
         return written
+
+    def _start_writeback(self) -> None:
+        """Lets the disk work while the rest is computed, so that `close` waits less. Best effort: Linux only."""
+        import ctypes
+
+        self._waiting, whole = 0, ctypes.c_int64(0)
+        with contextlib.suppress(OSError, AttributeError):
+            ctypes.CDLL(None).sync_file_range(self.fileno(), whole, whole, SYNC_FILE_RANGE_WRITE)
 
     def close(self) -> None:
         try:
