@@ -257,7 +257,7 @@ def test_a_large_table_is_never_read_whole(
     ]:
         table = run(workspace, name, params, table, view_ports=ports).out()
     prepare(workspace, table, view_ports=ports)
-    assert widths == {1}
+    assert not widths
 
 
 def test_bad_data_fails_the_operator_that_applies_the_transform(workspace: Workspace) -> None:

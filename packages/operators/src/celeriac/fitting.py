@@ -8,7 +8,7 @@ from typing import TypeVar, cast
 import pyarrow as pa
 
 from .artifacts.columns import require
-from .artifacts.tables import TableArtifact
+from .column_reader import ColumnReader
 from .context import Context
 from .errors import InvalidInput
 from .labelled_rows import with_label
@@ -18,17 +18,6 @@ from .transforms import Transform
 Fitted = TypeVar("Fitted", bound=Transform)
 
 MOST_PARTS = 16
-
-
-class ColumnReader:
-    """Stands in for a `pyarrow.Table` in a fit that takes one column at a time. Only that column is in memory."""
-
-    def __init__(self, source: TableArtifact) -> None:
-        self._source = source
-        self.schema, self.column_names, self.field = source.schema, source.schema.names, source.schema.field
-
-    def column(self, name: str) -> pa.ChunkedArray:
-        return self._source.read([name]).column(0)
 
 
 def fit_or_apply(

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import pyarrow as pa
 
 from ..artifacts.columns import require
+from ..column_reader import ColumnReader
 from ..context import Context
 from ..fitting import fit_or_apply
 from ..transforms import FillMissing
@@ -21,6 +23,8 @@ def run(ctx: Context) -> None:
 
 def fit(ctx: Context, table: pa.Table, measure: Measure | None = None) -> FillMissing:
     params = ctx.params
+    if isinstance(table, ColumnReader):
+        table, measure = table.schema.empty_table(), partial(table.measure_fills, params["match"], params["tokens"])
     return FillMissing.fit(
         table,
         plan(ctx, table),

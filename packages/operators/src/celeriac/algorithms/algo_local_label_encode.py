@@ -7,6 +7,7 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts.columns import is_text
+from ..column_reader import ColumnReader
 from ..context import Context
 from ..errors import InvalidInput
 from ..fitting import fit_or_apply
@@ -35,6 +36,7 @@ def fit(ctx: Context, table: pa.Table) -> LabelEncode:
         unknown_code=params["unknown_code"],
         inverse=params["inverse"],
         suffix=params["suffix"] if params["keep_original"] else None,
+        count=table.count_values if isinstance(table, ColumnReader) else None,
     )
 
 

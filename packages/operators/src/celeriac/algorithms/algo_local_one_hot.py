@@ -10,12 +10,13 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, require
+from ..column_reader import ColumnReader
 from ..context import Context
 from ..errors import InvalidInput
 from ..fitting import fit_or_apply
-from ..preparation import decoded
 from ..training import label_text
 from ..transforms import OneHot
+from ..transforms.label_encode import count_values
 
 
 def run(ctx: Context) -> None:
@@ -24,10 +25,10 @@ def run(ctx: Context) -> None:
 
 def fit(ctx: Context, table: pa.Table) -> OneHot:
     def distinct(name: str, most: int) -> list[Any]:
-        column = decoded(table.column(name)).drop_null()
+        values, counts = table.count_values(name) if isinstance(table, ColumnReader) else count_values(table[name])
         if not ctx.params["keep_frequent"]:
-            return column.unique()[:most].to_pylist()
-        counted = pa.Table.from_struct_array(column.value_counts())
+            return values[:most].to_pylist()
+        counted = pa.table({"values": values, "counts": counts})
         ranked = counted.sort_by([("counts", "descending"), ("values", "ascending")])
         return ranked["values"][: ctx.params["max_values"]].to_pylist()
 

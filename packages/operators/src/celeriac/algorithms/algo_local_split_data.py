@@ -18,6 +18,7 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..held_out import earliest_rows, whole_groups
+from ..strata import find_strata, number_rows
 from ..table_output import write_masked
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
@@ -49,12 +50,13 @@ def split_facts(ctx: Context) -> dict[str, Any]:
 
 
 def deciding_column(ctx: Context, source: TableArtifact) -> pa.Table:
-    """The columns that the split goes by. A plain share needs only the number of rows."""
+    """The columns that the split goes by. A plain share needs only the number of rows, and strata are streamed."""
     roles = SHARE_COLUMNS if ctx.params["split_type"] == RATIO else {"ext1": "column (ext1)"}
     named = {ctx.params[param]: what for param, what in roles.items() if ctx.params[param] is not None}
     for name, what in named.items():
         require(source.schema.empty_table(), [name], what)
-    return source.read(list(named)) if named else pa.table({"row": pa.nulls(source.rows)})
+    is_needed = any(ctx.params[param] is not None for param in roles if param != "stratify")
+    return source.read(list(named)) if is_needed else pa.table({"row": pa.nulls(source.rows)})
 
 
 def share_of(ctx: Context) -> float:
@@ -73,23 +75,11 @@ def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
     if not ctx.params["shuffle"]:
         first[: round(share * rows)] = True
         return first
-    if ctx.params["stratify"] is None:
-        first[random.permutation(rows)[: round(share * rows)]] = True
-        return first
-    for members in strata(table, ctx.params["stratify"]):
+    stratify = ctx.params["stratify"]
+    for members in [number_rows(rows)] if stratify is None else find_strata(ctx.table(0), stratify):
         random.shuffle(members)  # The same draw as `permutation`, without its copy.
         first[members[: round(share * len(members))]] = True
     return first
-
-
-def strata(table: pa.Table, name: str) -> list[np.ndarray]:
-    """Row numbers per distinct value (missing is one of them), in order of appearance."""
-    require(table, [name], "stratify column")
-    encoded = pc.dictionary_encode(table.column(name).combine_chunks(), null_encoding="encode")
-    # NumPy sorts integers of up to 16 bits by radix.
-    codes = np.asarray(encoded.indices).astype(np.min_scalar_type(len(encoded.dictionary)))
-    order = np.argsort(codes, kind="stable")
-    return np.split(order, np.cumsum(np.bincount(codes))[:-1]) if len(order) else []
 
 
 def by_threshold(ctx: Context, table: pa.Table) -> np.ndarray:

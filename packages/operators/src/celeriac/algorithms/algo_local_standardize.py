@@ -5,6 +5,7 @@ from __future__ import annotations
 import pyarrow as pa
 
 from ..artifacts.columns import numeric_names, require
+from ..column_reader import ColumnReader
 from ..context import Context
 from ..fitting import fit_or_apply
 from ..transforms import Standardize
@@ -17,6 +18,8 @@ def run(ctx: Context) -> None:
 
 def fit(ctx: Context, table: pa.Table, measure: Measure | None = None) -> Standardize:
     params = ctx.params
+    if isinstance(table, ColumnReader):
+        measure = table.measure_moments
     excluded = params["exclude"] or []
     require(table, excluded, "excluded column")
     names = params["columns"] or numeric_names(table)

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+import numpy as np
 import pyarrow as pa
+import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 BATCH_BYTES = 8 << 20
@@ -61,7 +63,18 @@ def filter_batches(batches: Iterable[pa.Table], keep: pa.ChunkedArray) -> Iterat
     """The rows where `keep` is true. It has a value for each row of all the batches."""
     start = 0
     for batch in batches:
-        kept = batch.filter(keep.slice(start, batch.num_rows))
+        indexes = _find_true(keep.slice(start, batch.num_rows))
         start += batch.num_rows
-        if kept.num_rows:
-            yield kept
+        if len(indexes):
+            yield pc.take(batch, indexes, boundscheck=False) if batch.num_columns else batch.slice(0, len(indexes))
+
+
+def _find_true(keep: pa.ChunkedArray) -> pa.Array:
+    """Arrow's own filter branches on every bit, which takes several times as long for a random mask."""
+    flags = (keep.fill_null(False) if keep.null_count else keep).combine_chunks()
+    if len(flags) == 0:
+        return pa.array([], pa.int64())
+    skipped = flags.offset % 8
+    packed = np.frombuffer(flags.buffers()[1], np.uint8, offset=flags.offset // 8)
+    bits = np.unpackbits(packed, count=skipped + len(flags), bitorder="little")
+    return pa.array(np.flatnonzero(bits[skipped:].view(bool)))

@@ -8,7 +8,7 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -17,12 +17,14 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
+from ..learning.parallel import start_beside
+from ..learning.processors import arrow_threads
 from . import commit, inventory, local_copies, references, statistics, storage, uris
 from .batches import find_categories, iterate_parquet, rebatch
 from .columns import normalised, require
 from .hashed_file import HashedFile
 from .parquet_writer import write_parquet
-from .port_statistics import summarise
+from .port_statistics import EXACT_ROWS, summarise
 
 if TYPE_CHECKING:
     from .views import Step
@@ -114,11 +116,16 @@ class TableArtifact:
         batches = self._iterate(self.schema.names if columns is None else self._require(columns))
         return batches if rows is None else rebatch(batches, rows)
 
-    def batches_after(self, steps: Sequence[Step], schema: pa.Schema) -> Iterator[pa.Table]:
+    def batches_after(
+        self, steps: Sequence[Step], schema: pa.Schema, *, keeps_codes: bool = False
+    ) -> Iterator[pa.Table]:
         """As `batches`, for the columns of `schema` in the table that further steps make of this one."""
         from .views import evaluate
 
-        return evaluate([*self._steps, *steps], lambda names: self._iterate_stored(names, self._categories), schema)
+        def read_base(names: list[str]) -> Iterator[pa.Table]:
+            return self._iterate_stored(names, self._categories)
+
+        return evaluate([*self._steps, *steps], read_base, schema, keeps_codes=keeps_codes)
 
     @contextmanager
     def open_part(self, part: str, as_codes: Sequence[str] = ()) -> Iterator[pq.ParquetFile]:
@@ -209,8 +216,9 @@ class TableArtifact:
         return []
 
     def _read_part(self, part: str, columns: list[str] | None = None) -> pa.Table:
-        with suppress(DamagedCopy), self.open_part(part) as file:
-            return file.read(columns, use_threads=False)
+        threads = arrow_threads() if self.rows > EXACT_ROWS and uris.is_local(part) else nullcontext(False)
+        with suppress(DamagedCopy), self.open_part(part) as file, threads as use_threads:
+            return file.read(columns, use_threads=use_threads)
         return read_parquet(part, columns)
 
     def _would_be_fetched(self) -> bool:
@@ -281,13 +289,16 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
     `facts` is merged into the sidecar: transforms, created_by, column facts.
     """
     table = normalised(table)
-    with storage.open_hashed(uris.join(place, TABLE_FILE)) as file:
+    with (
+        start_beside(lambda: summarise(table), is_worthwhile=table.num_rows > EXACT_ROWS) as get_columns,
+        storage.open_hashed(uris.join(place, TABLE_FILE)) as file,
+    ):
         write_parquet(file, table)
     sidecar = {
         "format": 1,
         "type": "Table",
         "rows": table.num_rows,
-        "columns": summarise(table),
+        "columns": get_columns(),
         "preview": statistics.preview(table),
         "files": [TABLE_FILE],
         "bytes": file.bytes,

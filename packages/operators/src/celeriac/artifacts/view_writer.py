@@ -9,12 +9,13 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
+from ..learning.processors import read_ahead
 from . import commit, local_copies, statistics, storage, strict_json, uris
 from .batches import rebatch
 from .columns import normalised
 from .port_statistics import PortStatistics
 from .tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
-from .views import STEPS_FILE, VERSION, Apply, Mask, Select, Step, read_definition
+from .views import STEPS_FILE, VERSION, Mask, Step, read_definition
 
 BASE_FILE = "base.parquet"
 # Every reader pays for all rows of the base and for all steps. Beyond these limits a new file is cheaper.
@@ -24,11 +25,15 @@ MOST_STEPS = 8
 Json = dict[str, Any]
 
 
+def has_file_hash(source: TableArtifact) -> bool:
+    """Whether its hash determines its rows and their order. Spark's hash is not that of its file."""
+    is_of_spark = source.sidecar.get("created_by", {}).get("algo_name", "").startswith("algo_dc_")
+    return source.content is not None and not is_of_spark
+
+
 def suits_view(source: TableArtifact, step: Step) -> bool:
     """Whether a view of `source` would give the same rows as a file, and cost less."""
-    # Spark's hash is not that of its file.
-    is_of_spark = source.sidecar.get("created_by", {}).get("algo_name", "").startswith("algo_dc_")
-    if source.content is None or is_of_spark or not uris.is_local(source.uri):
+    if not has_file_hash(source) or not uris.is_local(source.uri):
         return False
     base_rows = source.sidecar["view"]["base"]["rows"] if source.is_view else source.rows
     return (
@@ -93,18 +98,15 @@ def _describe(source: TableArtifact, step: Step, schema: pa.Schema) -> list[Json
     described = step.derive_statistics(before, schema.names)
     if changed := pa.schema([field for field in schema if field.name not in described]):
         measured = PortStatistics(changed)
-        for batch in source.batches_after([step], changed):
+        for batch in read_ahead(source.batches_after([step], changed)):
             measured.add(batch)
         described |= {column["name"]: column for column in measured.describe()}
     return [described[name] for name in schema.names]
 
 
 def _store_step(folder: str, step: Step, number: int) -> Json:
-    if isinstance(step, Select):
-        return {"step": "select", "columns": list(step.sources.items())}
-    if isinstance(step, Apply):
-        return {"step": "transform", "kind": step.transform.kind, "state": step.transform.state}
-    assert isinstance(step, Mask)
+    if not isinstance(step, Mask):
+        return step.describe()
     name = f"mask-{number}.parquet"
     with local_copies.skip_writes(), storage.open_hashed(uris.join(folder, name)) as file:
         pq.write_table(pa.table({"keep": step.keep.combine_chunks()}), file)

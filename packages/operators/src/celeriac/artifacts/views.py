@@ -11,14 +11,16 @@ A reader that does not know views looks for `table.parquet`, so it fails instead
 
 from __future__ import annotations
 
+import hashlib
 import json
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import cached_property
 from typing import Any
 
+import numpy as np
 import pyarrow as pa
-import pyarrow.compute as pc
 
 from ..errors import ArtifactNotFound, OperatorError
 from ..transforms import Transform, load
@@ -52,39 +54,40 @@ class Step(ABC):
     def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
         """The figures of those output columns among `names` that follow from the input's, without reading a row."""
 
+    @abstractmethod
+    def describe(self) -> dict[str, Any]:
+        """JSON that is equal only for steps that do the same."""
+
     def count_rows(self, rows: int) -> int:
         """The number of rows that it makes of so many."""
         return rows
 
 
 class Mask(Step):
-    """Keeps the rows where `keep` is true."""
+    """Keeps the rows where `keep` is true. A stored mask is loaded only when rows are read."""
 
-    def __init__(self, keep: pa.ChunkedArray) -> None:
-        self.keep = keep
-        self._indexes: dict[tuple[int, int], pa.Array] = {}
+    def __init__(self, keep: pa.ChunkedArray | Callable[[], pa.ChunkedArray]) -> None:
+        self._keep = keep
+
+    @cached_property
+    def keep(self) -> pa.ChunkedArray:
+        return self._keep() if callable(self._keep) else self._keep
 
     def needs(self, names: list[str]) -> list[str]:
         return names
 
     def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
-        return self._take(batches) if len(names) == 1 else filter_batches(batches, self.keep)
-
-    def _take(self, batches: Iterable[pa.Table]) -> Iterator[pa.Table]:
-        """A fit reads one column after another, and a take with kept indexes is four times as fast as a filter."""
-        start = 0
-        for batch in batches:
-            stretch, start = (start, batch.num_rows), start + batch.num_rows
-            if stretch not in self._indexes:
-                self._indexes[stretch] = pc.indices_nonzero(self.keep.slice(*stretch)).cast(pa.uint32())
-            if len(indexes := self._indexes[stretch]):
-                yield batch.take(indexes)
+        return filter_batches(batches, self.keep)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
         return schema
 
     def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
         return {}
+
+    def describe(self) -> dict[str, Any]:
+        bits = np.packbits(self.keep.fill_null(False).to_numpy())
+        return {"step": "mask", "bits": hashlib.sha256(bits.data).hexdigest()}
 
     def count_rows(self, rows: int) -> int:
         return sum(chunk.true_count for chunk in self.keep.chunks)
@@ -109,6 +112,9 @@ class Select(Step):
     def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
         return {name: before[self.sources[name]] | {"name": name} for name in names}
 
+    def describe(self) -> dict[str, Any]:
+        return {"step": "select", "columns": list(self.sources.items())}
+
 
 class Apply(Step):
     """Applies a transform that `is_repeatable`, to those columns only that a reader asks for."""
@@ -122,11 +128,18 @@ class Apply(Step):
 
     def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
         part, _ = self._narrow(names)
-        singles = [(part.narrow([spec]), spec["name"], part.outputs(spec)) for spec in part.state["columns"]]
+        specs = part.state["columns"]
         for batch in batches:
             made: dict[str, pa.ChunkedArray] = {}
-            for single, name, outputs in singles:
-                made |= zip(outputs, _apply_to_column(single, batch.select([name]), outputs), strict=True)
+            coded = {field.name for field in batch.schema if pa.types.is_dictionary(field.type)}
+            for spec in (spec for spec in specs if spec["name"] in coded):
+                outputs = part.outputs(spec)
+                columns = _apply_to_codes(part.narrow([spec]), batch.select([spec["name"]]), outputs)
+                made |= zip(outputs, columns, strict=True)
+            if plain := [spec for spec in specs if spec["name"] not in coded]:
+                rest = part.narrow(plain)
+                table = normalised(rest.apply(batch.select(list(dict.fromkeys(rest.columns)))))
+                made |= {name: table.column(name) for spec in plain for name in part.outputs(spec)}
             yield pa.table([made[name] if name in made else batch.column(name) for name in names], names=names)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
@@ -139,6 +152,9 @@ class Apply(Step):
             figures["name"]: figures for figures in derived if figures is not None
         }
 
+    def describe(self) -> dict[str, Any]:
+        return {"step": "transform", "kind": self.transform.kind, "state": self.transform.state}
+
     def _narrow(self, names: list[str]) -> tuple[Transform, set[str]]:
         """The part of the transform that makes any of `names`, and the columns that it makes."""
         transform, wanted = self.transform, set(names)
@@ -146,23 +162,20 @@ class Apply(Step):
         return transform.narrow(specs), {name for spec in specs for name in transform.outputs(spec)}
 
 
-def _apply_to_column(transform: Transform, table: pa.Table, outputs: list[str]) -> list[pa.ChunkedArray]:
+def _apply_to_codes(transform: Transform, table: pa.Table, outputs: list[str]) -> list[pa.ChunkedArray]:
     """A dictionary column has only its distinct values transformed, and gives dictionary columns."""
-    if pa.types.is_dictionary(table.field(0).type):
-        chunks = table.column(0).chunks
-        if len(chunks) == 1 and len(values := chunks[0].dictionary) < table.num_rows:
-            codes = chunks[0].indices
-            if codes.null_count:
-                codes = codes.cast(pa.int64()).fill_null(len(values))
-                values = pa.concat_arrays([values, pa.nulls(1, values.type)])
-            # The value that fails may be in none of these rows, so only the rows can decide.
-            with suppress(OperatorError, pa.ArrowInvalid):
-                made = normalised(transform.apply(pa.table([values], names=table.column_names))).select(outputs)
-                coded = (
-                    pa.DictionaryArray.from_arrays(codes, each.combine_chunks(), safe=False) for each in made.columns
-                )
-                return [pa.chunked_array([each]) for each in coded]
-        table = pa.table([_decode(table.column(0))], names=table.column_names)
+    chunks = table.column(0).chunks
+    if len(chunks) == 1 and len(values := chunks[0].dictionary) < table.num_rows:
+        codes = chunks[0].indices
+        if codes.null_count:
+            codes = codes.cast(pa.int64()).fill_null(len(values))
+            values = pa.concat_arrays([values, pa.nulls(1, values.type)])
+        # The value that fails may be in none of these rows, so only the rows can decide.
+        with suppress(OperatorError, pa.ArrowInvalid):
+            made = normalised(transform.apply(pa.table([values], names=table.column_names))).select(outputs)
+            coded = (pa.DictionaryArray.from_arrays(codes, each.combine_chunks(), safe=False) for each in made.columns)
+            return [pa.chunked_array([each]) for each in coded]
+    table = pa.table([_decode(table.column(0))], names=table.column_names)
     columns: list[pa.ChunkedArray] = normalised(transform.apply(table)).select(outputs).columns
     return columns
 
@@ -171,10 +184,13 @@ def _decode(column: pa.ChunkedArray) -> pa.ChunkedArray:
     return pa.chunked_array([chunk.dictionary_decode() for chunk in column.chunks], column.type.value_type)
 
 
-def evaluate(steps: Sequence[Step], read_base: ReadBase, schema: pa.Schema) -> Iterator[pa.Table]:
+def evaluate(
+    steps: Sequence[Step], read_base: ReadBase, schema: pa.Schema, *, keeps_codes: bool = False
+) -> Iterator[pa.Table]:
     """Batches of the columns of `schema` after all steps. Only the base columns that they need are read.
 
-    The base may give text as dictionary columns, which are cheaper to filter and to transform.
+    The base may give text as dictionary columns, which are cheaper to filter and to transform. With `keeps_codes`,
+    they are not decoded, and their dictionaries may hold repeated and missing values.
     """
     wanted = [schema.names]
     for step in reversed(steps):
@@ -182,6 +198,9 @@ def evaluate(steps: Sequence[Step], read_base: ReadBase, schema: pa.Schema) -> I
     batches = read_base(wanted[0])
     for step, names in zip(steps, wanted[1:], strict=True):
         batches = step.apply(batches, names)
+    if keeps_codes:
+        yield from batches
+        return
     for batch in batches:
         pairs = zip(batch.columns, schema.types, strict=True)
         yield pa.Table.from_arrays(
@@ -202,7 +221,7 @@ def read_definition(uri: str, view: dict[str, Any]) -> list[dict[str, Any]]:
 
 def load_step(uri: str, stored: dict[str, Any]) -> Step:
     if stored["step"] == "mask":
-        return Mask(read_parquet(uris.join(uri, VIEW_FOLDER, stored["file"])).column(0))
+        return Mask(lambda: read_parquet(uris.join(uri, VIEW_FOLDER, stored["file"])).column(0))
     if stored["step"] == "select":
         return Select(dict(stored["columns"]))
     return Apply(load(stored["kind"], stored["state"]))

@@ -16,7 +16,7 @@ from .base import Need, Transform
 
 INDICATOR_SUFFIX = "_missing"
 
-# Takes the strategy of each column, and gives each statistic as a column of at most one value.
+# Takes the strategy of each column, and gives each statistic as a column of a few values that have it too.
 Measure = Callable[[dict[str, str]], dict[str, pa.ChunkedArray]]
 
 
@@ -54,7 +54,7 @@ class FillMissing(Transform):
         measured = measure(strategies) if measure else {}
         specs = []
         for name, _, constant in plan:
-            column, strategy = _as_null(table.column(name), match, tokens), strategies[name]
+            column, strategy = mark_missing(table.column(name), match, tokens), strategies[name]
             value = _statistic(name, measured.get(name, column), strategy, constant)
             if value is not None and pa.types.is_decimal(column.type):
                 # A request brings doubles, which must be filled with the same rounded value.
@@ -93,7 +93,7 @@ class FillMissing(Transform):
             lead = with_columns(batch.slice(0, 1), last)
             yield self.apply(pa.concat_tables([lead, with_columns(batch, {})])).slice(self.apply(lead).num_rows)
             for name in names:
-                is_present = _as_null(batch.column(name), self.state["match"], self.state["tokens"]).is_valid()
+                is_present = mark_missing(batch.column(name), self.state["match"], self.state["tokens"]).is_valid()
                 if len(present := batch.column(name).filter(is_present)):
                     last[name] = present[-1:]
 
@@ -101,7 +101,7 @@ class FillMissing(Transform):
         keep, made = None, {}
         for spec in self._present(table, serving):
             name = spec["name"]
-            column = _as_null(table.column(name), self.state["match"], self.state["tokens"])
+            column = mark_missing(table.column(name), self.state["match"], self.state["tokens"])
             is_missing = pc.is_null(column)
             if spec["strategy"] == "drop":
                 present = pc.invert(is_missing)
@@ -144,7 +144,7 @@ def known_tokens(kind: pa.DataType, tokens: Sequence[Any]) -> list[Any]:
     return []
 
 
-def _as_null(column: pa.ChunkedArray, match: Sequence[str], tokens: Sequence[Any]) -> pa.ChunkedArray:
+def mark_missing(column: pa.ChunkedArray, match: Sequence[str], tokens: Sequence[Any]) -> pa.ChunkedArray:
     """The column with everything that counts as missing turned into null."""
     if pa.types.is_dictionary(column.type):
         column = pc.cast(column, column.type.value_type)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import numpy as np
@@ -13,6 +13,9 @@ from ..artifacts.columns import logical_type, numbers, refuse, require
 from ..errors import InvalidInput
 from .base import Need
 from .by_column import Column, ColumnTransform, Spec
+
+# Takes the name of a column, and gives its distinct values in order of appearance, and their counts.
+Count = Callable[[str], tuple[pa.Array, np.ndarray]]
 
 
 class LabelEncode(ColumnTransform):
@@ -38,16 +41,22 @@ class LabelEncode(ColumnTransform):
         unknown_code: int,
         inverse: bool,
         suffix: str | None,
+        count: Count | None = None,
     ) -> LabelEncode:
-        """Templates as given; columns without one learn theirs from the table in `order`."""
+        """Templates as given; columns without one learn theirs from the table in `order`.
+
+        With `count` the rows are elsewhere, and `table` gives only names and types.
+        """
         require(table, names)
         if suffix:
             refuse(table, [name + suffix for name in names], "label_encode")
         specs = []
         for name in names:
-            column = table.column(name)
-            values = templates[name] if name in templates else _learn(column, order)
-            dtype = "int64" if inverse else logical_type(column.type)
+            if name in templates:
+                values = templates[name]
+            else:
+                values = _learn(*(count(name) if count else count_values(table.column(name))), order)
+            dtype = "int64" if inverse else logical_type(table.schema.field(name).type)
             specs.append({"name": name, "dtype": dtype, "values": values})
         state = {"unknown": unknown, "unknown_code": unknown_code, "inverse": inverse, "suffix": suffix}
         return cls({"columns": specs, **state})
@@ -115,17 +124,18 @@ def _text(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _learn(column: pa.ChunkedArray, order: str) -> list[Any]:
+def count_values(column: pa.ChunkedArray) -> tuple[pa.Array, np.ndarray]:
     if pa.types.is_dictionary(column.type):
         column = pc.cast(column, column.type.value_type)
-    if logical_type(column.type) == "datetime":
-        column = pc.cast(column, pa.string())
     counted = pc.value_counts(pc.drop_null(column))  # in order of appearance
-    values = counted.field("values").to_pylist()
+    return counted.field("values"), counted.field("counts").to_numpy()
+
+
+def _learn(distinct: pa.Array, counts: np.ndarray, order: str) -> list[Any]:
+    values = (pc.cast(distinct, pa.string()) if logical_type(distinct.type) == "datetime" else distinct).to_pylist()
     if order == "appearance":
         return values
     if order == "frequency":
-        counts = counted.field("counts").to_pylist()
-        ranked = sorted(zip(values, counts, strict=True), key=lambda pair: (-pair[1], pair[0]))
+        ranked = sorted(zip(values, counts.tolist(), strict=True), key=lambda pair: (-pair[1], pair[0]))
         return [value for value, _ in ranked]
     return sorted(values)

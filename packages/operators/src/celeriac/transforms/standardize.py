@@ -70,7 +70,7 @@ class Standardize(ColumnTransform):
             raise _not_numeric(spec["name"], column.type)
         values = numbers(column) - spec["mean"]
         values /= spec["scale"]
-        return [pa.array(values, from_pandas=True)]
+        return [pa.array(values, from_pandas=bool(np.isnan(values).any()))]
 
     def derive_statistics(self, spec: Spec, before: dict[str, Any]) -> dict[str, Any] | None:
         """Shifting and scaling keeps every count."""
