@@ -233,3 +233,22 @@ def test_custom_steps_carry_the_lineage_and_add_to_it(workspace: Workspace, monk
     assert codes(p.evaluate(*p.split(p.step("mine", {}, p.raw)))) == []
     assert codes(p.evaluate(*p.split(p.step("mine", {}, p.step("binning", BINS, p.raw))))) == ["leakage"]
     assert codes(p.evaluate(*p.split(p.step("mine", {"y_col": "y"}, p.raw)))) == ["leakage"]
+
+
+@pytest.mark.parametrize("views", [[], [0, 1]], ids=["file", "view"])
+@pytest.mark.parametrize("other_views", [[], [0, 1]], ids=["file", "view"])
+def test_warnings_do_not_depend_on_how_rows_are_stored(workspace, monkeypatch, views, other_views):
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    p = Pipeline(workspace)
+
+    def split(table: Reference, view_ports: list[int]) -> tuple[Reference, Reference]:
+        scaled = workspace.run("algo_local_standardize", {"columns": ["a"]}, table, view_ports=view_ports).out()
+        parts = workspace.run("algo_local_split_data", {"ext1": 0.5, "shuffle": False}, scaled, view_ports=view_ports)
+        assert parts.out().get("view", False) == bool(view_ports)
+        return parts.out(0), parts.out(1)
+
+    training, (same, held) = split(p.raw, views)[0], split(p.raw, other_views)
+    assert codes(p.evaluate(training, same)) == ["evaluated_on_training_rows"]
+    assert codes(p.evaluate(training, held)) == []
+    # The same mask takes other rows from a table in another order.
+    assert codes(p.evaluate(training, split(p.sql("FROM t1 ORDER BY id DESC", p.raw), other_views)[0])) == []

@@ -10,14 +10,15 @@ from typing import Any
 
 import pyarrow as pa
 
-from .artifacts import strict_json
+from .artifacts import lineage, strict_json, uris
 from .artifacts.columns import normalised
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
-from .artifacts.view_writer import suits_view, try_link_base, write_view
+from .artifacts.view_writer import has_file_hash, suits_view, try_link_base, write_view
 from .artifacts.views import Apply, Mask, Select, Step
 from .context import Context
 from .errors import InvalidInput
+from .learning.processors import read_ahead
 from .partial_reads import column_groups
 from .transforms import Transform
 
@@ -113,12 +114,18 @@ def _omit_idle_columns(source: TableArtifact, transform: Transform) -> Transform
 
 def _write_step(ctx: Context, port: int, step: Step, transforms_added: Sequence[str], facts: Json | None) -> Json:
     source = ctx.table(0)
-    schema = step.derive_schema(source.schema)
+    schema, facts = step.derive_schema(source.schema), facts or {}
+    if has_file_hash(source):
+        recipe = lineage.extend_recipe(source.sidecar, step.describe())
+        facts = facts | {"lineage": facts.get("lineage", {}) | {"recipe": recipe}}
     if port in ctx.view_ports and suits_view(source, step) and try_link_base(ctx.outputs.place(str(port)), source):
         return _write(
             ctx, port, lambda place, merged: write_view(place, source, step, merged), schema, transforms_added, facts
         )
-    batches = _with_progress(ctx, source.batches_after([step], schema), step.count_rows(source.rows))
+    batches: Iterable[pa.Table] = source.batches_after([step], schema)
+    batches = _with_progress(
+        ctx, read_ahead(batches) if uris.is_local(source.uri) else batches, step.count_rows(source.rows)
+    )
     return write_batches(ctx, port, schema, batches, transforms_added=transforms_added, facts=facts)
 
 

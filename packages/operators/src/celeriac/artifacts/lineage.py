@@ -3,6 +3,9 @@
 Rows carry no ids, so lineage reasons about whole sets of rows: a filtered table lies within its input, and an appended
 table holds its inputs. Two sets count as overlapping only if that follows from these relations. Sets are named by
 content hashes, so a cache hit or a rerun gives the same names.
+
+A view and a file of the same rows have different hashes. So a table that could be either is also named by its `recipe`,
+which covers its input and its step.
 """
 
 from __future__ import annotations
@@ -55,13 +58,21 @@ def rows_of(table: Sidecar) -> Rows:
         name = _name(uri or table.get("data_hash"), table.get("rows"))
         return {"within": [name], "holds": [name]}
     sets: list[Rows] = [parent["rows"] for parent in parents]
-    name = _name([each["within"][0] for each in sets], table.get("data_hash"))
-    within = [name, *(other for other in sets[0]["within"] if all(other in each["within"] for each in sets))]
+    contents = [table.get("data_hash")]
+    if "recipe" in recorded:
+        contents.insert(0, recorded["recipe"])
+    names = [_name([each["within"][0] for each in sets], content) for content in contents]
+    within = [*names, *(other for other in sets[0]["within"] if all(other in each["within"] for each in sets))]
     if not recorded.get("resampled") and (_keeps_all(table) or _adds_rows(table)):
         if len(sets) == 1:
             return sets[0]
-        return {"within": within, "holds": _distinct([name, *(other for each in sets for other in each["holds"])])}
-    return {"within": within, "holds": [name], **({"draw": recorded["draw"]} if "draw" in recorded else {})}
+        return {"within": within, "holds": _distinct([*names, *(other for each in sets for other in each["holds"])])}
+    return {"within": within, "holds": names, **({"draw": recorded["draw"]} if "draw" in recorded else {})}
+
+
+def extend_recipe(table: Sidecar, step: Any) -> str:
+    """The `recipe` of what a row-wise step, given as JSON, makes of the table."""
+    return _name(table.get("lineage", {}).get("recipe") or table.get("data_hash"), step)
 
 
 def steps_of(artifact: Sidecar) -> list[Step]:
