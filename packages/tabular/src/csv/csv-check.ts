@@ -22,6 +22,7 @@ import { layoutDoubts } from './layout-doubts.ts'
 import { writePlainCopy, type Table } from './plain-copy.ts'
 import type { CsvRecord, Dialect } from './record-splitter.ts'
 import { textPieces } from './records.ts'
+import { RowPattern } from './row-pattern.ts'
 import { RowScanner } from './row-scanner.ts'
 import { ScannedSurvey } from './scanned-survey.ts'
 import { keepsRegularRows, TableRows } from './table-rows.ts'
@@ -46,6 +47,7 @@ export async function checkCsv(
   rename: Rename,
   options: DialectOptions,
   Scanner: typeof RowScanner | null = RowScanner,
+  Pattern: typeof RowPattern = RowPattern,
 ): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
   const layout = await findLayout(textPieces(file.chunks()), dialect, options)
@@ -58,7 +60,11 @@ export async function checkCsv(
   const scanner =
     Scanner !== null && keepsRegularRows(layout, options) ? new Scanner(dialect, notation, types) : null
   const table = { file, options, dialect, layout, surveys, scanner }
-  const seen = await surveyRows(table, headerProblems(table, rename))
+  const seen = await surveyRows(
+    table,
+    headerProblems(table, rename),
+    scanner && new Pattern(scanner, dialect, notation),
+  )
   const isPlain =
     seen.isPlain &&
     dialect.header &&
@@ -96,9 +102,10 @@ function headerProblems({ layout, options }: Table, rename: Rename): LineProblem
 async function surveyRows(
   { file, dialect, layout, options, surveys, scanner }: Table,
   problems: LineProblem[],
+  pattern: RowPattern | null,
 ) {
   const picked = new TableRows(dialect, layout, options)
-  const scanned = scanner && new ScannedSurvey(scanner, surveys)
+  const scanned = scanner && pattern && new ScannedSurvey(scanner, surveys, pattern)
   let rows = 0
   let last: CsvRecord['cells'] = []
   const countRow = (): void => {
@@ -118,6 +125,11 @@ async function surveyRows(
     onScanned(line) {
       scanned?.addRow(line, problems)
       countRow()
+    },
+    takeRun(from, until) {
+      const run = pattern?.countRows(from, until) ?? null
+      rows += run?.rows ?? 0
+      return run
     },
     afterScanned() {
       last = scanner?.readCells() ?? last

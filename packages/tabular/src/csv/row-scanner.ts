@@ -123,19 +123,26 @@ export class RowScanner {
     return -1
   }
 
+  /** The loaded lines, with one character for each byte. */
+  get latin1(): string {
+    return (this.#latin1 ??= this.bytes.toString('latin1', 0, this.#length))
+  }
+
   /** The text of a cell of the latest row. */
   readCell(column: number): string {
     const start = this.starts[column]
     const end = this.ends[column]
     // Slicing a string is several times as fast as decoding each cell.
-    const ascii = (this.#latin1 ??= this.bytes.toString('latin1', 0, this.#length)).slice(start, end)
+    const ascii = this.latin1.slice(start, end)
     const text = !this.#isAscii && /[\x80-\xff]/.test(ascii) ? this.bytes.toString('utf8', start, end) : ascii
     const { quote } = this.#dialect
     return this.quoted[column] === 1 ? text.replaceAll(quote + quote, quote) : text
   }
 
   readCells(): CsvRecord['cells'] {
-    return Array.from(this.starts, (_start, column) => this.readCell(column))
+    const cells: string[] = []
+    for (let column = 0; column < this.starts.length; column++) cells.push(this.readCell(column))
+    return cells
   }
 
   #findClosingQuote(from: number): number {

@@ -6,6 +6,7 @@ import { shapeCount, shapes } from '../cells/cell-shape.ts'
 import { needsExamples, type ColumnSurvey, type Counter } from '../cells/column-survey.ts'
 import type { LineProblem } from '../problems/line-problem.ts'
 import { misfit } from './csv-problems.ts'
+import type { RowPattern } from './row-pattern.ts'
 import type { RowScanner } from './row-scanner.ts'
 
 const slotBits = 14
@@ -16,6 +17,7 @@ const noCounters = (length: number): (Counter | null)[] => Array.from({ length }
 export class ScannedSurvey {
   readonly #scanner: RowScanner
   readonly #surveys: readonly ColumnSurvey[]
+  readonly #pattern: RowPattern
   readonly #byShape: (Counter | null)[]
   /** A cache of recent cells of all columns, in which a cell replaces the one with the same hash. */
   readonly #byValue = noCounters(2 ** slotBits)
@@ -23,7 +25,8 @@ export class ScannedSurvey {
   readonly #keys = new Int32Array(2 ** slotBits)
   readonly #values = new Uint8Array(longestValue * 2 ** slotBits)
 
-  constructor(scanner: RowScanner, surveys: readonly ColumnSurvey[]) {
+  constructor(scanner: RowScanner, surveys: readonly ColumnSurvey[], pattern: RowPattern) {
+    this.#pattern = pattern
     this.#scanner = scanner
     this.#surveys = surveys
     this.#byShape = noCounters(surveys.length * shapeCount)
@@ -34,12 +37,16 @@ export class ScannedSurvey {
     const found = this.#scanner.shapes
     const byShape = this.#byShape
     const width = found.length
+    const sample = this.#pattern.startRow() ? this.#pattern : null
     for (let column = 0; column < width; column++) {
       const shape = found[column] ?? shapes.unknown
       const known = byShape[column * shapeCount + shape] ?? null
-      if (known !== null) known.count++
-      else {
+      if (known !== null) {
+        known.count++
+        sample?.noteShape(column, shape, known)
+      } else {
         const counter = this.#addValue(column, line, problems)
+        if (counter !== null) sample?.noteValue(column, counter)
         if (shape !== shapes.unknown && counter !== null && !needsExamples(counter))
           byShape[column * shapeCount + shape] = counter
       }

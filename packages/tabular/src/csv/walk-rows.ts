@@ -4,14 +4,17 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { sliceBytes } from '../problems/limits.ts'
 import { RecordSplitter, type CsvRecord, type Dialect } from './record-splitter.ts'
 import { checkedText } from './records.ts'
+import type { RowRun } from './row-pattern.ts'
 import { pieceBytes, type RowScanner } from './row-scanner.ts'
 
-/** Receives every record in order, through one of its two methods. */
+/** Receives every record in order, through one of its methods. */
 export interface RowVisitor {
   onRecord(record: CsvRecord): void
   /** The scanner holds the row. */
   onScanned(line: number): void
-  /** Follows a series of scanned rows, while the scanner holds the last of them. */
+  /** May take regular rows from the scanner's bytes before they are scanned. */
+  takeRun?(from: number, until: number): RowRun | null
+  /** Follows a series of regular rows, while the scanner holds the last of them. */
   afterScanned?(): void
 }
 
@@ -53,6 +56,12 @@ export async function* walkRows(
   const scan = (rows: RowScanner, from: number): number => {
     let [at, last, line] = [from, from, splitter.line]
     while (at < from + sliceBytes) {
+      const run = visitor.takeRun?.(at, from + sliceBytes) ?? null
+      if (run !== null) {
+        line += run.rows
+        last = run.last
+        at = run.next
+      }
       const next = rows.scan(at)
       canScan = next >= 0
       if (!canScan) break

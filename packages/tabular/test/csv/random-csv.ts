@@ -87,7 +87,7 @@ function drawOptions(random: Random, delimiter: string): DialectOptions {
   )
 }
 
-export function drawFile(random: Random) {
+export function drawFile(random: Random, mostLines = 200) {
   const delimiter = random.pick([',', ',', ',', ';', ';', '\t', ' ', ':'])
   const options = drawOptions(random, delimiter)
   const quote = options.quote === "'" ? "'" : '"'
@@ -126,7 +126,7 @@ export function drawFile(random: Random) {
     return random.pick(faults) + random.pick(['\n', '\r\n', '\r'])
   }
   const header = kinds.map((_, index) => `c${index}`).join(delimiter)
-  const lines = Array.from({ length: random.oneIn(40) ? 3_000 : random.below(200) }, drawLine)
+  const lines = Array.from({ length: random.oneIn(40) ? 3_000 : random.below(mostLines) }, drawLine)
   const total = ['Total', ...kinds.slice(1).map(drawCell)].join(delimiter)
   const ending = random.pick(['', '', '', total, total + lineEnd, total + lineEnd + lineEnd])
   const bytes = Buffer.from(`${random.oneIn(9) ? '\ufeff' : ''}${header}${lineEnd}${lines.join('')}${ending}`)

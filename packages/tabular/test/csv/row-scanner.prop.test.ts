@@ -7,18 +7,20 @@ import { isShapeUniform, paddingBytes, shapeOf, shapes } from '../../src/cells/c
 import { cellReader } from '../../src/cells/notation.ts'
 import { parseRename } from '../../src/columns/rename.ts'
 import { checkCsv } from '../../src/csv/csv-check.ts'
+import { RowPattern } from '../../src/csv/row-pattern.ts'
 import { RowScanner } from '../../src/csv/row-scanner.ts'
 import { cellKinds, drawFile, mistype, seededRandom } from './random-csv.ts'
 
 async function check(
   { bytes, options, cuts }: ReturnType<typeof drawFile>,
   Scanner: typeof RowScanner | null,
+  Pattern?: typeof RowPattern,
 ) {
   async function* chunks(): AsyncGenerator<Buffer> {
     for (const [index, cut] of cuts.entries()) yield bytes.subarray(cuts[index - 1] ?? 0, cut)
   }
   try {
-    const { plainCopy, ...found } = await checkCsv({ chunks }, parseRename([]), options, Scanner)
+    const { plainCopy, ...found } = await checkCsv({ chunks }, parseRename([]), options, Scanner, Pattern)
     return { ...found, copy: plainCopy && (await buffer(plainCopy)).toString() }
   } catch (error) {
     if (!(error instanceof AppError)) throw error
@@ -46,6 +48,23 @@ test('any file, cut anywhere, has the same schema, doubts, problems and copy wit
   )
   expect(seen.scanned).toBeGreaterThan(3 * seen.declined)
   expect(Math.min(...Object.values(seen))).toBeGreaterThan(20)
+})
+
+test('longer files also have them with and without the row pattern', async () => {
+  let matched = 0
+  class EagerPattern extends RowPattern {
+    protected override readonly sampleRows = 12
+    override countRows(from: number, until: number) {
+      const run = super.countRows(from, until)
+      matched += run?.rows ?? 0
+      return run
+    }
+  }
+  for (let seed = 1; seed <= 40; seed++) {
+    const file = drawFile(seededRandom(seed * 1_000_003), 1_200)
+    expect(await check(file, RowScanner, EagerPattern)).toEqual(await check(file, null))
+  }
+  expect(matched).toBeGreaterThan(2_000)
 })
 
 test('cells of one shape have one form, and their plain text differs at most in the decimal sign', () => {
