@@ -68,7 +68,7 @@ function faultOfApiError({ status, body, code: ownCode, message, cause }: ApiErr
       cause,
     })
   if (ownCode === 'INVALID_PATH') return new CliFault('notFound', message)
-  if (['INVALID_HEADER', 'UNREADABLE_UPLOAD'].includes(ownCode))
+  if (['INVALID_HEADER', 'UNREADABLE_UPLOAD', 'UPLOAD_REDIRECTED'].includes(ownCode))
     return new CliFault('usage', message, { cause })
   const parsed = problemDetailsSchema.safeParse(body)
   if (!parsed.success)

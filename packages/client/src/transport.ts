@@ -1,6 +1,6 @@
 import { ApiError, networkError } from './api-error.ts'
 import { formatUrl, type ApiRequest } from './requests.ts'
-import { reportProgress, sendWithXhr, type UploadListener } from './upload.ts'
+import { explainUploadFailure, reportProgress, sendWithXhr, type UploadListener } from './upload.ts'
 
 export interface ClientOptions {
   /** The scheduler's URL, which may have a path prefix. In a browser, '' is the origin of the page. */
@@ -170,9 +170,8 @@ export class Transport {
       body: chunks,
       duplex: 'half',
       redirect: 'error',
-    } as unknown as RequestInit).catch(
-      // fetch wraps the failure of a body in its own error.
-      (error: Error) => Promise.reject(error.cause instanceof ApiError ? error.cause : error),
+    } as unknown as RequestInit).catch((error: Error) =>
+      Promise.reject(explainUploadFailure(error, this.server)),
     )
   }
 }

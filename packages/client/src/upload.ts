@@ -40,3 +40,12 @@ export async function* reportProgress(
     throw new ApiError(400, { code: 'UNREADABLE_UPLOAD', detail }, { cause })
   }
 }
+
+/** `fetch` wraps both the failure of a body and a refused redirect in an error that names neither. */
+export function explainUploadFailure(error: Error, server: string): Error {
+  const { cause } = error
+  if (cause instanceof ApiError) return cause
+  if (!(cause instanceof Error) || cause.message !== 'unexpected redirect') return error
+  const detail = `the server${server && ` at ${server}`} redirects the upload, which cannot be sent twice; use the address that it redirects to, for example with https://`
+  return new ApiError(400, { code: 'UPLOAD_REDIRECTED', detail }, { cause: error })
+}

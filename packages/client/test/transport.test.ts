@@ -1,6 +1,8 @@
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { ApiError, createClient, requests } from '../src/index.ts'
 
@@ -22,8 +24,8 @@ async function setup(respond = (response, _request) => void response.end('{}'), 
     server.close()
   }
   onTestFinished(close)
-  const client = createClient({ server: `http://127.0.0.1:${server.address().port}/ml/`, ...options })
-  return { client, asked, close }
+  const url = `http://127.0.0.1:${server.address().port}/ml/`
+  return { client: createClient({ server: url, ...options }), url, asked, close }
 }
 
 async function collect(items) {
@@ -200,4 +202,43 @@ test('an upload whose source fails reports that failure, not a network error', a
     throw cause
   }
   await expect(client.uploadDataset(source(), {})).rejects.toMatchObject({ code: 'UNREADABLE_UPLOAD', cause })
+})
+
+test.each([301, 303, 307])(
+  'a streamed upload that is redirected with %i says so, and is not followed',
+  async (status) => {
+    const { client, asked } = await setup(
+      (response) => void response.writeHead(status, { location: '/moved' }).end(),
+    )
+    await expect(
+      client.uploadDataset(new Blob(['a\n1\n']), {}, { onProgress: () => undefined }),
+    ).rejects.toMatchObject({
+      code: 'UPLOAD_REDIRECTED',
+      message: expect.stringContaining('use the address that it redirects to'),
+    })
+    expect(asked).toHaveLength(1)
+  },
+)
+
+test('a streamed upload does not keep the chunks that it has sent', async () => {
+  // A process of its own can force a collection.
+  const script = `
+    import { createClient } from '${new URL('../dist/index.js', import.meta.url).href}'
+    async function* chunks() {
+      for (let count = 0; count < 16; count++) yield new Uint8Array(2 ** 20)
+      gc()
+      gc()
+      console.log(process.memoryUsage().arrayBuffers / 2 ** 20)
+    }
+    await createClient({ server: process.argv[1] }).uploadDataset(chunks(), {})`
+  const { url, asked } = await setup()
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--expose-gc',
+    '--input-type=module',
+    '-e',
+    script,
+    url,
+  ])
+  expect(asked[0].body.length).toBe(16 * 2 ** 20)
+  expect(Number.parseFloat(stdout)).toBeLessThan(8)
 })
