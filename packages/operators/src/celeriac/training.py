@@ -167,6 +167,11 @@ def distinct_labels(values: np.ndarray) -> list[Any]:
     return sorted(set(values)) if values.dtype == object else np.unique(values).tolist()
 
 
+def narrow_labels(values: np.ndarray, classes: Sequence[Any]) -> np.ndarray:
+    """Small whole numbers as bytes. A fit looks for the distinct labels three times, and hashes bytes much faster."""
+    return values.astype(np.int8) if values.dtype.kind == "i" and max(map(abs, classes)) < 128 else values
+
+
 def label_facts(ctx: Context, data: TrainingSet) -> dict[str, Any]:
     """task, classes and positive of the model. Raises InvalidInput or InvalidParams for labels that do not do."""
     if data.task == "regression":

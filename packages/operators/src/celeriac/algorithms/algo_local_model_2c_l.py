@@ -8,6 +8,7 @@ from sklearn.linear_model import LogisticRegression
 
 from ..coefficients import binary_coefficients
 from ..context import Context
+from ..heap import reuse_freed_memory
 from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
@@ -16,6 +17,7 @@ from ..training import (
     distinct_labels,
     label_weights,
     model_facts,
+    narrow_labels,
     require_finite,
     require_liblinear,
     require_two_classes,
@@ -41,8 +43,9 @@ def run(ctx: Context) -> None:
     mapping = map_logistic(given | {"class_weight": class_weight}, parse_version(sklearn.__version__))
     ctx.compat(mapping.records)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
-    with watched_fit() as fit:
-        model = LogisticRegression(**mapping.kwargs).fit(data.x, data.y, sample_weight=weights)
+    with watched_fit() as fit, reuse_freed_memory(len(data.x)):
+        model = LogisticRegression(**mapping.kwargs).fit(data.x, narrow_labels(data.y, classes), sample_weight=weights)
+    model.classes_ = model.classes_.astype(data.y.dtype)
     require_finite(model.coef_)
     iterations = int(np.max(model.n_iter_))
     if not fit.converged:

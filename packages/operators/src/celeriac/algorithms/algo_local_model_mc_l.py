@@ -11,6 +11,7 @@ from sklearn.multiclass import OneVsRestClassifier
 
 from ..coefficients import class_coefficients
 from ..context import Context
+from ..heap import reuse_freed_memory
 from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
@@ -43,7 +44,7 @@ def run(ctx: Context) -> None:
         require_liblinear(data)
         advise_on_liblinear(data)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
-    with watched_fit() as fit:
+    with watched_fit() as fit, reuse_freed_memory(len(data.x)):
         if isinstance(model, OneVsRestClassifier):
             model.fit(data.x, data.y)
         else:

@@ -38,7 +38,7 @@ def usable_jobs(wanted: int | None) -> int:
 
 def spare_cores() -> int:
     """How many threads this attempt may keep busy, its own included. One outside a worker's pool."""
-    # A memory limit counts address space, of which each thread reserves some 70 MB for its stack and heap.
+    # A memory limit counts address space, of which each thread reserves up to 70 MB for its stack and heap.
     is_limited = resource.getrlimit(resource.RLIMIT_AS)[0] != resource.RLIM_INFINITY
     return 1 if is_limited else _share
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from ..environments import close_remotes
 from ..errors import InvalidParams, describe
+from ..heap import share_one_heap
 from ..operator_task import execute
 from ..serving import LoadedDeployments
 from . import descendants, limits, tracing
@@ -30,6 +31,7 @@ def main(path: str, token: str, child_id: str, parent_pid: int, is_supervised: b
     os.setsid()
     limits.die_with_parent(parent_pid)
     descendants.adopt_orphans()
+    share_one_heap()
     control = _connect(path, token, child_id)
     signals = SupervisedSignals(control) if is_supervised else limits.TaskSignals()
     child = Child(control, signals)

@@ -1,0 +1,44 @@
+"""Settings of glibc's allocator. With another C library they do nothing."""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import os
+import resource
+from collections.abc import Iterator
+
+M_TRIM_THRESHOLD, M_MMAP_THRESHOLD, M_MMAP_MAX, M_ARENA_MAX = -1, -3, -4, -8  # as in malloc.h
+LARGE_ROWS = 1_000_000
+# Any setting stops glibc from adapting its thresholds. These are the values that large arrays would lead it to.
+_USUAL = {M_MMAP_MAX: 65_536, M_MMAP_THRESHOLD: 32 << 20, M_TRIM_THRESHOLD: 64 << 20}
+_REUSING = {M_MMAP_MAX: 0, M_TRIM_THRESHOLD: 2**31 - 1}
+
+
+def share_one_heap() -> None:
+    """Makes all threads use the main heap. A thread's own keeps up to 64 MB, which `malloc_trim` cannot give back."""
+    if "MALLOC_ARENA_MAX" not in os.environ:
+        _configure({M_ARENA_MAX: 1})
+
+
+@contextlib.contextmanager
+def reuse_freed_memory(rows: int) -> Iterator[None]:
+    """Keeps freed memory within the block, for a solver that allocates the same arrays of `rows` values in each step.
+
+    glibc would return them to the system each time, and the page faults take a sixth of a large fit. A memory limit
+    would count what is kept, so nothing changes under one.
+    """
+    if rows < LARGE_ROWS or resource.getrlimit(resource.RLIMIT_AS)[0] != resource.RLIM_INFINITY:
+        yield
+        return
+    _configure(_REUSING)
+    try:
+        yield
+    finally:
+        _configure(_USUAL)
+
+
+def _configure(settings: dict[int, int]) -> None:
+    with contextlib.suppress(OSError, AttributeError):
+        for setting, value in settings.items():
+            ctypes.CDLL(None).mallopt(setting, value)
