@@ -104,3 +104,20 @@ def test_features_read_by_rows_are_those_read_by_columns(workspace, monkeypatch,
             partial_reads.read_features(source, ["a", "gaps"], plain_feature)
     assert found[0] == features
     assert found[1].tolist() == x.tolist() == np.column_stack([columns["b"], columns["a"]]).tolist()
+
+
+def test_a_model_and_its_scores_do_not_depend_on_the_cores(workspace, monkeypatch):
+    monkeypatch.setattr("celeriac.regression_metrics.BATCH_ROWS", 64)
+    monkeypatch.setattr("celeriac.algorithms.algo_local_model_predict.READ_ROWS", 64)
+    x = np.random.default_rng(0).normal(size=(2, 500))
+    raw = workspace.table(pa.table({"a": x[0], "y": np.where(x[0] > x[1], 7, -3)}))
+    scaled = workspace.run("algo_local_standardize", {"columns": ["a"]}, raw).out()
+    found = []
+    for cores in (1, 3):
+        with share_cores(reserved=cores, taken=0):
+            model = workspace.run("algo_local_model_2c_l", {"y_col": "y"}, scaled)
+            scored = workspace.run("algo_local_model_predict", {"batch_rows": 50}, raw, model.out()).table()
+        assert scored["predict_result"].type == pa.int64()
+        assert model.metrics["train_accuracy"] == np.mean(np.equal(scored["predict_result"], scored["y"]))
+        found.append(scored)
+    assert found[0] == found[1]

@@ -61,9 +61,15 @@ def training_measures(model: Any, data: Any) -> dict[str, float | None]:
     """How a fitted model does on the TrainingSet `data`: train_accuracy, or train_r2, train_mae and train_rmse."""
     from sklearn import config_context
 
-    starts = range(0, len(data.x), BATCH_ROWS)
-    with config_context(assume_finite=True):  # The fit has checked these rows.
-        predicted = np.concatenate([model.predict(data.x[start : start + BATCH_ROWS]) for start in starts])
+    from .learning.parallel import map_ahead
+
+    def predict(start: int) -> Array:
+        with config_context(assume_finite=True):  # The fit has checked these rows.
+            return model.predict(data.x[start : start + BATCH_ROWS])
+
+    # A forest with n_jobs has threads of its own.
+    apply = map_ahead if len(data.x) > BATCH_ROWS and getattr(model, "n_jobs", None) in (None, 1) else map
+    predicted = np.concatenate(list(apply(predict, range(0, len(data.x), BATCH_ROWS))))
     if data.task == "classification":
         return {"train_accuracy": float(np.average(predicted == data.y, weights=data.weights))}
     measured = measure(data.y, np.asarray(predicted, dtype=np.float64), data.weights)

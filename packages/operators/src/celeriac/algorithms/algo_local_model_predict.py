@@ -14,7 +14,9 @@ from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
+from ..learning.processors import read_ahead
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
+from ..partial_reads import READ_ROWS
 from ..training import label_text
 from ..unknown_categories import UnknownCategories, warn_of_lost_categories
 
@@ -64,8 +66,11 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
             if prepared.num_rows:
                 yield prepared
 
+    # A spare core prepares the next batch, unless a step may run the user's code or a read may wait for a store.
+    is_plain = table is not None and all(step.transform.is_streamable for step in features.steps)
+    batches = read_ahead(prepared_batches()) if is_plain and source.rows > READ_ROWS else prepared_batches()
     try:
-        labels, probabilities = score(ctx, model, prepared_batches(), explain if explainer else None)
+        labels, probabilities = score(ctx, model, batches, explain if explainer else None)
     except InvalidInput:
         # The error counts rows within its batch. The whole table raises it with the numbers that users can look up.
         model.matrix(features.apply(source.read(features.inputs))[0])
