@@ -125,7 +125,8 @@ def _require_unchanged(path: Path) -> None:
 
 @functools.cache
 def _package_files() -> list[Path]:
-    return [path.resolve() for path in sorted(_PACKAGE.rglob("*")) if path.suffix in (".py", ".json")]
+    files = sorted(path for path in _PACKAGE.resolve().rglob("*") if path.suffix in (".py", ".json"))
+    return [path.resolve() if path.is_symlink() else path for path in files]
 
 
 @functools.cache
