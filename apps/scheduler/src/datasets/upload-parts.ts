@@ -6,7 +6,7 @@ import { AppError } from '@celeriac/core'
 import busboy from 'busboy'
 import type { IncomingMessage } from 'node:http'
 import { PassThrough, type Readable } from 'node:stream'
-import { mediaTypeOf, requireType, fieldProblem, invalidInput } from '@celeriac/runtime/http'
+import { mediaTypeOf, requireType, fieldProblem, invalidInput, withReadAhead } from '@celeriac/runtime/http'
 
 export interface UploadedFile {
   readonly stream: Readable
@@ -34,7 +34,8 @@ export const uploadTypes = [...plainTypes, 'multipart/form-data']
 /** Throws VALIDATION_CONTENT_TYPE, VALIDATION_BODY_INVALID. */
 export async function openUpload(request: IncomingMessage): Promise<UploadedFile> {
   const mediaType = requireType(request, uploadTypes)
-  if (mediaType !== 'multipart/form-data') return { stream: request, fileName: null, mediaType }
+  if (mediaType !== 'multipart/form-data')
+    return { stream: withReadAhead(request), fileName: null, mediaType }
   return firstFilePart(request)
 }
 

@@ -25,6 +25,17 @@ export interface ArrivalLimits {
   readonly stallMs: number
 }
 
+/**
+ * Lets up to 1 MiB of a large body collect while its reader is busy, without ever waiting for it. By default, the socket
+ * is paused and resumed for every chunk of 64 KiB.
+ */
+export function withReadAhead(stream: Readable): Readable {
+  // Asking for a size is the only way to raise the high-water mark of an existing stream.
+  const early: unknown = stream.read(1_048_576)
+  if (early !== null) stream.unshift(early)
+  return stream
+}
+
 /** The chunks of a body. Throws VALIDATION_BODY_TIMEOUT; VALIDATION_BODY_INVALID when it breaks off. */
 export async function* arrivingChunks(stream: Readable, { stallMs }: ArrivalLimits): AsyncGenerator<Buffer> {
   const chunks = stream.iterator({ destroyOnReturn: false })[Symbol.asyncIterator]() as AsyncIterator<Buffer>

@@ -1,4 +1,4 @@
-export { arrivingChunks, defaultHttpTimes, type HttpTimes, inTime } from './arriving-body.ts'
+export { arrivingChunks, defaultHttpTimes, type HttpTimes, inTime, withReadAhead } from './arriving-body.ts'
 export {
   type BodyContent,
   bodyNotJson,

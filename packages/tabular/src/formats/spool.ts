@@ -31,14 +31,11 @@ export class Spool implements Bytes {
 
   async *chunks(): AsyncGenerator<Buffer> {
     for (let at = 0; ;) {
-      const isStored = at < this.#bytes
-      const batch = isStored ? await this.#read(at) : await this.#pull()
+      const batch = at < this.#bytes ? await this.#read(at) : await this.#pull()
       if (batch === null) return
       at += batch.length
-      if (!isStored) yield batch
-      else
-        for (let from = 0; from < batch.length; from += chunkBytes)
-          yield batch.subarray(from, from + chunkBytes)
+      for (let from = 0; from < batch.length; from += chunkBytes)
+        yield batch.subarray(from, from + chunkBytes)
     }
   }
 
@@ -62,8 +59,9 @@ export class Spool implements Bytes {
   /** Waits for the previous write only. */
   async #startWrite(): Promise<void> {
     await this.#writing
-    if (this.#unwritten.length === 0) return
-    this.#writing = this.#file.write(Buffer.concat(this.#unwritten.splice(0)))
+    const [first, ...others] = this.#unwritten.splice(0)
+    if (first === undefined) return
+    this.#writing = this.#file.write(others.length === 0 ? first : Buffer.concat([first, ...others]))
     this.#writing.catch(() => undefined)
     this.#unwrittenBytes = 0
   }
