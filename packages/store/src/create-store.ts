@@ -26,6 +26,8 @@ export function createPgStores(options: PgStoreOptions): {
 export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'> {
   /** A folder for this process alone, made when it does not exist; `memory://` keeps all in memory. */
   readonly dataDir: string
+  /** Called during `start` on a folder, when PostgreSQL's code is loaded but has not been started. */
+  readonly onLoaded?: () => void
 }
 
 /** A store on PostgreSQL inside this process (PGlite). `start` migrates by itself. */
@@ -38,7 +40,7 @@ export function createPgliteStores(options: PgliteStoreOptions): {
   readonly attentionStore: AttentionStore
   readonly taskResults: TaskResultStore
 } {
-  const database = new PgliteDatabase(options.dataDir)
+  const database = new PgliteDatabase(options.dataDir, options.onLoaded)
   const store = bindStore(database, { ...options, isMigratedOnStart: true })
   return {
     store,

@@ -22,6 +22,7 @@ const startParams = [...PGlite.defaultStartParams, '-c', 'shared_memory_type=sys
  */
 export class PgliteDatabase implements Database {
   readonly #dataDir: string
+  readonly #onLoaded: (() => void) | undefined
   #lock: DataDirLock | null = null
   #client: PGlite | null = null
   #builder: Queryable | null = null
@@ -29,7 +30,8 @@ export class PgliteDatabase implements Database {
   #vacuuming: Promise<void> | null = null
 
   /** @param dataDir a folder, made when it does not exist, or {@link memoryDataDir} */
-  constructor(dataDir: string) {
+  constructor(dataDir: string, onLoaded?: () => void) {
+    this.#onLoaded = onLoaded
     this.#dataDir = dataDir === memoryDataDir || isAbsolute(dataDir) ? dataDir : resolve(dataDir)
   }
 
@@ -39,7 +41,7 @@ export class PgliteDatabase implements Database {
       this.#lock = await lockDataDir(this.#dataDir)
     }
     try {
-      this.#client = await openClient(this.#dataDir)
+      this.#client = await openClient(this.#dataDir, this.#onLoaded)
     } catch (error) {
       await this.#unlock()
       throw error
@@ -106,13 +108,20 @@ export class PgliteDatabase implements Database {
   }
 }
 
-async function openClient(dataDir: string): Promise<PGlite> {
+async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlite> {
   if (dataDir === memoryDataDir) return PGlite.create(dataDir)
   await makeOwnDirectory(dataDir)
   await initializeInChild(dataDir)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
   await closeToOthers(dataDir)
-  return PGlite.create({ fs: new OwnerOnlyFs(dataDir), startParams })
+  class ReportingFs extends OwnerOnlyFs {
+    // PGlite calls this between loading PostgreSQL and starting it.
+    override async initialSyncFs(): Promise<void> {
+      await super.initialSyncFs()
+      onLoaded?.()
+    }
+  }
+  return PGlite.create({ fs: new ReportingFs(dataDir), startParams })
 }
 
 /** A crash resets the statistics, so a table of some size with no recorded vacuum is due as well. */

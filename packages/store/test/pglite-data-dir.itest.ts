@@ -24,8 +24,10 @@ test('data survives a restart, and a stopped store leaves no lock', async () => 
   const { epoch } = await first.claimPartition({ partition: 0, owner: 'a' })
   await first.stop()
   expect(await readdir(join(folder, 'deep', 'er'))).toEqual(['database'])
-  const second = createPgliteStore({ dataDir })
+  let loads = 0
+  const second = createPgliteStore({ dataDir, onLoaded: () => void loads++ })
   await second.start()
+  expect(loads).toBe(1)
   expect(await second.claimPartition({ partition: 0, owner: 'b' })).toEqual({ epoch: epoch + 1 })
   await second.stop()
 })

@@ -1,19 +1,32 @@
+/**
+ * Keeps V8 from optimizing the embedded database's largest functions while it starts.
+ *
+ * V8 optimizes a WebAssembly function when it has spent its budget. It charges each loop and return by the length of code
+ * that it spans, so PostgreSQL's parser and other huge switches are due after a few queries. Optimizing them takes seconds
+ * of CPU, and 50 MB that the allocator keeps. Functions that stay busy are still optimized.
+ */
 import { setFlagsFromString } from 'node:v8'
 
-/** V8's defaults for roughly the bytes that a WebAssembly function executes before it is optimized. */
-const budgets = { node20: 1_800_000, node24: 13_000_000 }
+/** V8 gives each function this budget when a module is loaded. It is the default of Node.js 24. */
+const startingBudget = 13_000_000
+/** V8 compiles a function at its first call, and limits its charges to a quarter of the flag's value at that time. */
+const mostPerCharge = 250
+const defaultBudget = 1_800_000
 
-/**
- * Starts the embedded database with the budget of newer versions. Node.js 20 would optimize nearly all code that the
- * start touches, which takes a core away from Python for seconds.
- */
+/** The flag's default and its rules are those of Node.js 20. Other versions are left alone. */
+function setBudget(bytes: number): void {
+  if (process.versions.node.startsWith('20.')) setFlagsFromString(`--wasm-tiering-budget=${bytes}`)
+}
+
+/** Call it within `withLateOptimizing`, once the database's code is loaded and before it runs. */
+export const limitOptimizingCharges = (): void => setBudget(4 * mostPerCharge)
+
 export async function withLateOptimizing(start: () => Promise<void>): Promise<void> {
-  if (!process.versions.node.startsWith('20.')) return start()
-  setFlagsFromString(`--wasm-tiering-budget=${budgets.node24}`)
+  setBudget(startingBudget)
   try {
     await start()
   } finally {
     // V8 rejects cached code, also that of Node.js itself, while a flag differs.
-    setFlagsFromString(`--wasm-tiering-budget=${budgets.node20}`)
+    setBudget(defaultBudget)
   }
 }

@@ -18,7 +18,8 @@ import { startDistributedWorker, startWorker, type RunningWorker, type WorkerPar
 import { join } from 'node:path'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import { cliVersion } from '../version.ts'
-import { withLateOptimizing } from './late-optimizing.ts'
+import { idleCollectionService } from './idle-collection.ts'
+import { limitOptimizingCharges, withLateOptimizing } from './late-optimizing.ts'
 import { schedulerService, type Entrance } from './scheduler-service.ts'
 import type { StandaloneConfig } from './standalone-config.ts'
 
@@ -80,6 +81,7 @@ export async function buildPlatformServices(
         startDistributedWorker({ ...config, queues: null, executor: {}, platforms: null }, workerParts),
       ),
     )
+  services.push(idleCollectionService(clock))
   return { services, entrance: scheduler.entrance }
 }
 
@@ -100,7 +102,11 @@ function openStores(
 ): ReturnType<typeof createPgStores> {
   const onOperation = storeMeter(metrics)
   return config.databaseUrl === null
-    ? createPgliteStores({ dataDir: join(config.dataDir, 'pglite'), onOperation })
+    ? createPgliteStores({
+        dataDir: join(config.dataDir, 'pglite'),
+        onOperation,
+        onLoaded: limitOptimizingCharges,
+      })
     : createPgStores({ url: config.databaseUrl, logger, onOperation })
 }
 
