@@ -87,7 +87,9 @@ async function closeAtOnce(dataDir: string, isOwn: boolean): Promise<readonly st
   const names = isOwn
     ? (await readdir(dataDir)).filter((name) => name !== folders.artifacts)
     : [...files, folders.database]
-  for (const name of names) refused.push(...(await closeToOthers(join(dataDir, name))))
+  // The database has over a thousand files, and the store checks each of them when it opens.
+  for (const name of names)
+    refused.push(...(await closeToOthers(join(dataDir, name), { skipsClosed: name === folders.database })))
   return refused
 }
 
