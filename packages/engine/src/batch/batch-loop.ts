@@ -6,7 +6,7 @@ import { BatchDraft } from './batch-draft.ts'
 import { EventApplier, type BatchDeps } from './event-applier.ts'
 import type { InboxItem } from './inbox.ts'
 import { attemptIn, failedForGood, toReadingFault } from './incoming.ts'
-import { reportCommitted } from './report-committed.ts'
+import { announceCommitted, reportCommitted } from './report-committed.ts'
 
 /** One transaction stores at most this many deliveries and internal events. */
 const batchLimit = 256
@@ -99,10 +99,11 @@ export class BatchLoop {
       return this.#onCommitFailed(draft.runIds(), taken, error)
     }
     const changed = draft.markStored()
-    reportCommitted(draft, changed, this.#deps)
+    announceCommitted(draft, changed, this.#deps)
     const { effects, unreadable } = draft
     runs.committed(changed, effects)
     dispatcher.dispatch(effects, () => this.#acknowledge(deliveries, unreadable))
+    reportCommitted(draft, this.#deps)
     metrics.batch(items.length, clock.now() - startedAt)
   }
 

@@ -12,28 +12,35 @@ export interface CommittedRun extends ChangedRun {
 }
 
 /**
- * Counts, logs and tells what a batch did. It is called after the commit, because what was not stored did not happen. It
- * never throws, because the messages that the batch owes are still to be sent.
+ * Tells listeners what a committed batch did, while its runs are still in the cache. It never throws, because the messages
+ * that the batch owes are still to be sent.
  */
-export function reportCommitted(
+export function announceCommitted(
   draft: BatchDraft,
   changed: readonly ChangedRun[],
   deps: EngineDeps & { readonly cache: Pick<RunCache, 'get'> },
 ): void {
-  const tellListeners = (): void => {
+  logErrorOf(deps, () => {
     deps.onCommitted?.(
       changed.map((run): CommittedRun => ({ allTasks: deps.cache.get(run.head.id)?.run.tasks, ...run })),
     )
     if (draft.deployedModels.length > 0) deps.onDeployed?.(draft.deployedModels)
-  }
-  for (const report of [countAndLog, recordRunSpans, tellListeners]) {
-    try {
-      report(draft, deps)
-    } catch (error) {
-      deps.logger.error({ err: error }, 'a listener of committed batches threw')
-    }
-  }
+  })
   for (const move of draft.moves) if (leavesJob(move)) void stopJobs(move, deps)
+}
+
+/** Counts, logs and traces a committed batch. Call it after the dispatch, so that no worker waits for it. Never throws. */
+export function reportCommitted(draft: BatchDraft, deps: EngineDeps): void {
+  logErrorOf(deps, () => countAndLog(draft, deps))
+  logErrorOf(deps, () => recordRunSpans(draft))
+}
+
+function logErrorOf({ logger }: EngineDeps, report: () => void): void {
+  try {
+    report()
+  } catch (error) {
+    logger.error({ err: error }, 'a listener of committed batches threw')
+  }
 }
 
 function countAndLog(draft: BatchDraft, { metrics, logger }: EngineDeps): void {
