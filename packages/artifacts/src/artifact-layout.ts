@@ -35,6 +35,10 @@ export const incomingPrefix = '.incoming-'
 /** Whether a key below the root is in the columnar copies of a data set. A read step makes them again when they are gone. */
 export const isColumnarCopy = (key: string): boolean => /^datasets\/[^/]+\/columnar(?:\/|$)/.test(key)
 
+/** Whether a key names a file that is still being written. It may be renamed at any moment. */
+export const isTemporaryFile = (key: string): boolean =>
+  /(?:^|\/)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(key)
+
 export interface AttemptEntry {
   readonly attempt: number
   readonly kind: 'outputs' | 'staging' | 'job' | 'log'

@@ -14,6 +14,7 @@ export {
   commitMarker,
   incomingPrefix,
   isColumnarCopy,
+  isTemporaryFile,
   parseAttemptEntry,
   sidecarFile,
   fileUrlOf,

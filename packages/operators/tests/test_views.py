@@ -214,6 +214,13 @@ def test_a_failed_materialization_leaves_no_file(workspace: Workspace, monkeypat
     assert sorted(path.name for path in folder(view).iterdir()) == ["_view", "sidecar.json"]
 
 
+def test_the_draft_of_a_killed_process_is_removed(workspace: Workspace) -> None:
+    view = prepare(workspace, workspace.table(make_table())).out()
+    (folder(view) / f".{uuid.uuid4()}").write_bytes(b"PAR1")
+    materialize.materialize(view["uri"])
+    assert sorted(path.name for path in folder(view).iterdir()) == ["_view", "sidecar.json", "table.parquet"]
+
+
 def test_a_damaged_or_newer_view_is_refused(workspace: Workspace) -> None:
     view = prepare(workspace, workspace.table(make_table()))
     with pytest.raises(OperatorError, match="upgrade this worker"):

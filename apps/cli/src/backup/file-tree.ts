@@ -1,4 +1,5 @@
 /** Folders are read and copied here while other processes add files to them and remove files from them. */
+import { isTemporaryFile } from '@celeriac/artifacts'
 import { constants, type Stats } from 'node:fs'
 import { copyFile, link, mkdir, readdir, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -25,12 +26,12 @@ const concurrency = 8
 /** `utimes` takes a floating-point number, which cannot hold the nanoseconds of the original. */
 const roundingMs = 2
 
-/** Copies the files that the target lacks or has in an older or shorter form. It never removes one. */
+/** Copies the files that the target lacks or has in an older or shorter form. It skips temporary files, and removes none. */
 export async function copyTree(source: string, target: string, options: CopyOptions = {}): Promise<void> {
   async function* files(): AsyncGenerator<Entry> {
     for await (const entry of walk(source, '', options.takes))
-      if (entry.stats.isFile()) yield entry
-      else await mkdir(join(target, entry.path), { recursive: true })
+      if (!entry.stats.isFile()) await mkdir(join(target, entry.path), { recursive: true })
+      else if (!isTemporaryFile(entry.path)) yield entry
   }
   const copy = async ({ path, stats }: Entry, twin?: Promise<string>): Promise<string> => {
     const [to, linked] = [join(target, path), await twin]

@@ -3,6 +3,7 @@ import {
   commitMarker,
   incomingPrefix,
   isColumnarCopy,
+  isTemporaryFile,
   openStore,
   parseAttemptEntry,
   type ArtifactStore,
@@ -27,7 +28,6 @@ const objectsAtOnce = 6
 const large = { bytes: 2 * 1024 ** 2, atOnce: 3 }
 /** Probes, and files that a disk store is still writing, begin with a dot. The caller deals with `.store-id`. */
 const isPrivate = (name: string): boolean => name.startsWith('.') || name === 'lost+found'
-const temporaryFile = /(?:^|\/)\.[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 
 export class StoreMirror {
   readonly #roots: readonly [source: string, target: string]
@@ -111,7 +111,7 @@ export class StoreMirror {
     copy?: ObjectHead | null,
   ): Promise<boolean> {
     const path = folder === '' ? object.key : `${folder}/${object.key}`
-    if (temporaryFile.test(path)) return true
+    if (isTemporaryFile(path)) return true
     try {
       if (copy && (await this.#isCurrent(stores, path, object, copy))) {
         this.#options.onUnchanged?.(object.bytes)

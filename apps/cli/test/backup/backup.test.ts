@@ -70,6 +70,7 @@ test('unfinished files, columnar copies and attempts that commit after the dump 
   const { at, write, filesIn, backUp } = await setup()
   await write('files/datasets/.incoming-1/data')
   await write('files/datasets/a/columnar/0f.parquet')
+  await write('files/runs/r/1.staging-is-its-name/1/0/.3f2b8c1e-5a4d-4e6f-9b7a-0c1d2e3f4a5b')
   await write('files/runs/r/a/1.staging-ff/0/data')
   await write('files/runs/r/1.staging-is-its-name/1/_committed.json')
   await write('files/runs/r/late/1/_committed.json')

@@ -17,6 +17,7 @@ import {
   parentOf,
   ReferenceResolver,
   sidecarFile,
+  isTemporaryFile,
 } from '@celeriac/artifacts'
 import { AppError, type DagPlan, type SettledTask, type TaskResult } from '@celeriac/core'
 
@@ -152,8 +153,8 @@ class LinkedCopy {
 
   async #copyFolder(from: string, to: string, except?: string): Promise<boolean> {
     for await (const { key, name, isFolder } of this.#runs.list(from)) {
-      // A draft is the file of a view that a worker is writing. It may be renamed at any moment.
-      if (name === except || name.startsWith('_draft-')) continue
+      // A worker may be writing the file of a view.
+      if (name === except || isTemporaryFile(name)) continue
       const target = `${to}/${name}`
       if (!(await (isFolder ? this.#copyFolder(key, target) : this.#runs.copy(key, target)))) return false
     }
