@@ -12,6 +12,7 @@ import pyarrow.parquet as pq
 import pytest
 
 from celeriac.artifacts import port_statistics, row_groups, statistics, tables, uris
+from celeriac.artifacts.column_summary import _estimate_distinct
 from celeriac.artifacts.port_statistics import PortStatistics, estimate, sample_rows, summarise
 from celeriac.artifacts.table_writer import TableWriter
 
@@ -143,3 +144,7 @@ def test_the_describe_step_stays_exact(workspace):
     assert "approximate" in tables.read_sidecar(given["uri"])["columns"][0]
     chart = workspace.run("algo_local_describe", {}, given).sidecar()["charts"][1]
     assert [count for _, count in chart["bars"]] == statistics.describe(table)[0]["histogram"]["counts"]
+
+
+def test_one_rare_value_in_the_sample_adds_no_unseen_values() -> None:
+    assert _estimate_distinct(np.array([20_000, 12_000, 767, 1]), 5_000_000) == 4

@@ -173,6 +173,7 @@ class ColumnSummary:
 def _estimate_distinct(counts: np.ndarray, present: int) -> int:
     """Chao and Lin's estimator for a sample without replacement, from the values that it holds once and twice."""
     seen, once, twice = int(counts.sum()), int((counts == 1).sum()), int((counts == 2).sum())
-    if seen >= present or once == 0:
+    # A single rare value is no evidence of unseen ones.
+    if seen >= present or once <= 1:
         return max(len(counts), min(1, present))
     return min(present, round(len(counts) + once * once / (2 * twice + once * seen / (present - seen))))
