@@ -7,6 +7,7 @@ import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
 import type { Database, Queryable, RunScript, Statement } from './database.ts'
 import { initializeInChild } from './initialize-pglite.ts'
 import { OwnerOnlyFs } from './owner-only-fs.ts'
+import { loadModuleOption } from './pglite-module.ts'
 
 /** Data in the memory of this process, gone with it. */
 export const memoryDataDir = 'memory://'
@@ -109,7 +110,7 @@ export class PgliteDatabase implements Database {
 }
 
 async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlite> {
-  if (dataDir === memoryDataDir) return PGlite.create(dataDir)
+  if (dataDir === memoryDataDir) return PGlite.create(dataDir, await loadModuleOption())
   await makeOwnDirectory(dataDir)
   await initializeInChild(dataDir)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
@@ -121,7 +122,7 @@ async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlit
       onLoaded?.()
     }
   }
-  return PGlite.create({ fs: new ReportingFs(dataDir), startParams })
+  return PGlite.create({ fs: new ReportingFs(dataDir), startParams, ...(await loadModuleOption()) })
 }
 
 /** A crash resets the statistics, so a table of some size with no recorded vacuum is due as well. */

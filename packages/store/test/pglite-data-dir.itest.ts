@@ -7,6 +7,7 @@ import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
 import { initializeInChild } from '../src/initialize-pglite.ts'
 import { PgliteDatabase } from '../src/pglite-database.ts'
+import { loadModuleOption } from '../src/pglite-module.ts'
 
 let folder: string
 
@@ -57,6 +58,10 @@ test('the database vacuums and analyzes itself, so the space of deleted rows is 
   } finally {
     await database.close()
   }
+})
+
+test("PostgreSQL's code is found in the installed library", async () => {
+  expect(await loadModuleOption()).toHaveProperty('pgliteWasmModule')
 })
 
 test('a child process creates the database, and a folder with other files is left alone', async () => {

@@ -21,15 +21,22 @@ interface Manifest {
 const saveAfterMs = 15_000
 
 /**
+ * Once glibc has freed a block of up to 32 MiB, it serves blocks of that size from its heap and keeps them when they are
+ * freed. Reading into a larger buffer avoids that, so a service keeps less memory. Its untouched pages cost nothing.
+ */
+const scratchBytes = 33 * 2 ** 20
+
+/**
  * Runs the bundle in this folder and returns its exports, or null if it is missing or stale. Compiled code is cached
  * beside it, like Python's `__pycache__`: the folder is as trustworthy as the code, and a rebuild clears it.
  */
 export function loadBundle(folder: string, cacheName: string): unknown {
-  const bundle = process.features.require_module ? readCurrentBundle(folder) : null
+  const scratch = Buffer.allocUnsafeSlow(scratchBytes)
+  const bundle = process.features.require_module ? readCurrentBundle(folder, scratch) : null
   if (bundle === null) return null
   const { filename, source } = bundle
   const cacheFile = `${filename}.${cacheName}.${process.version}-${process.arch}.cache`
-  const cachedData = readCache(cacheFile, filename)
+  const cachedData = readCache(cacheFile, filename, scratch)
   const script = new Script(source, { filename, cachedData })
   if (script.cachedDataRejected !== false) {
     const save = (exitCode = 0): void => {
@@ -46,7 +53,7 @@ export function loadBundle(folder: string, cacheName: string): unknown {
   return module.exports
 }
 
-function readCurrentBundle(folder: string): { filename: string; source: string } | null {
+function readCurrentBundle(folder: string, scratch: Buffer): { filename: string; source: string } | null {
   try {
     const manifestFile = path.join(folder, 'bundle.json')
     const builtAt = fs.statSync(manifestFile).mtimeMs
@@ -55,25 +62,36 @@ function readCurrentBundle(folder: string): { filename: string; source: string }
       fs.statSync(path.join(folder, input), { throwIfNoEntry: false })?.mtimeMs ?? 0
     if (inputs.some((input) => changedAt(input) > builtAt)) return null
     const filename = path.join(folder, file)
-    return { filename, source: fs.readFileSync(filename, 'utf8') }
+    const descriptor = fs.openSync(filename, 'r')
+    try {
+      return { filename, source: readWhole(descriptor, scratch).toString() }
+    } finally {
+      fs.closeSync(descriptor)
+    }
   } catch {
     return null
   }
 }
 
 /** A cache is executable. Accept it only if no one but this user or the owner of the code can have written it. */
-function readCache(file: string, codeFile: string): Buffer | undefined {
+function readCache(file: string, codeFile: string, scratch: Buffer): Buffer | undefined {
   let descriptor: number | undefined
   try {
     descriptor = fs.openSync(file, 'r')
     const { uid, mode } = fs.fstatSync(descriptor)
     const hasTrustedOwner = uid === process.geteuid?.() || uid === fs.statSync(codeFile).uid
-    return hasTrustedOwner && (mode & 0o022) === 0 ? fs.readFileSync(descriptor) : undefined
+    return hasTrustedOwner && (mode & 0o022) === 0 ? readWhole(descriptor, scratch) : undefined
   } catch {
     return undefined
   } finally {
     if (descriptor !== undefined) fs.closeSync(descriptor)
   }
+}
+
+/** The result is valid until `scratch` is used again. */
+function readWhole(descriptor: number, scratch: Buffer): Buffer {
+  const length = fs.readSync(descriptor, scratch, { position: 0 })
+  return length === fs.fstatSync(descriptor).size ? scratch.subarray(0, length) : fs.readFileSync(descriptor)
 }
 
 function writeCache(file: string, serialize: () => Buffer): void {
