@@ -133,13 +133,13 @@ class Apply(Step):
             made: dict[str, pa.ChunkedArray] = {}
             coded = {field.name for field in batch.schema if pa.types.is_dictionary(field.type)}
             for spec in (spec for spec in specs if spec["name"] in coded):
-                outputs = part.outputs(spec)
+                outputs = part.list_outputs(spec)
                 columns = _apply_to_codes(part.narrow([spec]), batch.select([spec["name"]]), outputs)
                 made |= zip(outputs, columns, strict=True)
             if plain := [spec for spec in specs if spec["name"] not in coded]:
                 rest = part.narrow(plain)
                 table = normalised(rest.apply(batch.select(list(dict.fromkeys(rest.columns)))))
-                made |= {name: table.column(name) for spec in plain for name in part.outputs(spec)}
+                made |= {name: table.column(name) for spec in plain for name in part.list_outputs(spec)}
             yield pa.table([made[name] if name in made else batch.column(name) for name in names], names=names)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
@@ -158,8 +158,8 @@ class Apply(Step):
     def _narrow(self, names: list[str]) -> tuple[Transform, set[str]]:
         """The part of the transform that makes any of `names`, and the columns that it makes."""
         transform, wanted = self.transform, set(names)
-        specs = [spec for spec in transform.state["columns"] if not wanted.isdisjoint(transform.outputs(spec))]
-        return transform.narrow(specs), {name for spec in specs for name in transform.outputs(spec)}
+        specs = [spec for spec in transform.state["columns"] if not wanted.isdisjoint(transform.list_outputs(spec))]
+        return transform.narrow(specs), {name for spec in specs for name in transform.list_outputs(spec)}
 
 
 def _apply_to_codes(transform: Transform, table: pa.Table, outputs: list[str]) -> list[pa.ChunkedArray]:

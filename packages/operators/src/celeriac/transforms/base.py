@@ -78,7 +78,7 @@ class Transform(abc.ABC):
         """The transform for these entries of the state's `columns` only."""
         return type(self)(self.state | {"columns": specs})
 
-    def outputs(self, spec: dict[str, Any]) -> list[str]:
+    def list_outputs(self, spec: dict[str, Any]) -> list[str]:
         """The columns that an entry of the state's `columns` makes."""
         return [spec["name"]]
 

@@ -34,6 +34,9 @@ class ColumnTransform(Transform):
     def outputs(self, spec: Spec) -> list[str]:
         return [spec["name"] + (self.state["suffix"] or "")]
 
+    def list_outputs(self, spec: Spec) -> list[str]:
+        return self.outputs(spec)
+
     def takes_missing(self, need: Need) -> bool:
         """Whether a request may send null for a column whose output is needed in this way."""
         return self.fills_missing or need["nullable"]

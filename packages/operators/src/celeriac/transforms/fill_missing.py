@@ -74,7 +74,7 @@ class FillMissing(Transform):
     def is_repeatable(self) -> bool:
         return all(spec["strategy"] not in ("drop", "ffill") for spec in self.state["columns"])
 
-    def outputs(self, spec: dict[str, Any]) -> list[str]:
+    def list_outputs(self, spec: dict[str, Any]) -> list[str]:
         return [spec["name"], *([spec["name"] + INDICATOR_SUFFIX] if self.state["indicator"] else [])]
 
     def may_change(self, spec: dict[str, Any], kind: pa.DataType, nulls: int) -> bool:

@@ -83,7 +83,7 @@ class Standardize(ColumnTransform):
             return (float(value) - spec["mean"]) / spec["scale"]
 
         after = before | {key: move(before[key]) for key in ("min", "max", "mean")}
-        after |= {"name": self.outputs(spec)[0], "dtype": "float64", "std": before["std"] / spec["scale"]}
+        after |= {"name": self.list_outputs(spec)[0], "dtype": "float64", "std": before["std"] / spec["scale"]}
         if top:
             after["top"] = [[move(value), count] for value, count in top]
         if "histogram" in before:
