@@ -7,8 +7,12 @@ import { stubServer } from './cli-harness.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const command = join(root, 'apps/cli/bin/celeriac.mjs')
+// An unknown CELERIAC_ variable, such as the test runner's, would load the library that suggests a spelling.
+const env = Object.fromEntries(
+  Object.entries(process.env).filter(([name]) => !/^(CELERIAC_|NODE_OPTIONS$)/.test(name)),
+)
 const node = (...args: string[]) =>
-  promisify(execFile)(process.execPath, args, { cwd: root, env: { ...process.env, NODE_OPTIONS: '' } }).then(
+  promisify(execFile)(process.execPath, args, { cwd: root, env }).then(
     (ended) => ({ ...ended, code: 0 }),
     ({ stdout, stderr, code }: { stdout: string; stderr: string; code: number }) => ({
       stdout,

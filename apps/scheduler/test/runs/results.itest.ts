@@ -155,6 +155,7 @@ test('an output shows its description and its first rows', async () => {
     type: 'Table',
     uri,
     rows: 1,
+    is_view: false,
     sidecar,
     preview: sidecar.preview,
   })
