@@ -14,7 +14,7 @@ import { readRules } from '../deploy/rule-files.ts'
 import { finalStates } from '../support/api-client.ts'
 import { lodgerDir, lodgers } from '../support/lodger.ts'
 import { Platform } from '../support/platform.ts'
-import { PlatformProcess, root } from '../support/processes.ts'
+import { PlatformProcess } from '../support/processes.ts'
 import { until } from '../support/until.ts'
 
 const commands = ensurePrometheus() as { promtool: string; prometheus: string }
@@ -63,7 +63,7 @@ const forgetfulRay = createServer((request, response) => {
   request.resume().on('end', () => response.end('{"ray_version":"2.61.0"}'))
 })
 
-const tasks = join(root, 'examples', 'plain-tasks', 'tasks.js')
+const tasks = join(import.meta.dirname, 'monitored-tasks.js')
 
 let platform: Platform
 let redis: TestRedis
@@ -120,12 +120,13 @@ const announcedUrl = (worker: PlatformProcess): Promise<string> =>
     return url
   })
 
-/** Operators, requests and predictions, one round after the other, until the returned function is called. */
+/** Operators, plain tasks, requests and predictions, one round after the other, until the returned function is called. */
 function keepBusy(): () => Promise<void> {
   let isOver = false
   const rounds = async (): Promise<void> => {
     while (!isOver) {
       const { id } = await platform.api.submit(mixedDocument)
+      await platform.api.json('POST', '/api/v1/task-calls', '{"name":"tasks.stumble"}')
       // With the longest deadline: this is about what is counted, on a machine that has much to do.
       await platform.api.json('POST', '/api/v1/models/m/predict?timeout=60', manyRows)
       await platform.api.request('POST', '/api/v1/models/m/predict', '{"rows":[{"a":"not a number"}]}')
