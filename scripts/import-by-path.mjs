@@ -1,6 +1,6 @@
 // Compiled workspaces import each other by name. Here the names become relative paths to the same files: a checkout runs as
 // before, and the files also run where no workspace is linked.
-import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, statSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { shippedWorkspaces } from './shipped-workspaces.mjs'
 
@@ -26,6 +26,9 @@ function linkFile(file, workspaces) {
   if (linked === text) return
   // Whole or not at all: processes may be running from these files.
   writeFileSync(`${file}.draft`, linked)
+  // A newer declaration file would make the next `tsc -b` compile every dependent again, and it writes in place.
+  const { atime, mtime } = statSync(file)
+  utimesSync(`${file}.draft`, atime, mtime)
   renameSync(`${file}.draft`, file)
 }
 

@@ -52,6 +52,12 @@ test('the package has the templates and their data', async () => {
   await projects.run(project, celeriac(project), ['validate', 'first/credit.yaml'])
 })
 
+test('packing leaves nothing to compile, because other tests run from the compiled files', async () => {
+  const { stdout } = await projects.run(root, join(root, 'node_modules', '.bin', 'tsc'), ['-b', '--dry'])
+  expect(stdout).toContain('is up to date')
+  expect(stdout).not.toContain('would build')
+})
+
 test('the package runs where it cannot be written to', async () => {
   const installed = join(projects.directory, 'read-only')
   await cp(project, installed, { recursive: true, verbatimSymlinks: true })
