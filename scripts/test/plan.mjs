@@ -41,8 +41,8 @@ const names = Object.keys(parts)
 const runs = {
   quick: { tiers: ['quick'], minutes: 5 },
   ci: { tiers: ['quick', 'ci'], minutes: 18 },
-  slow: { tiers: ['ci', 'full'], minutes: 50 },
-  all: { tiers: ['quick', 'ci', 'full'], minutes: 50 },
+  slow: { tiers: ['ci', 'full'], minutes: 125 },
+  all: { tiers: ['quick', 'ci', 'full'], minutes: 130 },
 }
 
 const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, every test in those files

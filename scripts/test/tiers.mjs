@@ -47,7 +47,6 @@ export const tiers = {
     // Integration tests that start many processes, wait for timeouts or work on large inputs.
     'amqp-declarations.itest.ts',
     'amqp-reconnect.itest.ts',
-    'limits-under-kills.itest.ts',
     'recorder.itest.ts',
     'redis-faults.itest.ts',
     'redis-kombu.itest.ts',
@@ -78,13 +77,9 @@ export const tiers = {
     'local/python.itest.ts',
     'lost-messages.itest.ts',
     'model-import.itest.ts',
-    'operation-plans.itest.ts',
     'outbox/outbox.itest.ts',
     'overload.itest.ts',
     'own-executor/conformance.itest.ts',
-    'partition-count.itest.ts',
-    'pg-connection.itest.ts',
-    'pglite-data-dir.itest.ts',
     'pglite.itest.ts',
     'plain/on-rabbit.itest.ts',
     'predict-death.itest.ts',
@@ -113,13 +108,9 @@ export const tiers = {
     'failures.e2e.ts',
     'inference.interop.ts',
     'malformed-messages.e2e.ts',
-    'python-calls.interop.ts',
     'python-canvas.interop.ts',
     'python-sdk.e2e.ts',
-    'redis-fleet.interop.ts',
     'revoked-lists.interop.ts',
-    'task-faults.e2e.ts',
-    'task-history.interop.ts',
     'waits-and-ends.e2e.ts',
 
     // Python tests that fit many models or start many processes.
@@ -164,12 +155,21 @@ export const tiers = {
     'demand/demand.itest.ts',
     'django-conformance.itest.ts',
     'files.e2e.ts',
-    'python-history.interop.ts',
+    'limits-under-kills.itest.ts',
     'nothing-grows.itest.ts',
+    'operation-plans.itest.ts',
+    'partition-count.itest.ts',
+    'pg-connection.itest.ts',
+    'pglite-data-dir.itest.ts',
     'plain-tasks.e2e.ts',
+    'python-calls.interop.ts',
+    'python-history.interop.ts',
     'python-workflows.e2e.ts',
+    'redis-fleet.interop.ts',
     'starts/history.itest.ts',
     'starts/limits.itest.ts',
+    'task-faults.e2e.ts',
+    'task-history.interop.ts',
     'task-result-plans.itest.ts',
     'watch-screen.e2e.ts',
     'test_descendants.py',
@@ -189,5 +189,5 @@ export const tiers = {
   ],
 }
 
-/** CI repeats these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */
+/** CI runs these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */
 export const onOtherNodeInCi = ['canonical.e2e.ts', 'task-faults.e2e.ts']
