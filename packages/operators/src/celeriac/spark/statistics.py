@@ -156,8 +156,9 @@ def _value(row: Row, kind: pa.DataType) -> Any:
 def _numeric(kind: pa.DataType, summary: Row, counts: list[Row]) -> dict[str, Any]:
     low, high = summary.low, summary.high
     out = {"min": low, "max": high, "mean": summary.mean, "std": summary.std}
-    if pa.types.is_integer(kind) and max(abs(low), abs(high)) <= statistics.EXACT_UP_TO:
-        out |= {"min": int(low), "max": int(high)}
+    if pa.types.is_integer(kind):
+        # `low` and `high` are floats, which round integers beyond 2**53.
+        out |= {"min": statistics.cell(summary.earliest), "max": statistics.cell(summary.latest)}
     if bars := {row.bin: row.times for row in counts if row.bin is not None}:
         out["histogram"] = {"min": low, "max": high, "counts": [bars.get(i, 0) for i in range(HISTOGRAM_BINS)]}
     return out
