@@ -71,6 +71,8 @@ export async function usePluginApp(kind: BrokerKind, python = defaultPython) {
         '-l',
         'INFO',
         '--without-heartbeat',
+        // Mingling would leave the control exchanges behind.
+        '--without-mingle',
       ]
       const child = spawn(python, [...command, ...args], options)
       const ended = once(child, 'close')

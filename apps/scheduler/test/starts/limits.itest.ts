@@ -63,7 +63,9 @@ const ownStarts: readonly Start[] = [
       })
       await runDag(source)
       return vi.waitFor(async () => {
-        const [fired] = (await site.store.listRuns({ submittedBy: `schedule:after-${name}`, limit: 1 })).items
+        // A child run has its parent's submitter, and comes first in the list.
+        const { items } = await site.store.listRuns({ submittedBy: `schedule:after-${name}`, limit: 2 })
+        const fired = items.at(-1)
         if (fired === undefined) throw new Error('the schedule has not fired')
         return fired.id
       }, patience)
