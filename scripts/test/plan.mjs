@@ -40,9 +40,9 @@ const names = Object.keys(parts)
 /** `minutes` are those on two cores. */
 const runs = {
   quick: { tiers: ['quick'], minutes: 5 },
-  ci: { tiers: ['quick', 'ci'], minutes: 18 },
-  slow: { tiers: ['ci', 'full'], minutes: 125 },
-  all: { tiers: ['quick', 'ci', 'full'], minutes: 130 },
+  ci: { tiers: ['quick', 'ci'], minutes: 22 },
+  slow: { tiers: ['ci', 'full'], minutes: 110 },
+  all: { tiers: ['quick', 'ci', 'full'], minutes: 115 },
 }
 
 const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, every test in those files
