@@ -5,17 +5,21 @@
 const suspicious = /\\u(?:0000|d[89a-f][0-9a-f]{2})/i
 const unstorable = /\0|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g
 
-/** `JSON.stringify`, in a form that PostgreSQL takes. */
-export function storableJson(value: unknown): string {
-  const text = JSON.stringify(value)
+/** The value itself, or a copy without what PostgreSQL refuses, together with its JSON. */
+export function encodeStorable<T>(value: T): { readonly value: T; readonly json: string } {
+  const json = JSON.stringify(value)
   // Well-formed pairs are not escaped by JSON.stringify, so this hits rarely, and then for a reason. To look for the two
   // characters first is much cheaper, and batches are long.
-  return text.includes('\\u') && suspicious.test(text) ? JSON.stringify(replaceUnstorable(value)) : text
+  if (!json.includes('\\u') || !suspicious.test(json)) return { value, json }
+  const replaced = replaceUnstorable(value) as T
+  return { value: replaced, json: JSON.stringify(replaced) }
 }
 
+/** `JSON.stringify`, in a form that PostgreSQL takes. */
+export const storableJson = (value: unknown): string => encodeStorable(value).json
+
 /** The value itself, or a copy without what PostgreSQL refuses. */
-export const storable = <T>(value: T): T =>
-  suspicious.test(JSON.stringify(value)) ? (replaceUnstorable(value) as T) : value
+export const storable = <T>(value: T): T => (value === undefined ? value : encodeStorable(value).value)
 
 export const storableText = (text: string): string => text.replace(unstorable, '\ufffd')
 

@@ -12,9 +12,12 @@ import type { Operation, Queryable } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
 import { dags, dagVersions } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
-import { storable } from '../storable-json.ts'
+import { encodeStorable } from '../storable-json.ts'
 import { dagVersionColumns } from './find-dag-version.ts'
 import { findDocumentSchedule, setDocumentSchedule } from './schedules/document-schedule.ts'
+
+/** Below this size, changing the compression method costs more than it saves. */
+const largePlanCharacters = 100_000
 
 /**
  * Registers a DAG version, unless its content is known under this name; in either case it is the newest from then on, and
@@ -149,11 +152,14 @@ async function refuseSettings(db: Queryable, name: string): Promise<void> {
 }
 
 async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise<DagVersionRecord> {
+  const document = encodeStorable(dag.document)
+  const plan = encodeStorable(dag.plan)
+  if (plan.json.length > largePlanCharacters) await preferLz4(db)
   // What was sent is what is stored: reading a DAG of 5,000 operators back takes another 0.1 s.
   const content = {
     source: dag.source,
-    document: storable(dag.document),
-    plan: storable(dag.plan),
+    document: document.value,
+    plan: plan.value,
     contentHash: dag.contentHash,
   }
   const [inserted] = await db
@@ -162,6 +168,8 @@ async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise
       dagId,
       version: sql`1 + coalesce((select max(v.version) from ${dagVersions} v where v.dag_id = ${dagId}), 0)`,
       ...content,
+      document: sql`${document.json}::jsonb`,
+      plan: sql`${plan.json}::jsonb`,
       operatorCount: dag.plan.operators.length,
       notify: dag.plan.notify ?? null,
       planFormat: planFormatOf(dag.plan),
@@ -170,4 +178,15 @@ async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise
     .returning({ version: dagVersions.version, createdAt: epochMs(dagVersions.createdAt) })
   if (inserted === undefined) throw new Error('an insert returned nothing')
   return { dagId, name: dag.name, ...content, ...inserted }
+}
+
+/**
+ * Compresses with LZ4 until the transaction ends, if the server has it. PostgreSQL's default method takes a third of the
+ * time of a large insert. A column option would do the same, but its dumps could not be restored on a server without LZ4.
+ */
+async function preferLz4(db: Queryable): Promise<void> {
+  await db.execute(
+    sql`select set_config(name, 'lz4', true) from pg_settings
+      where name = 'default_toast_compression' and 'lz4' = any(enumvals)`,
+  )
 }

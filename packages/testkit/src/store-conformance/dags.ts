@@ -14,6 +14,18 @@ export function exerciseDags(use: () => StoreUnderTest): void {
     expect(await store.findDagVersion({ idOrName: dag.name, version: 1 })).toEqual(version)
   })
 
+  test('a large version is compressed with LZ4 where the server has it, and is read back unchanged', async () => {
+    const { store, sql } = use()
+    const dag = aDag({ plan: chainPlan(1_000) })
+    const { version } = await store.registerDag(dag)
+    expect(await store.findDagVersion({ idOrName: version.dagId })).toMatchObject(dag)
+    const rows = await sql(
+      `select (pg_column_compression(plan) = 'lz4') = ('lz4' = any(enumvals)) as is_expected
+      from dag_versions, pg_settings where dag_id = '${version.dagId}' and name = 'default_toast_compression'`,
+    )
+    expect(rows).toEqual([{ is_expected: true }])
+  })
+
   test('the newest version is found unless another is asked for', async () => {
     const { store } = use()
     const first = aDag()
