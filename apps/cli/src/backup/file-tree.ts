@@ -8,6 +8,8 @@ import { Readable } from 'node:stream'
 export interface TreeSize {
   readonly files: number
   readonly bytes: number
+  /** As `bytes`, but hard links to one file count once. */
+  readonly stored_bytes: number
 }
 
 export interface CopyOptions {
@@ -68,12 +70,16 @@ const tryLink = (existing: string, to: string): Promise<boolean> =>
   )
 
 export async function sizeOfTrees(roots: readonly string[]): Promise<TreeSize> {
-  const size = { files: 0, bytes: 0 }
+  const size = { files: 0, bytes: 0, stored_bytes: 0 }
+  const seen = new Set<string>()
   for (const root of roots)
-    for await (const { stats } of walk(root, ''))
+    for await (const { path, stats } of walk(root, ''))
       if (stats.isFile()) {
         size.files += 1
         size.bytes += stats.size
+        const identity = stats.nlink > 1 ? await identityOf(join(root, path)) : null
+        if (identity === null || !seen.has(identity)) size.stored_bytes += stats.size
+        if (identity !== null) seen.add(identity)
       }
   return size
 }

@@ -13,6 +13,7 @@ export const backupSchema = z.object({
   artifact_url: z.string().describe('Artifact root at the time of the backup.'),
   files: z.number().int().describe('Number of files, including the database files.'),
   bytes: z.number().int(),
+  stored_bytes: z.number().int().optional().describe('As `bytes`, but hard links to one file count once.'),
   verified: z.boolean().optional().describe('True in the output of `--verify`. It is not stored.'),
 })
 

@@ -120,5 +120,9 @@ function progressTo(io: Io, flags: Flags): BackupProgress {
   }
 }
 
-const sizeText = ({ files, bytes }: Pick<Backup, 'files' | 'bytes'>): string =>
-  `${files.toLocaleString('en')} files (${(bytes / 1_048_576).toFixed(1)} MiB)`
+const sizeText = ({
+  files,
+  bytes,
+  stored_bytes: stored = bytes,
+}: Pick<Backup, 'files' | 'bytes' | 'stored_bytes'>): string =>
+  `${files.toLocaleString('en')} files (${(stored / 1_048_576).toFixed(1)} MiB)`

@@ -87,7 +87,7 @@ test('outputs that the cache has linked take their space once, in the copy and a
   const { at, write, backUp, restore } = await setup()
   await write('files/runs/first', 'table')
   for (const name of ['second', 'third']) await link(at('files/runs/first'), at(`files/runs/${name}`))
-  await backUp()
+  expect(await backUp()).toMatchObject({ files: 5, bytes: 9 + 3 * 5, stored_bytes: 9 + 5 })
   for (const lost of ['db', 'files']) await rm(at(lost), { recursive: true })
   await restore()
   for (const root of ['copy/artifacts', 'files'])
