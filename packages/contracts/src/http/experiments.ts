@@ -1,7 +1,8 @@
 import { maxRunTags } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, instantSchema, proseSchema } from './common.ts'
-import { runsQuerySchema, runSummarySchema, runTagSchema } from './runs.ts'
+import { runSummarySchema } from './run-summaries.ts'
+import { runsQuerySchema, runTagSchema } from './runs.ts'
 import { named } from './schema-registry.ts'
 
 export const runAnnotationsSchema = named(

@@ -1,6 +1,7 @@
 import { finalRunStates } from '@celeriac/core'
 import { z } from 'zod'
-import { operatorTaskSchema, runSchema, runSummarySchema } from './runs.ts'
+import { runSummarySchema } from './run-summaries.ts'
+import { operatorTaskSchema, runSchema } from './runs.ts'
 import { named } from './schema-registry.ts'
 
 /** The part of a run that changes while it is worked on. */

@@ -1,12 +1,4 @@
-import {
-  holdReasons,
-  isRunTag,
-  maxRunTags,
-  operatorTaskStates,
-  runStates,
-  runTagRule,
-  runTriggers,
-} from '@celeriac/core'
+import { holdReasons, isRunTag, maxRunTags, runStates, runTagRule, runTriggers } from '@celeriac/core'
 import { z } from 'zod'
 import { operatorWarningSchema } from '../operator-warning.ts'
 import { remoteJobSchema } from '../remote-job.ts'
@@ -17,79 +9,21 @@ import {
   instantSchema,
   jsonObjectSchema,
   pageQuerySchema,
-  pageSchema,
   problemSchema,
   textSchema,
 } from './common.ts'
 import { registerDagQuerySchema } from './dags.ts'
 import { operatorFlowFields, operatorStateSchema } from './operator-flow.ts'
 import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
+import { parentField, partialField, runFields, submitterField, timedOutField } from './run-fields.ts'
 import { selectionFields, selectionQueryFields } from './run-plans.ts'
 import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { poolChoiceFields, poolChoiceQuery } from './pools.ts'
 import { named } from './schema-registry.ts'
 
-const runFields = {
-  id: z.string(),
-  dag_id: z.string(),
-  dag_name: z.string(),
-  dag_version: z.number().int(),
-  state: z.enum(runStates),
-  version: z.number().int().describe('Increases with each stored change to the run itself.'),
-  created_at: instantSchema,
-  started_at: instantSchema.nullable().describe('When the run was last rerun, if it was.'),
-  finished_at: instantSchema.nullable(),
-}
-
-const submitterField = z
-  .string()
-  .nullable()
-  .describe(
-    'Name of the user, or of the token, that submitted it; `schedule:<name>`. Null: accepted by a version that did not note it.',
-  )
-
-const parentField = z
-  .object({ run_id: z.string(), operator_id: z.string() })
-  .optional()
-  .describe('Present for a child run: the `run` operator, or the item, that started it.')
-
-const timedOutField = z.literal(true).optional().describe('Present when the run has exceeded its `timeout`.')
-
-const partialField = z.literal(true).optional().describe('Present when it runs only a part of its DAG.')
-
 // This is no `regex`, because many readers of OpenAPI do not know Unicode properties.
 export const runTagSchema = z.string().refine(isRunTag, `a tag has ${runTagRule}`)
 
-export const runSummarySchema = named(
-  'RunSummary',
-  z.object({
-    ...runFields,
-    submitted_by: submitterField.default(null),
-    parent: parentField,
-    timed_out: timedOutField,
-    operator_counts: z
-      .partialRecord(z.enum(operatorTaskStates), z.number().int())
-      .optional()
-      .describe('Number of operators by state; with `counts=true`.'),
-    cached_operators: z
-      .int()
-      .optional()
-      .describe('Number of operators whose outputs came from the cache, if any; with `counts=true`.'),
-    due_at: instantSchema
-      .optional()
-      .describe('Present when a schedule or a backfill started the run, or its document has parameters.'),
-    is_draft: z.boolean().optional().describe('Present for a trial run.'),
-    is_partial: partialField,
-    is_backfill: z.boolean().optional().describe('Present for a backfill run; with `counts=true`.'),
-    superseded_by: z
-      .string()
-      .optional()
-      .describe('For a failed or cancelled run: the later run that covers it; with `counts=true`.'),
-    tags: z.array(z.string()).readonly().optional().describe('Present when the run has tags.'),
-  }),
-)
-export type RunSummaryView = z.output<typeof runSummarySchema>
-export const runPageSchema = pageSchema('RunPage', runSummarySchema)
 export const runsQuerySchema = pageQuerySchema.extend({
   state: z
     .union([z.enum(runStates), z.array(z.enum(runStates)).min(1)])
