@@ -11,7 +11,7 @@ import { shippedWorkspaces } from './shipped-workspaces.mjs'
 const root = join(import.meta.dirname, '..')
 /** Libraries of many modules that read no files of their own. Network libraries stay out, so that users can update them. */
 const inlined =
-  /^(@celeriac|ajv|cli-table3|commander|croner|drizzle-orm|js-yaml|string-width|suncalc|uuid|zod)(\/|$)/
+  /^(@celeriac|ajv|cli-table3|commander|croner|drizzle-orm|js-yaml|pino|prom-client|string-width|suncalc|uuid|zod)(\/|$)/
 /** Drizzle imports them. */
 const drivers = /^(pg|@electric-sql\/pglite)$/
 /** Commands that `findClientCommands` does not list. */
@@ -66,27 +66,33 @@ async function bundle(folder, isClient) {
       const isLeftOut = isOurs(importer) ? !inlined.test(path) : drivers.test(path)
       return isLeftOut ? { external: true } : null
     })
-    if (isClient) {
-      const lazySources = new Map()
-      plugin.onResolve({ filter: otherCommands }, () => ({ external: true }))
-      plugin.onResolve({ filter: /^@celeriac\/|\/index\.js$/ }, ({ path, importer }) => {
-        const file = isOurs(importer) ? createRequire(importer).resolve(path) : ''
-        if (basename(file) !== 'index.js') return null
-        if (!lazySources.has(file)) lazySources.set(file, makeLazyIndex(file))
-        return lazySources.get(file) === null ? null : { path: file, namespace: 'lazy' }
-      })
-      // Loading it takes a tenth of a command, and most tables hold only text that `widthOf` measures itself.
-      plugin.onResolve({ filter: /^string-width$/ }, ({ path, importer }) => {
-        if (!isOurs(importer)) return null
-        const file = createRequire(importer).resolve(path)
-        lazySources.set(file, `export default (text) => require('./${basename(file)}').default(text)`)
-        return { path: file, namespace: 'lazy' }
-      })
-      plugin.onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({
-        contents: lazySources.get(path),
-        resolveDir: dirname(path),
-      }))
-    }
+    if (isClient) plugin.onResolve({ filter: otherCommands }, () => ({ external: true }))
+    const lazySources = new Map()
+    // Services enumerate the exports of some inner indexes, which a lazy one does not allow.
+    const indexes = isClient ? /^@celeriac\/|\/index\.js$/ : /^@celeriac\//
+    plugin.onResolve({ filter: indexes }, ({ path, importer }) => {
+      const file = isOurs(importer) ? createRequire(importer).resolve(path) : ''
+      if (basename(file) !== 'index.js') return null
+      if (!lazySources.has(file)) lazySources.set(file, makeLazyIndex(file))
+      return lazySources.get(file) === null ? null : { path: file, namespace: 'lazy' }
+    })
+    // Loading it takes a tenth of a command, and most tables hold only text that `widthOf` measures itself.
+    plugin.onResolve({ filter: /^string-width$/ }, ({ path, importer }) => {
+      if (!isOurs(importer)) return null
+      const file = createRequire(importer).resolve(path)
+      lazySources.set(file, `export default (text) => require('./${basename(file)}').default(text)`)
+      return { path: file, namespace: 'lazy' }
+    })
+    // Commander needs it only for subcommands that are programs of their own.
+    plugin.onResolve({ filter: /^node:child_process$/ }, ({ importer }) => {
+      if (!importer.includes(`${sep}commander${sep}`)) return null
+      lazySources.set('spawn', "exports.spawn = (...args) => require('node:child_process').spawn(...args)")
+      return { path: 'spawn', namespace: 'lazy' }
+    })
+    plugin.onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({
+      contents: lazySources.get(path),
+      resolveDir: dirname(path),
+    }))
     plugin.onLoad({ filter: /\.js$/ }, ({ path }) =>
       isOurs(path) ? { contents: adaptModule(readFileSync(path, 'utf8'), pathFrom(folder, path)) } : null,
     )
@@ -115,8 +121,15 @@ async function bundle(folder, isClient) {
   })
   // Examples are an `import.meta` that would be empty, or an import that would be undefined.
   if (warnings.length > 0) throw new Error('the bundle might not behave like its modules')
-  return outputFiles[0].text
+  return escapeNonAscii(outputFiles[0].text)
 }
+
+/**
+ * One character beyond ASCII doubles the source in memory. esbuild leaves them only in regular expressions and
+ * in `String.raw`, which we use for patterns. An escape means the same there.
+ */
+const escapeNonAscii = (code) =>
+  code.replaceAll(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 
 /** A module keeps its own location, where it finds templates, migrations and the entries of threads. */
 function adaptModule(text, path) {
@@ -151,10 +164,18 @@ function makeLazyIndex(path) {
   const rows = [...namesBySource].map(
     ([source, names]) => `[() => require('${source}'), '${names.join(' ')}']`,
   )
+  // A getter replaces itself with its value, because services read these names on hot paths.
   // esbuild copies the own properties of a CommonJS module for every importer, but shares its prototype.
   return `const names = {}
     for (const [load, list] of [${rows.join(',')}])
-      for (const name of list.split(' ')) Object.defineProperty(names, name, { get: () => load()[name] })
+      for (const name of list.split(' ')) Object.defineProperty(names, name, {
+        configurable: true,
+        get() {
+          const value = load()[name]
+          if (value !== undefined) Object.defineProperty(names, name, { value })
+          return value
+        },
+      })
     module.exports = Object.create(names)`
 }
 

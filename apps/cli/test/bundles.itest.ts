@@ -1,5 +1,7 @@
 /** The built command, as `npm run build` leaves it, against its modules. */
+import { isAscii } from 'node:buffer'
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -45,7 +47,9 @@ async function observe(args: string[], preamble = '') {
 test('listing runs starts from a bundle, and loads neither a library nor fetch', async () => {
   const { stdout, loaded } = await observe(await serveRuns())
   expect(stdout).toBe('from a bundle\nno runs\n')
-  expect(loaded.filter((name) => /node_modules|undici/.test(name))).toEqual([])
+  expect(
+    loaded.filter((name) => /node_modules|undici|^NativeModule (crypto|child_process)$/.test(name)),
+  ).toEqual([])
 })
 
 test('a dispatcher, such as that of a proxy, gets the request', async () => {
@@ -60,3 +64,11 @@ test.for(['runs --stat failed', 'validate examples/demo.yaml --json', 'rnus'])(
     expect(await node(command, ...args)).toEqual(await node('apps/cli/dist/main.js', ...args))
   },
 )
+
+test('the bundles are ASCII, because they are read without decoding', () => {
+  for (const name of ['client', 'full']) {
+    const folder = join(root, 'apps/cli/dist/bundles', name)
+    const { file } = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+    expect(isAscii(readFileSync(join(folder, file)))).toBe(true)
+  }
+})

@@ -8,6 +8,8 @@ import { loadBundle } from './load-bundle.ts'
 
 const args = process.argv.slice(2)
 const choice = chooseBundle(args, process.env, process.execArgv)
-const bundle = choice && loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache)
+const bundle =
+  choice &&
+  loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache, choice.bundle === 'full')
 const { runProcess } = (bundle ?? (await import('../run-process.ts'))) as typeof Program
 process.exitCode = await runProcess()

@@ -30,8 +30,9 @@ const scratchBytes = 33 * 2 ** 20
  * Runs the bundle in this folder and returns its exports, or null if it is missing or stale. Compiled code is cached
  * beside it, like Python's `__pycache__`: the folder is as trustworthy as the code, and a rebuild clears it.
  */
-export function loadBundle(folder: string, cacheName: string): unknown {
-  const scratch = Buffer.allocUnsafeSlow(scratchBytes)
+export function loadBundle(folder: string, cacheName: string, isService = false): unknown {
+  // A short command would only pay for the garbage collection that so large a buffer triggers.
+  const scratch = isService ? Buffer.allocUnsafeSlow(scratchBytes) : null
   const bundle = process.features.require_module ? readCurrentBundle(folder, scratch) : null
   if (bundle === null) return null
   const { filename, source } = bundle
@@ -53,7 +54,10 @@ export function loadBundle(folder: string, cacheName: string): unknown {
   return module.exports
 }
 
-function readCurrentBundle(folder: string, scratch: Buffer): { filename: string; source: string } | null {
+function readCurrentBundle(
+  folder: string,
+  scratch: Buffer | null,
+): { filename: string; source: string } | null {
   try {
     const manifestFile = path.join(folder, 'bundle.json')
     const builtAt = fs.statSync(manifestFile).mtimeMs
@@ -64,7 +68,8 @@ function readCurrentBundle(folder: string, scratch: Buffer): { filename: string;
     const filename = path.join(folder, file)
     const descriptor = fs.openSync(filename, 'r')
     try {
-      return { filename, source: readWhole(descriptor, scratch).toString() }
+      // A bundle is ASCII, so it needs no decoding.
+      return { filename, source: readWhole(descriptor, scratch).toString('latin1') }
     } finally {
       fs.closeSync(descriptor)
     }
@@ -74,7 +79,7 @@ function readCurrentBundle(folder: string, scratch: Buffer): { filename: string;
 }
 
 /** A cache is executable. Accept it only if no one but this user or the owner of the code can have written it. */
-function readCache(file: string, codeFile: string, scratch: Buffer): Buffer | undefined {
+function readCache(file: string, codeFile: string, scratch: Buffer | null): Buffer | undefined {
   let descriptor: number | undefined
   try {
     descriptor = fs.openSync(file, 'r')
@@ -89,7 +94,8 @@ function readCache(file: string, codeFile: string, scratch: Buffer): Buffer | un
 }
 
 /** The result is valid until `scratch` is used again. */
-function readWhole(descriptor: number, scratch: Buffer): Buffer {
+function readWhole(descriptor: number, scratch: Buffer | null): Buffer {
+  if (scratch === null) return fs.readFileSync(descriptor)
   const length = fs.readSync(descriptor, scratch, { position: 0 })
   return length === fs.fstatSync(descriptor).size ? scratch.subarray(0, length) : fs.readFileSync(descriptor)
 }

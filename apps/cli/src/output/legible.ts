@@ -2,14 +2,15 @@
  * Names and messages come from anybody. Some characters act on the terminal instead of being shown, and some turn the text
  * around them, so that a row reads backwards: here they are written as `\u202e`, which JSON readers take back.
  */
-import { randomInt } from 'node:crypto'
 import type { Io } from '../io.ts'
 
 /** Besides control characters: marks of direction, invisible blanks and signs, and the byte order mark. */
 const unseen = String.raw`\p{Cc}\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\ufff9-\ufffb`
 const inName = new RegExp(`[${unseen}]`, 'gu')
+/** Loading `node:crypto` would slow every command. The system seeds `Math.random`, and the tag is never printed. */
+const drawCode = (): number => 1_000 + Math.floor(Math.random() * 9_000)
 /** Tags the colour codes of `paint`, so that codes in users' text (such as "hidden") cannot pass for them. */
-const paintTag = `${randomInt(1_000, 10_000)};${randomInt(1_000, 10_000)};`
+const paintTag = `${drawCode()};${drawCode()};`
 const inLines = new RegExp(`\\u001b\\[${paintTag}|[${unseen}]`, 'gu')
 
 const short: Readonly<Partial<Record<string, string>>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }

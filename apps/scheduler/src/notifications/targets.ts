@@ -1,5 +1,5 @@
 /** Targets hold addresses and secrets, so they come from the configuration alone. No message here repeats a value. */
-import { textSchema } from '@celeriac/contracts'
+import { textSchema } from '@celeriac/contracts/http'
 import { notificationEvents, targetNamePattern } from '@celeriac/core'
 import { urlSetting } from '@celeriac/runtime'
 import { z } from 'zod'
