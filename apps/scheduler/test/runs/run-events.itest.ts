@@ -52,8 +52,9 @@ const isEvent =
   ({ event, data }: ReceivedEvent): boolean =>
     event === name && Object.entries(fields).every(([key, value]) => data[key] === value)
 
-/** Every event is one of the documented kinds. */
-const checked = (events: readonly ReceivedEvent[]): string[] => {
+/** Every event is one of the documented kinds. Heartbeats are left out, because they come by the clock. */
+const checked = (received: readonly ReceivedEvent[]): string[] => {
+  const events = received.filter(({ event }) => event !== 'comment')
   for (const event of events) expect(runEventSchema.safeParse(event).error).toBeUndefined()
   return events.map(({ event, data }) => `${event} ${event === 'operator' ? `${data.id} ` : ''}${data.state}`)
 }
