@@ -13,6 +13,8 @@ const shared = {
   // Files that run in one process share what they import, which is half of the processor time otherwise. No module of ours
   // has a state that one test could leave to another (style: no work at top level), and none is mocked.
   isolate: false,
+  // V8 would optimize PGlite's WebAssembly, which takes longer than the queries of a test.
+  execArgv: ['--liftoff-only'],
   // What a test waits for comes when the machine gets to it; the times only end the wait for what never comes.
   expect: { poll: { timeout: 120_000 } },
   testTimeout: 300_000,
@@ -30,10 +32,10 @@ const shared = {
     join(import.meta.dirname, 'test/support', name),
   ),
 }
-// Files have names, databases and virtual hosts of their own, so three run side by side: most of their time is waiting.
+// Files have names, databases and virtual hosts of their own, so four run side by side: most of their time is waiting.
 // Projects with the same order and number of workers are one queue: none waits for the last file of another.
 const sideBySide = {
-  maxWorkers: 3,
+  maxWorkers: 4,
 }
 const project = (name: string, include: string[], order: number, options: object = {}) => ({
   extends: true as const,
