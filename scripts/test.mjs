@@ -6,11 +6,12 @@ import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { planOf } from './test/plan.mjs'
+import { runChecks } from './test/run-checks.mjs'
 import { runPytest } from './test/run-pytest.mjs'
 import { runVitest } from './test/run-vitest.mjs'
 import { ensureTools } from './test/tools.mjs'
 
-const { files, onOtherNode, isWhole, isLarge, minutes } = planOf(process.argv.slice(2))
+const { files, onOtherNode, isWhole, isLarge, withChecks, minutes } = planOf(process.argv.slice(2))
 const parts = [...new Set(files.map(({ part }) => part)), ...(onOtherNode.length > 0 ? ['other-node'] : [])]
 const has = (...names) => names.some((name) => parts.includes(name))
 const isCi = process.env.CI === 'true'
@@ -30,6 +31,11 @@ rmSync(reports, { recursive: true, force: true })
 mkdirSync(reports, { recursive: true })
 ensurePackages()
 build()
+
+/** Each with its name, its counts, what failed, and how long it took. */
+const steps = []
+let isInterrupted = false
+const checks = withChecks ? run('checks, beside the tests', runChecks) : null
 const python = await ensurePython({ root, log: console.error, test: true })
 const { ensureServices } = await import('./services.mjs')
 const { openTestRun } = await import('./test/leftovers.mjs')
@@ -49,18 +55,17 @@ const env = {
 }
 
 // Ctrl-C also reaches the running step. Once that has ended, the run still deletes its virtual host and databases.
-let isInterrupted = false
 process.once('SIGINT', () => (isInterrupted = true))
 
-/** Each with its name, its counts, what failed, and how long it took. */
-const steps = []
 // A version of this one's own line takes its place in a whole run: the same tests on both would show nothing more.
 const standIn = isWhole ? tools.otherNodes.find(({ isNear }) => isNear) : undefined
 const inParts = (...names) => files.filter(({ part }) => names.includes(part))
 await vitest(inParts('unit'), standIn)
 await vitest(inParts('integration', 'e2e', 'interop'), standIn)
-await pytest('python', python.python, 2)
-await vitest(inParts('chaos', 'slow'))
+// The checks read the compiled files, which the slow test of packing rewrites.
+await checks
+// The long tests wait for much of their time, and Python's tests compute.
+await Promise.all([pytest('python', python.python, 2), vitest(inParts('chaos', 'slow'))])
 await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)

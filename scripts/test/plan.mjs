@@ -49,6 +49,7 @@ const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, ev
 npm run test:slow               the tests that npm test leaves out
 npm run test:full               every test; the same as --all
   --ci           the tests of continuous integration: see scripts/test/tiers.mjs; also narrows paths and --only
+  --checks       also check formatting, lint, types, unused code and links, beside the tests
   --only PART    every test of one part:
 ${names.map((name) => `                   ${name.padEnd(12)} ${parts[name].what}`).join('\n')}
   --large        the tests of large things alone, with a file of a gigabyte
@@ -62,7 +63,7 @@ TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new on
 /**
  * Ends the process where the options ask for help or make no sense.
  *
- * @returns {{ files: Selected[], onOtherNode: Selected[], isWhole: boolean, isLarge: boolean, minutes?: number }}
+ * @returns {{ files: Selected[], onOtherNode: Selected[], isWhole: boolean, isLarge: boolean, withChecks: boolean, minutes?: number }}
  *   `isWhole`: the quick tests and the other versions of Node.js are both part of the run
  * @typedef {import('./selection.mjs').Selected} Selected
  */
@@ -76,6 +77,7 @@ export function planOf(args) {
         only: { type: 'string' },
         slow: { type: 'boolean' },
         ci: { type: 'boolean' },
+        checks: { type: 'boolean' },
         list: { type: 'boolean' },
         all: { type: 'boolean' },
         large: { type: 'boolean' },
@@ -92,7 +94,7 @@ export function planOf(args) {
   const selected = [...plan.files, ...plan.onOtherNode.map((file) => ({ ...file, part: 'other-node' }))]
   if (selected.length === 0) end(2, `there are no such tests in ${positionals.join(', ')}`)
   if (values.list) end(0, selected.map(describe).join('\n'))
-  return { ...plan, isLarge: values.large === true }
+  return { ...plan, isLarge: values.large === true, withChecks: values.checks === true }
 }
 
 function choose(values, paths) {

@@ -1,0 +1,37 @@
+// Runs the static checks beside the tests. They have a low priority, so they mostly use the time in which tests wait.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { root } from '../install.mjs'
+
+/** Arguments of `npm run`. The site's build fails on a dead link. */
+const checks = [
+  ['lint'],
+  ['typecheck'],
+  ['lint:python'],
+  ['lint:unused'],
+  ['format'],
+  ['docs', '--', '--build'],
+]
+
+/**
+ * Runs one check after the other. A failure is printed at once, and the remaining checks still run.
+ *
+ * @param {{ scripts?: readonly (readonly string[])[], cwd?: string, log?: (text: string) => void }} [options]
+ */
+export async function runChecks({ scripts = checks, cwd = root, log = console.log } = {}) {
+  const failures = []
+  for (const script of scripts) {
+    const name = `npm run ${script.join(' ')}`
+    const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
+      cwd,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
+    let output = ''
+    for (const stream of [child.stdout, child.stderr])
+      stream.setEncoding('utf8').on('data', (text) => (output += text))
+    const [status] = await once(child, 'close')
+    log(status === 0 ? `passed: ${name}` : `FAILED ${name}\n${output}`)
+    if (status !== 0) failures.push({ name, message: output.trim().split('\n').slice(-30).join('\n') })
+  }
+  return { passed: scripts.length - failures.length, failed: failures.length, skipped: 0, failures }
+}
