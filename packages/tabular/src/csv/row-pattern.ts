@@ -27,8 +27,8 @@ interface Sample {
 interface Compiled {
   /** The most frequent counter of each column. */
   readonly usual: readonly Counter[]
-  /** Matches rows that raise only those. It has no groups, so testing it allocates nothing. */
-  readonly usualRow: RegExp
+  /** Matches a series of rows that raise only those. A call for each row would cost half as much again. */
+  readonly usualRows: RegExp
   /** Has an empty group for each of the other counters. */
   readonly anyRow: RegExp
   readonly groups: readonly Group[]
@@ -98,17 +98,17 @@ export class RowPattern {
     values.set(Buffer.from(value).toString(), counter)
   }
 
-  /** Counts the matching rows that start at `from` and before `until` in the scanner's bytes. Returns null for none. */
+  /** Counts matching rows from `from` in the scanner's bytes. Only usual rows run past `until`. Returns null for none. */
   countRows(from: number, until: number): RowRun | null {
     if (this.#compiled === null || this.#rowsToPause-- > 0) return null
-    const { usual, usualRow, anyRow, groups } = this.#compiled
+    const { usual, usualRows, anyRow, groups } = this.#compiled
     const text = this.#scanner.latin1
     let rows = 0
     let last = from
     let next = from
-    for (; next < until; rows++) {
-      usualRow.lastIndex = next
-      const isUsual = usualRow.test(text)
+    while (next < until) {
+      usualRows.lastIndex = next
+      const isUsual = usualRows.test(text)
       if (!isUsual) {
         anyRow.lastIndex = next
         const match = anyRow.exec(text)
@@ -119,8 +119,10 @@ export class RowPattern {
           replaced.count--
         })
       }
-      last = next
-      next = (isUsual ? usualRow : anyRow).lastIndex
+      for (const end = (isUsual ? usualRows : anyRow).lastIndex; next < end; rows++) {
+        last = next
+        next = text.indexOf('\n', next) + 1
+      }
     }
     this.#rowsToPause = rows === 0 ? this.#pause : 0
     this.#pause = rows === 0 ? Math.min(2 * this.#pause + 1, longestPause) : 0
@@ -158,7 +160,8 @@ export class RowPattern {
       if (length > longestSource) return null
     }
     const usualRow = this.#joinColumns(columns.map((choices) => choices.slice(0, 1)))
-    return { usual, usualRow, anyRow: this.#joinColumns(columns), groups }
+    const usualRows = new RegExp(`(?:${usualRow.source})+`, 'y')
+    return { usual, usualRows, anyRow: this.#joinColumns(columns), groups }
   }
 
   #joinColumns(columns: readonly string[][]): RegExp {
