@@ -119,3 +119,10 @@ def test_groups_and_times_that_cannot_be_split_are_refused(
 ) -> None:
     with pytest.raises(error, match=message):
         split(workspace, {"c": values}, **params)
+
+
+def test_a_quoted_long_id_is_an_exact_threshold(workspace):
+    ids = workspace.table({"id": [2**53, 2**53 + 1, None, 2**53 + 2]})
+    result = workspace.run("algo_local_split_data", {"split_type": 2, "ext1": "id", "ext2": str(2**53 + 1)}, ids)
+    assert result.columns(0) == {"id": [2**53]}
+    assert result.columns(1) == {"id": [2**53 + 1, None, 2**53 + 2]}

@@ -6,6 +6,7 @@ Both parts keep the order of the input.
 from __future__ import annotations
 
 import datetime
+import re
 from typing import Any
 
 import numpy as np
@@ -87,6 +88,10 @@ def by_threshold(ctx: Context, table: pa.Table) -> np.ndarray:
     name, threshold = ctx.params["ext1"], ctx.params["ext2"]
     require(table, [name], "column (ext1)")
     column = table.column(name)
+    if pa.types.is_integer(column.type) and isinstance(threshold, str) and re.fullmatch(r"-?[0-9]{1,20}", threshold):
+        # A long id is quoted because a float would round it, so it is compared as an integer.
+        is_below = pc.fill_null(column, 0).to_numpy() < int(threshold)
+        return _mask(pc.is_valid(column)) & is_below
     if is_numeric(column.type):
         if isinstance(threshold, str):
             raise ctx.invalid("ext2", f'column "{name}" is numeric; the threshold must be a number, got "{threshold}"')
