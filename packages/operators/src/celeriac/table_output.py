@@ -12,6 +12,7 @@ import pyarrow as pa
 
 from .artifacts import lineage, strict_json, uris
 from .artifacts.columns import normalised
+from .artifacts.row_groups import regroup
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
 from .artifacts.view_writer import has_file_hash, suits_view, try_link_base, write_view
@@ -122,7 +123,8 @@ def _write_step(ctx: Context, port: int, step: Step, transforms_added: Sequence[
         return _write(
             ctx, port, lambda place, merged: write_view(place, source, step, merged), schema, transforms_added, facts
         )
-    batches: Iterable[pa.Table] = source.batches_after([step], schema)
+    # The writer works a row group at a time, so reading only one batch ahead would leave a core waiting.
+    batches: Iterable[pa.Table] = regroup(source.batches_after([step], schema))
     batches = _with_progress(
         ctx, read_ahead(batches) if uris.is_local(source.uri) else batches, step.count_rows(source.rows)
     )

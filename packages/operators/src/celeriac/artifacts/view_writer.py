@@ -14,6 +14,7 @@ from . import commit, local_copies, statistics, storage, strict_json, uris
 from .batches import rebatch
 from .columns import normalised
 from .port_statistics import PortStatistics
+from .row_groups import regroup
 from .tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
 from .views import STEPS_FILE, VERSION, Mask, Step, read_definition
 
@@ -98,8 +99,9 @@ def _describe(source: TableArtifact, step: Step, schema: pa.Schema) -> list[Json
     described = step.derive_statistics(before, schema.names)
     if changed := pa.schema([field for field in schema if field.name not in described]):
         measured = PortStatistics(changed)
-        for batch in read_ahead(source.batches_after([step], changed)):
-            measured.add(batch)
+        # Statistics are taken a row group at a time, so reading only one batch ahead would leave a core waiting.
+        for group in read_ahead(regroup(source.batches_after([step], changed))):
+            measured.add(group)
         described |= {column["name"]: column for column in measured.describe()}
     return [described[name] for name in schema.names]
 
