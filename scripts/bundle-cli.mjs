@@ -93,9 +93,10 @@ async function bundle(folder, isClient) {
       contents: lazySources.get(path),
       resolveDir: dirname(path),
     }))
-    plugin.onLoad({ filter: /\.js$/ }, ({ path }) =>
-      isOurs(path) ? { contents: adaptModule(readFileSync(path, 'utf8'), pathFrom(folder, path)) } : null,
-    )
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
+      const text = keepClassNames(readFileSync(path, 'utf8'))
+      return { contents: isOurs(path) ? adaptModule(text, pathFrom(folder, path)) : text }
+    })
   }
   const { outputFiles, warnings } = await build({
     absWorkingDir: root,
@@ -106,8 +107,6 @@ async function bundle(folder, isClient) {
     format: 'cjs',
     target: 'node20.19',
     tsconfigRaw: '{}',
-    // Logs name the class of an error.
-    keepNames: !isClient,
     minifyWhitespace: true,
     lineLimit: 200,
     legalComments: 'eof',
@@ -130,6 +129,16 @@ async function bundle(folder, isClient) {
  */
 const escapeNonAscii = (code) =>
   code.replaceAll(/[\x80-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/**
+ * Logs and results name the class of an error, and esbuild renames classes. Its option `keepNames` would also redefine
+ * the name of every closure whenever one is created, which slows the hot paths of services.
+ */
+const keepClassNames = (text) =>
+  text.replaceAll(
+    /^(?:export )?class (\w+) extends [\w.]+ \{/gm,
+    "$& static { Object.defineProperty(this, 'name', { value: '$1' }) }",
+  )
 
 /** A module keeps its own location, where it finds templates, migrations and the entries of threads. */
 function adaptModule(text, path) {

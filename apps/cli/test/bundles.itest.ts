@@ -65,10 +65,19 @@ test.for(['runs --stat failed', 'validate examples/demo.yaml --json', 'rnus'])(
   },
 )
 
+function readBundle(name: string): Buffer {
+  const folder = join(root, 'apps/cli/dist/bundles', name)
+  const { file } = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
+  return readFileSync(join(folder, file))
+}
+
 test('the bundles are ASCII, because they are read without decoding', () => {
-  for (const name of ['client', 'full']) {
-    const folder = join(root, 'apps/cli/dist/bundles', name)
-    const { file } = JSON.parse(readFileSync(join(folder, 'bundle.json'), 'utf8'))
-    expect(isAscii(readFileSync(join(folder, file)))).toBe(true)
-  }
+  for (const name of ['client', 'full']) expect(isAscii(readBundle(name))).toBe(true)
+})
+
+test('services keep the names of error classes, and do not rename closures at run time', () => {
+  const code = readBundle('full').toString().replaceAll('\n', '')
+  const names = [...code.matchAll(/defineProperty\(this,"name",\{value:"(\w+)"/g)].map(([, name]) => name)
+  expect(names).toEqual(expect.arrayContaining(['AppError', 'DrizzleQueryError']))
+  expect(code.includes('__name(')).toBe(false)
 })
