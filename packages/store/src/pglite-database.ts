@@ -111,6 +111,8 @@ export class PgliteDatabase implements Database {
 
 async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlite> {
   if (dataDir === memoryDataDir) return PGlite.create(dataDir, await loadModuleOption())
+  // It compiles on other threads while the folder is prepared.
+  const compiling = loadModuleOption()
   await makeOwnDirectory(dataDir)
   await initializeInChild(dataDir)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
@@ -122,7 +124,7 @@ async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlit
       onLoaded?.()
     }
   }
-  return PGlite.create({ fs: new ReportingFs(dataDir), startParams, ...(await loadModuleOption()) })
+  return PGlite.create({ fs: new ReportingFs(dataDir), startParams, ...(await compiling) })
 }
 
 /** A crash resets the statistics, so a table of some size with no recorded vacuum is due as well. */
