@@ -23,6 +23,7 @@ from typing import Any
 from ..environments import warm_parents
 from . import descendants, tracing
 from .frames import Connection, ProtocolError
+from .quick_imports import defer_numpy_tools, keep_scipy_docstrings
 from .supervision import sit_out_stop_signals
 
 EX_SOFTWARE, EX_OSERR = 70, 71  # exit codes as in sysexits.h
@@ -170,8 +171,10 @@ class Parent:
 def preload() -> None:
     """Imports what operators use, and takes it out of the garbage collector's sight: pages stay shared after forks."""
     gc.disable()  # Imports leave little garbage, and looking for it takes a sixth of their time.
-    for name in PRELOADED:
-        importlib.import_module(name)
+    defer_numpy_tools()
+    with keep_scipy_docstrings():
+        for name in PRELOADED:
+            importlib.import_module(name)
     from .. import registry
     from . import child  # noqa: F401  so that a fork imports nothing
 
