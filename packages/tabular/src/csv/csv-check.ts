@@ -137,7 +137,7 @@ async function surveyRows(
   }
   try {
     for await (const _ of walkRows(
-      file.chunks(),
+      file,
       { dialect, lastHeaderLine: layout.lastHeaderLine, scanner },
       visitor,
     ));

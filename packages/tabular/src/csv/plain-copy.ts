@@ -57,7 +57,7 @@ export async function* writePlainCopy(table: Table): AsyncGenerator<Buffer> {
 
   output.write(format.formatRecord({ cells: layout.names, quoted: [], line: layout.headerLine }))
   const walk = walkRows(
-    file.chunks(),
+    file,
     { dialect, lastHeaderLine: layout.lastHeaderLine, scanner },
     {
       onScanned: () => scanner !== null && copyRow(scanner),

@@ -1,21 +1,40 @@
 /** Records from bytes and bytes from rows, in pieces between which the rest of the process goes on. */
 import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Bytes } from '../formats/spool.ts'
 import { maxRecordBytes, sliceBytes } from '../problems/limits.ts'
-import { datasetMalformed } from '../problems/line-problem.ts'
+import { datasetMalformed, type LineProblem } from '../problems/line-problem.ts'
 import { splitRecords, type CsvRecord, type Dialect } from './record-splitter.ts'
-import { TextCheck } from './text-check.ts'
+import { countNewlines, TextCheck } from './text-check.ts'
 
-/** Passes on chunks of UTF-8 text. Throws VALIDATION_DATASET_MALFORMED for other bytes. */
-export async function* checkedText(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  const check = new TextCheck()
-  for await (const chunk of chunks) {
-    const broken = check.add(chunk)
-    if (broken !== null) throw datasetMalformed([broken])
+/**
+ * Passes on chunks of UTF-8 text. Throws VALIDATION_DATASET_MALFORMED for other bytes. Counting lines costs more than the
+ * check itself, so for a source that can be read again they are counted only after an error.
+ */
+export async function* checkedText(source: Bytes | AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  const isFile = 'chunks' in source
+  const check = new TextCheck({ countsLines: !isFile })
+  let broken: LineProblem | null = null
+  for await (const chunk of isFile ? source.chunks() : source) {
+    broken = check.add(chunk)
+    if (broken !== null) break
     yield chunk
   }
-  const broken = check.end()
-  if (broken !== null) throw datasetMalformed([broken])
+  broken ??= check.end()
+  if (broken === null) return
+  const linesAbove = isFile ? await countLines(source, check.uncountedBytes) : 0
+  throw datasetMalformed([{ ...broken, line: linesAbove + (broken.line ?? 0) }])
+}
+
+/** The number of newlines in the first `length` bytes. */
+async function countLines(file: Bytes, length: number): Promise<number> {
+  let [lines, left] = [0, length]
+  for await (const chunk of file.chunks()) {
+    lines += countNewlines(chunk, left)
+    left -= chunk.length
+    if (left <= 0) break
+  }
+  return lines
 }
 
 /** UTF-8 text without its byte order mark. Throws VALIDATION_DATASET_MALFORMED for other bytes. */

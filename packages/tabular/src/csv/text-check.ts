@@ -11,6 +11,17 @@ export class TextCheck {
   /** A character that the end of the last chunk cut in two. */
   #tail: Uint8Array = new Uint8Array(0)
   #newlines = 0
+  #uncountedBytes = 0
+  readonly #countsLines: boolean
+
+  /** Without `countsLines`, the line of a problem leaves out the newlines in the first `uncountedBytes` of the text. */
+  constructor({ countsLines }: { readonly countsLines: boolean }) {
+    this.#countsLines = countsLines
+  }
+
+  get uncountedBytes(): number {
+    return this.#uncountedBytes
+  }
 
   /** The first problem of the chunk, or null. */
   add(chunk: Buffer): LineProblem | null {
@@ -20,7 +31,8 @@ export class TextCheck {
     const nul = whole.indexOf(0)
     if (nul >= 0) return { line: this.#lineAt(whole, nul), ...holdsNul }
     if (!isUtf8(whole)) return { line: this.#lineAt(whole, firstBadLine(whole)), ...notUtf8 }
-    this.#newlines += countNewlines(whole, whole.length)
+    if (this.#countsLines) this.#newlines += countNewlines(whole, whole.length)
+    else this.#uncountedBytes += whole.length
     this.#tail = Buffer.from(bytes.subarray(cut))
     return null
   }
@@ -68,7 +80,7 @@ function firstBadLine(bytes: Buffer): number {
   return 0
 }
 
-function countNewlines(bytes: Buffer, until: number): number {
+export function countNewlines(bytes: Buffer, until: number): number {
   let count = 0
   for (let at = bytes.indexOf(newline); at >= 0 && at < until; at = bytes.indexOf(newline, at + 1)) count++
   return count

@@ -1,6 +1,7 @@
 /** Reads the rows of a file: regular ones with `RowScanner`, and all others with `RecordSplitter`. */
 import { StringDecoder } from 'node:string_decoder'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { Bytes } from '../formats/spool.ts'
 import { sliceBytes } from '../problems/limits.ts'
 import { RecordSplitter, type CsvRecord, type Dialect } from './record-splitter.ts'
 import { checkedText } from './records.ts'
@@ -30,7 +31,7 @@ const turnMs = 1
 
 /** Yields after each piece, and lets the event loop run in between. Throws CsvFault, VALIDATION_DATASET_MALFORMED. */
 export async function* walkRows(
-  chunks: AsyncIterable<Buffer>,
+  file: Bytes,
   { dialect, lastHeaderLine, scanner }: Walk,
   visitor: RowVisitor,
 ): AsyncGenerator<void> {
@@ -79,7 +80,7 @@ export async function* walkRows(
   }
 
   let turnEndsAt = performance.now() + turnMs
-  for await (const chunk of checkedText(chunks))
+  for await (const chunk of checkedText(file))
     for (let offset = 0; offset < chunk.length; offset += pieceBytes) {
       const piece = chunk.subarray(offset, offset + pieceBytes)
       scanner?.load(piece)

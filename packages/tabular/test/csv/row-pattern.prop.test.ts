@@ -38,7 +38,7 @@ async function survey(
   )
   let matched = 0
   const walk = walkRows(
-    Readable.from([Buffer.from(lines.join(''))]),
+    { chunks: () => Readable.from([Buffer.from(lines.join(''))]) },
     { dialect, lastHeaderLine: 0, scanner: isFast ? scanner : null },
     {
       onRecord: ({ cells, quoted, line }) =>
