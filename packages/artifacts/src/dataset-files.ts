@@ -6,6 +6,9 @@ import { incomingPrefix, type ArtifactLayout } from './artifact-layout.ts'
 import { guard } from './artifact-store.ts'
 import { openFolder } from './references.ts'
 
+/** A large file is flushed while it arrives, so that `commit` waits only for its end. */
+const flushBytes = 32 * 1_048_576
+
 /** What was written so far, to be read again. */
 export interface WrittenFile {
   readonly bytes: number
@@ -38,6 +41,15 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
   const file = await guard(() => open(staged, 'wx+'))
   const hash = createHash('sha256')
   let bytes = 0
+  let flushAtBytes = flushBytes
+  /** A failure is kept for `commit`, because Linux reports it to only one `datasync`. */
+  let flushing = Promise.resolve()
+  const startFlush = (): void => {
+    flushAtBytes = Infinity
+    const startedAtBytes = bytes
+    flushing = file.datasync().then(() => void (flushAtBytes = startedAtBytes + flushBytes))
+    flushing.catch(() => undefined)
+  }
   return {
     path: staged,
     get bytes() {
@@ -47,6 +59,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
       bytes += chunk.length
       hash.update(chunk)
       await guard(() => file.writeFile(chunk))
+      if (bytes >= flushAtBytes) startFlush()
     },
     read: (offset, length) =>
       guard(async () => {
@@ -60,6 +73,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
       const uri = `${artifacts.root}/datasets/${sha256}/${name}`
       await note({ kind: 'dataset', key: uri })
       await guard(async () => {
+        await flushing
         await file.datasync()
         await file.close()
         await rename(staged, join(draft.path, name))
