@@ -1,11 +1,11 @@
 import { AppError, lowerRole, type AccountStore, type UsableToken } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
-import { hash, timingSafeEqual } from 'node:crypto'
+import { timingSafeEqual } from 'node:crypto'
 import { configuredAdmin, type Caller } from '../http/caller.ts'
 import type { AccountMetrics } from './metrics.ts'
 import { defaultSsoTokenDays } from './sso/settings.ts'
 import type { TokenCache } from './token-cache.ts'
-import { isTokenText } from './token-text.ts'
+import { digestOf, isTokenText } from './token-text.ts'
 
 export interface AuthenticatorDeps {
   readonly store: Pick<AccountStore, 'findToken' | 'touchToken'>
@@ -20,9 +20,6 @@ export interface AuthenticatorDeps {
 
 const suspended = 'the token is suspended until its owner signs in again through single sign-on'
 
-/** As `digestOf`, in bytes; in one call, since every request passes here. */
-const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer')
-
 /**
  * Finds out who sends a request. The configured admin token is looked at first and needs no database: an outage locks
  * nobody out who has it, and lets nobody else in but for the few seconds that tokens are believed.
@@ -30,10 +27,12 @@ const sha256 = (text: string): Buffer => hash('sha256', text, 'buffer')
 export class Authenticator {
   readonly #deps: Omit<AuthenticatorDeps, 'token'>
   readonly #configured: Buffer
+  /** Reused, because allocating a buffer takes as long as hashing a token. */
+  readonly #given = Buffer.alloc(32)
 
   constructor({ token, ...deps }: AuthenticatorDeps) {
     this.#deps = deps
-    this.#configured = sha256(token)
+    this.#configured = Buffer.from(digestOf(token), 'hex')
   }
 
   /**
@@ -43,9 +42,9 @@ export class Authenticator {
   async callerOf(authorization: string | undefined): Promise<Caller> {
     const given = tokenIn(authorization)
     if (given === undefined) throw this.#refusal('missing')
-    const digest = sha256(given)
+    const digest = digestOf(given)
     if (this.#isConfigured(digest)) return configuredAdmin
-    const caller = isTokenText(given) ? await this.#find(digest.toString('hex')) : null
+    const caller = isTokenText(given) ? await this.#find(digest) : null
     if (caller === null) throw this.#refusal('invalid')
     return caller
   }
@@ -54,13 +53,14 @@ export class Authenticator {
   knownCaller(authorization: string | undefined): Caller | null {
     const given = tokenIn(authorization)
     if (given === undefined) return null
-    const digest = sha256(given)
+    const digest = digestOf(given)
     if (this.#isConfigured(digest)) return configuredAdmin
-    return isTokenText(given) ? this.#deps.cache.find(digest.toString('hex')) : null
+    return isTokenText(given) ? this.#deps.cache.find(digest) : null
   }
 
-  #isConfigured(digest: Buffer): boolean {
-    return timingSafeEqual(digest, this.#configured)
+  #isConfigured(digest: string): boolean {
+    this.#given.write(digest, 'hex')
+    return timingSafeEqual(this.#given, this.#configured)
   }
 
   #refusal(reason: 'missing' | 'invalid', message = 'the bearer token is not known'): AppError {

@@ -1,4 +1,4 @@
-import { createHash, randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import type { TokenKind } from '@celeriac/core'
 
 /** Recognisable, so that scanners find tokens that were published by mistake. */
@@ -13,7 +13,7 @@ export function newToken(kind: TokenKind): { text: string; digest: string; prefi
 }
 
 /** Hexadecimal SHA-256. Tokens are random, so that no slow hash is needed. */
-export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex')
+export const digestOf = (text: string): string => hash('sha256', text)
 
 /** False: no token of ours looks like this, and nobody need be asked. */
 export const isTokenText = (text: string): boolean => pattern.test(text)
