@@ -148,5 +148,5 @@ export const subjects: Readonly<Record<string, Subject>> = {
   tasks: { turns: 2, prepare: tasks },
   rpc: { turns: 20, prepare: (setting) => roundTrips(setting, 'rpc') },
   redis: { turns: 20, prepare: (setting) => roundTrips(setting, 'redis') },
-  predict: { turns: 6, prepare: predict },
+  predict: { turns: 24, prepare: predict },
 }
