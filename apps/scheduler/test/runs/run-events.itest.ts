@@ -121,9 +121,10 @@ test('a run is watched from its snapshot to its end, and the connection closes',
   })
   const progressed = await eventsUntil(events, isEvent('operator'))
   expect(progressed.at(-1)!.data.progress).toEqual({ current: 1, total: 2, message: 'half' })
-  await api.engine.succeed(runId, 0, { metrics: { auc: 0.75 } })
+  await api.engine.succeed(runId, 0, { metrics: { auc: 0.75 }, reuse: { kind: 'hit', run: runId } })
   const succeeded = await eventsUntil(events, isEvent('operator', { id: 'a', state: 'succeeded' }))
   expect(succeeded.at(-1)!.data.metrics).toEqual({ auc: 0.75 })
+  expect(succeeded.at(-1)!.data.reuse).toEqual({ kind: 'hit', run: runId })
   await api.engine.fail(runId, 1, 'no such column')
   const rest = await eventsUntil(events, isEvent('end'))
   expect(checked([...started, ...progressed, ...succeeded, ...rest]).slice(-3)).toEqual([

@@ -37,6 +37,7 @@ export const operatorChangeSchema = named(
       progress: true,
       metrics: true,
       skipped: true,
+      reuse: true,
       wait: true,
       items: true,
       child_run_id: true,

@@ -34,6 +34,7 @@ export const operatorChangeOf = (
   progress: task.progress === null ? null : { ...task.progress, message: cut(task.progress.message) },
   metrics: { ...task.result?.metrics },
   skipped: task.result?.skipped ?? null,
+  ...(task.result?.reuse && { reuse: task.result.reuse }),
 })
 
 const cut = (text: string): string => (text.length > longestText ? `${text.slice(0, longestText)}…` : text)
