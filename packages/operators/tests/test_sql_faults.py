@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from urllib.parse import urlsplit
 
+import pymysql
 import pytest
 
 from celeriac.errors import Cancelled, OperatorError, describe
@@ -108,6 +109,22 @@ def test_a_cancel_stops_the_query_on_the_server(db):
     endless = {"postgresql": "SELECT 1 AS endless FROM pg_sleep(600)", "mysql": "SELECT BENCHMARK(1e11, 1) AS endless"}
     with cancelled_during(db, "endless" if db.kind == "mysql" else "COPY"):
         db.read(endless[db.kind])
+
+
+@only("mysql")
+def test_a_cancel_just_after_the_query_was_sent_stops_it(db, monkeypatch):
+    send = pymysql.Connection._write_bytes
+
+    def send_and_cancel(session, data):
+        send(session, data)
+        if b"EXECUTE celeriac" in data:
+            wait_for(lambda: running(db, "endless"))
+            raise Cancelled
+
+    monkeypatch.setattr(pymysql.Connection, "_write_bytes", send_and_cancel)
+    with pytest.raises(Cancelled):
+        db.read("SELECT BENCHMARK(1e11, 1) AS endless")
+    wait_for(lambda: not running(db, "endless"))
 
 
 @only("sqlite")

@@ -70,9 +70,7 @@ class Mysql(Database):
             self.execute("START TRANSACTION")
 
     def interrupt(self) -> None:
-        # PyMySQL closes its socket when an exception interrupts a read.
-        if self._session.open and not self._is_streaming():
-            return
+        # A session that looks idle is killed too: a cancel can come between sending a statement and reading its answer.
         settings: dict[str, Any] = self._settings | {"connect_timeout": KILL_TIMEOUT_S, "read_timeout": KILL_TIMEOUT_S}
         # After a lost connection, the server may have restarted and given the number to another session.
         if not self._is_lost:
