@@ -7,17 +7,22 @@ import { ensureSideEnvironment } from './side-environment.mjs'
 /** Each program with the Debian package that brings it. */
 const programs = { java: 'default-jre-headless', ip: 'iproute2', unshare: 'util-linux' }
 
-/** @returns {Record<string, string>} variables that name the cluster's Python, and that of a worker with Spark Connect's client */
+const operators = join(root, 'packages', 'operators')
+const withStack = (name, file) => ensureSideEnvironment(name, [join(operators, 'requirements.lock'), file])
+
+/** @returns {Record<string, string>} the variable that names the cluster's Python */
 export function ensureComputePlatforms() {
   ensurePrograms()
-  const operators = join(root, 'packages', 'operators')
-  const withStack = (name, file) => ensureSideEnvironment(name, [join(operators, 'requirements.lock'), file])
   return {
     TEST_COMPUTE_PYTHON:
       process.env.TEST_COMPUTE_PYTHON ??
       withStack('compute', join(root, 'test', 'compute', 'requirements.lock')),
-    TEST_CONNECT_PYTHON: withStack('spark-connect', join(operators, 'requirements-spark-connect.lock')),
   }
+}
+
+/** @returns {string} the Python of a worker that has Spark Connect's client and no Spark */
+export function ensureConnectPython() {
+  return withStack('spark-connect', join(operators, 'requirements-spark-connect.lock'))
 }
 
 function ensurePrograms() {

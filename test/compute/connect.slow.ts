@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { dataSet } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { ensureConnectPython } from '../../scripts/compute-platforms.mjs'
 import { finalStates } from '../support/api-client.ts'
 import { Platform } from '../support/platform.ts'
 import { root, runCommand } from '../support/processes.ts'
@@ -19,7 +20,7 @@ beforeAll(async () => {
     // Spark can take the processors for longer than the usual second.
     CELERIAC_AMQP_HEARTBEAT_S: '30',
     CELERIAC_PLATFORMS: `spark-connect=${server.url}`,
-    CELERIAC_PYTHON: process.env['TEST_CONNECT_PYTHON'],
+    CELERIAC_PYTHON: ensureConnectPython(),
     CELERIAC_SPARK_ALLOW: 'python',
   })
   await platform.start()
