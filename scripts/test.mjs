@@ -80,7 +80,10 @@ async function vitest(chosen, node) {
   const report = join(reports, `${name.replace(/,? /g, '-')}.json`)
   // What a test starts as `node` is that version too.
   const PATH = node === undefined ? env.PATH : `${dirname(node.program)}${delimiter}${env.PATH}`
-  await run(name, () => runVitest({ files: chosen, report, env: { ...env, PATH }, node: node?.program }))
+  // Extra certificates double the time that Node.js needs to start, and only slow tests install npm packages.
+  const NODE_EXTRA_CA_CERTS = projects.includes('slow') ? env.NODE_EXTRA_CA_CERTS : undefined
+  const options = { files: chosen, report, env: { ...env, PATH, NODE_EXTRA_CA_CERTS }, node: node?.program }
+  await run(name, () => runVitest(options))
 }
 
 async function pytest(name, interpreter, processes) {

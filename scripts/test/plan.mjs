@@ -4,7 +4,7 @@ import { relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../install.mjs'
 import { assignTiers, listFiles, selectTiers } from './selection.mjs'
-import { onOtherNodeInCi, tiers } from './tiers.mjs'
+import { otherNodeTiers, tiers } from './tiers.mjs'
 
 /** `tier` applies to the files of a part that tiers.mjs does not name. */
 const parts = {
@@ -105,15 +105,16 @@ function choose(values, paths) {
   const everything = selectTiers(inPaths, runs[values.ci ? 'ci' : 'all'].tiers)
   const inParts = (...chosen) => everything.filter(({ part }) => chosen.includes(part))
   const packages = inParts('unit', 'integration')
+  const journeysInCi = selectTiers(journeys, ['ci'])
   if (values.only === 'other-node')
-    return { files: [], onOtherNode: values.ci ? journeys : packages, isWhole: false }
+    return { files: [], onOtherNode: values.ci ? journeysInCi : packages, isWhole: false }
   if (values.only !== undefined) return { files: inParts(values.only), onOtherNode: [], isWhole: false }
   if (paths.length > 0) return { files: everything, onOtherNode: [], isWhole: false }
   const name = ['all', 'ci', 'slow'].find((option) => values[option]) ?? 'quick'
-  const both = [...packages, ...journeys.filter(({ part }) => part !== 'unit' && part !== 'integration')]
+  const both = [...packages, ...selectTiers(journeys, ['ci', 'full'])]
   return {
     files: selectTiers(tests, runs[name].tiers),
-    onOtherNode: { quick: [], ci: journeys, slow: both, all: both }[name],
+    onOtherNode: { quick: [], ci: journeysInCi, slow: both, all: both }[name],
     isWhole: name === 'all' || name === 'ci',
     minutes: runs[name].minutes,
   }
@@ -125,10 +126,10 @@ function findTests() {
     return part === undefined ? [] : [{ path, part, tier: parts[part].tier }]
   })
   try {
-    const unnamed = files.map((file) => ({ ...file, tier: 'full' }))
+    const unnamed = files.map((file) => ({ ...file, tier: 'none' }))
     return {
       tests: assignTiers(root, files, tiers),
-      journeys: selectTiers(assignTiers(root, unnamed, { ci: onOtherNodeInCi }), ['ci']),
+      journeys: assignTiers(root, unnamed, otherNodeTiers),
     }
   } catch (error) {
     console.error(`scripts/test/tiers.mjs: ${error.message}`)

@@ -190,5 +190,5 @@ export const tiers = {
   ],
 }
 
-/** CI runs these on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */
-export const onOtherNodeInCi = ['canonical.e2e.ts', 'task-faults.e2e.ts']
+/** These run on the other supported major version of Node.js. `test:full` adds all unit and integration tests. */
+export const otherNodeTiers = { ci: ['canonical.e2e.ts'], full: ['task-faults.e2e.ts'] }
