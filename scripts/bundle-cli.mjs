@@ -11,7 +11,7 @@ import { shippedWorkspaces } from './shipped-workspaces.mjs'
 const root = join(import.meta.dirname, '..')
 /** Libraries of many modules that read no files of their own. Network libraries stay out, so that users can update them. */
 const inlined =
-  /^(@celeriac|ajv|cli-table3|commander|croner|drizzle-orm|js-yaml|pino|prom-client|string-width|suncalc|uuid|zod)(\/|$)/
+  /^(@celeriac|ajv|cli-table3|commander|croner|drizzle-orm|fflate|js-yaml|pino|prom-client|string-width|suncalc|uuid|zod)(\/|$)/
 /** Drizzle imports them. */
 const drivers = /^(pg|@electric-sql\/pglite)$/
 /** Commands that `findClientCommands` does not list. */

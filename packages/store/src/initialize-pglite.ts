@@ -14,19 +14,20 @@ require(library).PGlite.create(dataDir).then((database) => database.close())`
 /**
  * Creates the database in an empty folder, which the caller has locked. A child process does it, because initdb takes
  * hundreds of megabytes that a process never returns. If the child fails, the folder stays empty: PGlite then runs initdb
- * itself, and reports the cause.
+ * itself, and reports the cause. Returns whether it has created the database.
  */
-export async function initializeInChild(dataDir: string): Promise<void> {
+export async function initializeInChild(dataDir: string): Promise<boolean> {
   const names = await readdir(dataDir)
   const drafts = names.filter((name) => name.startsWith(draftPrefix))
   for (const name of drafts) await removeDraft(join(dataDir, name))
-  if (names.length > drafts.length) return
+  if (names.length > drafts.length) return false
   // The child outlives a parent that is killed, so it must not write where the next start opens the database.
   const draft = await mkdtemp(join(dataDir, draftPrefix))
   try {
-    if (!(await runInitdb(draft))) return
+    if (!(await runInitdb(draft))) return false
     const made = (await readdir(draft)).filter((name) => name !== versionFile)
     for (const name of [...made, versionFile]) await rename(join(draft, name), join(dataDir, name))
+    return true
   } finally {
     await removeDraft(draft)
   }

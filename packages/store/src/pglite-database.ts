@@ -114,9 +114,10 @@ async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlit
   // It compiles on other threads while the folder is prepared.
   const compiling = loadModuleOption()
   await makeOwnDirectory(dataDir)
-  await initializeInChild(dataDir)
+  const isNew = await initializeInChild(dataDir)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
-  await closeToOthers(dataDir)
+  // Nobody else can enter a closed folder, so its thousand files are not checked at every start.
+  await closeToOthers(dataDir, { skipsClosed: !isNew })
   class ReportingFs extends OwnerOnlyFs {
     // PGlite calls this between loading PostgreSQL and starting it.
     override async initialSyncFs(): Promise<void> {

@@ -94,6 +94,7 @@ test('the files of an embedded database are its owner’s alone, also those that
   await copyEmbeddedDatabase(dataDir)
   await chmod(join(dataDir, 'PG_VERSION'), 0o666)
   await chmod(join(dataDir, 'base'), 0o755)
+  await chmod(dataDir, 0o755)
   const database = new PgliteDatabase(dataDir)
   await database.open()
   await database.script((run) => run('create table later (x int); insert into later values (1); checkpoint'))

@@ -87,7 +87,7 @@ async function closeAtOnce(dataDir: string, isOwn: boolean): Promise<readonly st
   const names = isOwn
     ? (await readdir(dataDir)).filter((name) => name !== folders.artifacts)
     : [...files, folders.database]
-  // The database has over a thousand files, and the store checks each of them when it opens.
+  // The database has over a thousand files, which nobody else can reach once its folder is closed.
   for (const name of names)
     refused.push(...(await closeToOthers(join(dataDir, name), { skipsClosed: name === folders.database })))
   return refused

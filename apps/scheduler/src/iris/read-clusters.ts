@@ -1,7 +1,6 @@
 import { type ArtifactLayout, isStoreFailure, locateFile, readBounded } from '@celeriac/artifacts'
 import type { IrisTrainingView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { parquetReadObjects } from 'hyparquet'
 import { z } from 'zod'
 import { irisMeasures } from './iris-rows.ts'
 
@@ -28,6 +27,7 @@ export async function readClusters(
   uri: string,
   artifacts: ArtifactLayout,
 ): Promise<IrisTrainingView['result']> {
+  const { parquetReadObjects } = await import('hyparquet')
   try {
     const bytes = await readBounded(locateFile(uri, 'table.parquet', artifacts), maxTableBytes)
     const file = new Uint8Array(bytes).buffer
