@@ -44,10 +44,14 @@ const services = parts.some((part) => part !== 'unit' && part !== 'spark')
   : null
 const tools = ensureTools(has)
 const testRun = services && openTestRun(services)
+const { createTemplateDatabase } = await import('./test/template-database.mjs')
+const template =
+  testRun && (await createTemplateDatabase(services.TEST_DATABASE_URL, testRun.env.TEST_RUN_ID))
 const env = {
   ...environmentOf(process.env),
   ...services,
   ...testRun?.env,
+  ...template?.env,
   ...tools.env,
   CELERIAC_PYTHON: python.python,
   TEST_SEED: seed,
@@ -69,6 +73,7 @@ await Promise.all([pytest('python', python.python, 2), vitest(inParts('chaos', '
 await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
+await template?.drop()
 const leftovers = (await testRun?.close()) ?? []
 if (isInterrupted) process.exit(130)
 finish()

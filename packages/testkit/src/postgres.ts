@@ -21,14 +21,17 @@ export async function createTestDatabase(
 ): Promise<TestDatabase> {
   const adminUrl = process.env['TEST_DATABASE_URL'] ?? defaultUrl
   const name = uniqueName('celeriac_test')
-  await runOnce(adminUrl, `create database ${name}`)
+  const { isMigrated = true } = options
+  // `npm test` migrates one database for the whole run.
+  const template = isMigrated ? process.env['TEST_DATABASE_TEMPLATE'] : undefined
+  await runOnce(adminUrl, `create database ${name} template ${template ?? 'default'}`)
   const url = new URL(adminUrl)
   url.pathname = `/${name}`
   const client = new pg.Client({ connectionString: url.href })
   // The server may end the session before `drop` does, in tests that break connections.
   client.on('error', () => undefined)
   await client.connect()
-  if (options.isMigrated ?? true) await migrate({ url: url.href })
+  if (isMigrated && template === undefined) await migrate({ url: url.href })
   return {
     url: url.href,
     sql: async <Row extends object>(text: string, params: readonly unknown[] = []) =>
