@@ -1,9 +1,9 @@
 import type { LooseFile } from '@celeriac/core'
-import { createHash } from 'node:crypto'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { incomingPrefix, type ArtifactLayout } from './artifact-layout.ts'
 import { guard } from './artifact-store.ts'
+import { GrowingHash } from './growing-hash.ts'
 import { openFolder } from './references.ts'
 
 /** A large file is flushed while it arrives, so that `commit` waits only for its end. */
@@ -39,7 +39,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
   const draft = await guard(() => openFolder(artifacts, 'datasets').draft(`${incomingPrefix}${id}`))
   const staged = join(draft.path, 'data')
   const file = await guard(() => open(staged, 'wx+'))
-  const hash = createHash('sha256')
+  const hash = new GrowingHash(staged)
   let bytes = 0
   let flushAtBytes = flushBytes
   /** A failure is kept for `commit`, because Linux reports it to only one `datasync`. */
@@ -57,8 +57,8 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
     },
     async write(chunk) {
       bytes += chunk.length
-      hash.update(chunk)
       await guard(() => file.writeFile(chunk))
+      hash.add(chunk)
       if (bytes >= flushAtBytes) startFlush()
     },
     read: (offset, length) =>
@@ -68,7 +68,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
         return buffer.subarray(0, bytesRead)
       }),
     async commit(format, note) {
-      const sha256 = hash.digest('hex')
+      const sha256 = await guard(() => hash.digest())
       const name = `data.${format}`
       const uri = `${artifacts.root}/datasets/${sha256}/${name}`
       await note({ kind: 'dataset', key: uri })
@@ -83,6 +83,7 @@ export async function receiveFile(artifacts: ArtifactLayout, id: string): Promis
       return { uri, sha256 }
     },
     async discard() {
+      await hash.close()
       await file.close().catch(() => undefined)
       await draft.discard()
     },
