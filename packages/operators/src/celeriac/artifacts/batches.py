@@ -8,6 +8,9 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
+from numpy.typing import NDArray
+
+from .plain_pages import PlainReadingFile
 
 BATCH_BYTES = 8 << 20
 # Python pays for each column of each batch, so the batches of a wide table are larger.
@@ -20,8 +23,20 @@ def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table
     rows = max(1, min(MOST_BATCH_ROWS, max(BATCH_BYTES, COLUMN_BYTES * len(names)) // _estimate_row_bytes(file, names)))
     # One row group at a time, because Arrow keeps the buffers of all groups of one call.
     for group in range(file.num_row_groups):
-        for batch in file.iter_batches(rows, row_groups=[group], columns=names, use_threads=False):
-            yield pa.Table.from_batches([batch]).select(names).replace_schema_metadata(None)
+        plain = file.read_plain(group, names) if isinstance(file, PlainReadingFile) else {}
+        others, start = [name for name in names if name not in plain], 0
+        schema = pa.schema(map(file.schema_arrow.field, names)) if plain else None
+        if plain and not others:
+            whole = pa.Table.from_arrays([plain[name] for name in names], schema=schema)
+            yield from (whole.slice(start, rows) for start in range(0, whole.num_rows, rows))
+            continue
+        for batch in file.iter_batches(rows, row_groups=[group], columns=others, use_threads=False):
+            if plain:
+                columns = [plain[name].slice(start, len(batch)) if name in plain else batch[name] for name in names]
+                yield pa.Table.from_arrays(columns, schema=schema)
+            else:
+                yield pa.Table.from_batches([batch]).select(names).replace_schema_metadata(None)
+            start += len(batch)
 
 
 def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
@@ -71,10 +86,15 @@ def filter_batches(batches: Iterable[pa.Table], keep: pa.ChunkedArray) -> Iterat
 
 def _find_true(keep: pa.ChunkedArray) -> pa.Array:
     """Arrow's own filter branches on every bit, which takes several times as long for a random mask."""
+    return pa.array(np.flatnonzero(unpack_flags(keep)))
+
+
+def unpack_flags(keep: pa.ChunkedArray) -> NDArray[np.bool_]:
+    """False for null. NumPy unpacks bits many times as fast as Arrow's `to_numpy`."""
     flags = (keep.fill_null(False) if keep.null_count else keep).combine_chunks()
     if len(flags) == 0:
-        return pa.array([], pa.int64())
+        return np.zeros(0, bool)
     skipped = flags.offset % 8
     packed = np.frombuffer(flags.buffers()[1], np.uint8, offset=flags.offset // 8)
     bits = np.unpackbits(packed, count=skipped + len(flags), bitorder="little")
-    return pa.array(np.flatnonzero(bits[skipped:].view(bool)))
+    return bits[skipped:].view(bool)

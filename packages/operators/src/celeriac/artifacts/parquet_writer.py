@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 from typing import Any
 
 import pyarrow as pa
@@ -12,6 +13,10 @@ from .hashed_file import HashedFile
 from .row_groups import regroup
 
 SAMPLE_ROWS = 4_096
+# Newer versions of Arrow end a page after 20,000 rows. Python pays for each page that it writes or reads.
+LARGE_PAGES: dict[str, int] = {"write_batch_size": 16_384}
+if "max_rows_per_page" in inspect.signature(pq.ParquetWriter.__init__).parameters:
+    LARGE_PAGES["max_rows_per_page"] = 131_072
 
 
 def write_parquet(file: HashedFile, table: pa.Table) -> None:
@@ -32,6 +37,7 @@ def open_writer(file: HashedFile, schema: pa.Schema, first_rows: pa.Table) -> pq
         raw = {field.name for field in schema if field.name in varied and not pa.types.is_string(field.type)}
         options["use_dictionary"] = [name for name in schema.names if name not in varied]
         options["compression"] = {name: "none" if name in raw else "snappy" for name in schema.names}
+        options |= LARGE_PAGES if raw else {}
     return pq.ParquetWriter(file, schema, **options)
 
 

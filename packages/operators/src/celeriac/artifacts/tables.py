@@ -24,6 +24,7 @@ from .batches import find_categories, iterate_parquet, rebatch
 from .columns import normalised, require
 from .hashed_file import HashedFile
 from .parquet_writer import write_parquet
+from .plain_pages import PlainReadingFile
 from .port_statistics import EXACT_ROWS, summarise
 
 if TYPE_CHECKING:
@@ -144,7 +145,7 @@ class TableArtifact:
             return
         try:
             with copy:
-                file = pq.ParquetFile(copy, pre_buffer=False, **options)
+                file = PlainReadingFile(copy, **options)
                 self._footers[part] = file.metadata
                 yield file
         except (OSError, pa.ArrowInvalid) as problem:
@@ -278,7 +279,7 @@ def open_parquet(uri: str, **options: Any) -> Iterator[pq.ParquetFile]:
     """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
         with storage.open_for_arrow(uri) as file:
-            yield pq.ParquetFile(file, pre_buffer=False, **options)
+            yield PlainReadingFile(file, **options)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
 
