@@ -5,11 +5,13 @@ from __future__ import annotations
 import datetime
 from typing import Any
 
+import numpy as np
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.random_share import draw_first_rows
 from workspace import Workspace
 
 
@@ -126,3 +128,10 @@ def test_a_quoted_long_id_is_an_exact_threshold(workspace):
     result = workspace.run("algo_local_split_data", {"split_type": 2, "ext1": "id", "ext2": str(2**53 + 1)}, ids)
     assert result.columns(0) == {"id": [2**53]}
     assert result.columns(1) == {"id": [2**53 + 1, None, 2**53 + 2]}
+
+
+@pytest.mark.parametrize("rows", [1, 2, 3, 255, 256, 257, 70_001])
+def test_a_partial_draw_picks_the_rows_of_a_whole_shuffle(rows):
+    for seed, count in enumerate([1, rows // 2 + 1, round(0.8 * rows), rows]):
+        expected = np.sort(np.random.default_rng(seed).permutation(rows)[:count])
+        assert np.array_equal(np.flatnonzero(draw_first_rows(rows, count, seed)), expected)

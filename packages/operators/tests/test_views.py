@@ -24,6 +24,7 @@ from celeriac.artifacts.models import ModelArtifact
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound, InvalidInput, OperatorError
+from celeriac.learning.processors import share_cores
 from workspace import Reference, Result, Workspace
 
 ROWS = 60
@@ -383,3 +384,14 @@ def test_built_in_consumers_read_a_view_without_writing_it(workspace: Workspace)
 
     assert consume([0]) == consume([])
     assert not written_views(workspace)
+
+
+@pytest.mark.parametrize("share", [0.2, 0.5, 0.8])
+def test_the_halves_of_a_split_do_not_depend_on_the_cores(workspace: Workspace, share: float) -> None:
+    source, described = workspace.table(make_table()), []
+    for cores in (1, 2):
+        with share_cores(reserved=cores, taken=0):
+            result = workspace.run("algo_local_split_data", SPLIT | {"ext1": share}, source, view_ports=[0, 1])
+        described.append([[result.sidecar(port)[key] for key in ("rows", "columns", "data_hash")] for port in (0, 1)])
+    assert described[0] == described[1]
+    assert [rows for rows, _, _ in described[1]] == [round(share * ROWS), round((1 - share) * ROWS)]

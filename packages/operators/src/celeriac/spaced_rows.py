@@ -9,6 +9,7 @@ import pyarrow as pa
 from numpy.typing import NDArray
 
 from .artifacts import uris, views
+from .artifacts.batches import unpack_flags
 from .artifacts.tables import VIEW_FOLDER, TableArtifact
 from .drift.input_histograms import MAX_INPUTS
 from .errors import InvalidInput
@@ -42,7 +43,7 @@ class SpacedRows:
         steps: list[views.Step] = []
         for stored in reversed(views.read_definition(source.uri, view)):
             if isinstance(step := views.load_step(source.uri, stored), views.Mask):
-                remaining = np.flatnonzero(step.keep.to_numpy())
+                remaining = np.flatnonzero(unpack_flags(step.keep))
                 chosen, later = remaining[chosen], remaining[later]
             else:
                 steps.insert(0, step)

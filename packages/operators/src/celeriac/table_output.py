@@ -4,21 +4,25 @@ from __future__ import annotations
 
 import json
 import os
+import threading
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from itertools import takewhile
 from typing import Any
 
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from .artifacts import lineage, strict_json, uris
 from .artifacts.columns import normalised
 from .artifacts.row_groups import regroup
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
-from .artifacts.view_writer import has_file_hash, suits_view, try_link_base, write_view
+from .artifacts.view_writer import describe_view, has_file_hash, suits_view, try_link_base, write_view
 from .artifacts.views import Apply, Mask, Select, Step
 from .context import Context
 from .errors import InvalidInput
+from .learning.parallel import start_beside
 from .learning.processors import read_ahead
 from .partial_reads import column_groups
 from .transforms import Transform
@@ -74,6 +78,31 @@ def write_masked(ctx: Context, port: int, keep: pa.ChunkedArray, facts: Json | N
     ctx.write_table(port, pa.Table.from_arrays(columns, schema=source.schema), facts=facts)
 
 
+def write_halves(ctx: Context, first: pa.ChunkedArray, facts: Json) -> None:
+    """Writes the rows of input 0 where `first` is true to output 0, and the others to output 1. It has no nulls."""
+    source, masks = ctx.table(0), [first, pc.invert(first)]
+    larger = int(2 * Mask(first).count_rows(source.rows) < source.rows)
+    step = Mask(masks[larger])
+    if not is_large(source) or not _try_start_view(ctx, larger, step):
+        for port, keep in enumerate(masks):
+            write_masked(ctx, port, keep, facts)
+        return
+    has_failed = threading.Event()
+
+    def describe() -> list[Json]:
+        return describe_view(source, step, lambda groups: takewhile(lambda _: not has_failed.is_set(), groups))
+
+    # A spare core takes the statistics of the view while the other half is written.
+    with start_beside(describe, is_worthwhile=True) as get_columns:
+        try:
+            write_masked(ctx, 1 - larger, masks[1 - larger], facts)
+            columns = get_columns()
+        except BaseException:  # A cancel interrupts only this thread.
+            has_failed.set()
+            raise
+    _write_view(ctx, larger, step, columns, (), facts)
+
+
 def write_selected(ctx: Context, sources: dict[str, str], transforms_added: Sequence[str]) -> None:
     """Writes output 0. `sources` maps each of its columns to a column of input 0."""
     source = ctx.table(0)
@@ -115,20 +144,40 @@ def _omit_idle_columns(source: TableArtifact, transform: Transform) -> Transform
 
 def _write_step(ctx: Context, port: int, step: Step, transforms_added: Sequence[str], facts: Json | None) -> Json:
     source = ctx.table(0)
-    schema, facts = step.derive_schema(source.schema), facts or {}
-    if has_file_hash(source):
-        recipe = lineage.extend_recipe(source.sidecar, step.describe())
-        facts = facts | {"lineage": facts.get("lineage", {}) | {"recipe": recipe}}
-    if port in ctx.view_ports and suits_view(source, step) and try_link_base(ctx.outputs.place(str(port)), source):
-        return _write(
-            ctx, port, lambda place, merged: write_view(place, source, step, merged), schema, transforms_added, facts
-        )
+    if _try_start_view(ctx, port, step):
+        return _write_view(ctx, port, step, describe_view(source, step), transforms_added, facts)
+    schema, facts = step.derive_schema(source.schema), _add_recipe(source, step, facts)
     # The writer works a row group at a time, so reading only one batch ahead would leave a core waiting.
     batches: Iterable[pa.Table] = regroup(source.batches_after([step], schema))
     batches = _with_progress(
         ctx, read_ahead(batches) if uris.is_local(source.uri) else batches, step.count_rows(source.rows)
     )
     return write_batches(ctx, port, schema, batches, transforms_added=transforms_added, facts=facts)
+
+
+def _try_start_view(ctx: Context, port: int, step: Step) -> bool:
+    source = ctx.table(0)
+    return port in ctx.view_ports and suits_view(source, step) and try_link_base(ctx.outputs.place(str(port)), source)
+
+
+def _write_view(
+    ctx: Context, port: int, step: Step, columns: list[Json], transforms_added: Sequence[str], facts: Json | None
+) -> Json:
+    source = ctx.table(0)
+
+    def write(place: str, merged: Json) -> Json:
+        return write_view(place, source, step, columns, merged)
+
+    schema = step.derive_schema(source.schema)
+    return _write(ctx, port, write, schema, transforms_added, _add_recipe(source, step, facts))
+
+
+def _add_recipe(source: TableArtifact, step: Step, facts: Json | None) -> Json:
+    facts = facts or {}
+    if not has_file_hash(source):
+        return facts
+    recipe = lineage.extend_recipe(source.sidecar, step.describe())
+    return facts | {"lineage": facts.get("lineage", {}) | {"recipe": recipe}}
 
 
 def _write(

@@ -19,8 +19,9 @@ from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..held_out import earliest_rows, whole_groups
+from ..random_share import draw_first_rows
 from ..strata import find_strata, number_rows
-from ..table_output import write_masked
+from ..table_output import write_halves
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
 SHARE_COLUMNS = {"stratify": "stratify column", "group_col": "group column", "time_col": "time column"}
@@ -30,9 +31,8 @@ def run(ctx: Context) -> None:
     source = ctx.table(0)
     choose = {RATIO: by_ratio, THRESHOLD: by_threshold, MODULO: by_modulo}[ctx.params["split_type"]]
     first = choose(ctx, deciding_column(ctx, source))
-    for port, keep in enumerate((first, ~first)):
-        write_masked(ctx, port, pa.chunked_array([pa.array(keep)]), split_facts(ctx))
-    rows = int(first.sum())
+    write_halves(ctx, pa.chunked_array([pa.array(first)]), split_facts(ctx))
+    rows = int(np.count_nonzero(first))
     ctx.metric("first_rows", rows)
     ctx.metric("second_rows", source.rows - rows)
 
@@ -77,6 +77,8 @@ def by_ratio(ctx: Context, table: pa.Table) -> np.ndarray:
         first[: round(share * rows)] = True
         return first
     stratify = ctx.params["stratify"]
+    if stratify is None and 2 * round(share * rows) > rows:
+        return draw_first_rows(rows, round(share * rows), ctx.params["seed"])
     for members in [number_rows(rows)] if stratify is None else find_strata(ctx.table(0), stratify):
         random.shuffle(members)  # The same draw as `permutation`, without its copy.
         first[members[: round(share * len(members))]] = True

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+from collections.abc import Callable, Iterable
 from typing import Any
 
 import pyarrow as pa
@@ -13,6 +14,7 @@ from ..learning.processors import read_ahead
 from . import commit, local_copies, statistics, storage, strict_json, uris
 from .batches import rebatch
 from .columns import normalised
+from .parquet_writer import LARGE_PAGES
 from .port_statistics import PortStatistics
 from .row_groups import regroup
 from .tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
@@ -24,6 +26,8 @@ MOST_BASE_ROWS_PER_ROW = 3
 MOST_STEPS = 8
 
 Json = dict[str, Any]
+# Passes on the row groups of a table.
+Pace = Callable[[Iterable[pa.Table]], Iterable[pa.Table]]
 
 
 def has_file_hash(source: TableArtifact) -> bool:
@@ -58,13 +62,12 @@ def try_link_base(place: str, source: TableArtifact) -> bool:
     return True
 
 
-def write_view(place: str, source: TableArtifact, step: Step, facts: Json) -> Json:
+def write_view(place: str, source: TableArtifact, step: Step, columns: list[Json], facts: Json) -> Json:
     """Writes the view into `place`, which `try_link_base` has prepared, and returns its sidecar.
 
-    Every value that can fail is computed once here, so that bad data fails this operator and not a reader.
+    `columns` come from `describe_view`.
     """
     schema, folder = step.derive_schema(source.schema), uris.join(place, VIEW_FOLDER)
-    columns = _describe(source, step, schema)
     steps = _read_steps(source)
     for name in (stored["file"] for stored in steps if "file" in stored):
         store, key = storage.locate(uris.join(source.uri, VIEW_FOLDER, name))
@@ -93,14 +96,18 @@ def _read_steps(source: TableArtifact) -> list[Json]:
     return read_definition(source.uri, source.sidecar["view"]) if source.is_view else []
 
 
-def _describe(source: TableArtifact, step: Step, schema: pa.Schema) -> list[Json]:
-    """Columns that the step leaves alone keep their statistics, and are not read."""
+def describe_view(source: TableArtifact, step: Step, pace: Pace = read_ahead) -> list[Json]:
+    """The statistics of its columns. Those that the step leaves alone keep theirs, and are not read.
+
+    Every value that can fail is computed once here, so that bad data fails this operator and not a reader.
+    """
+    schema = step.derive_schema(source.schema)
     before = {column["name"]: column for column in source.sidecar["columns"]}
     described = step.derive_statistics(before, schema.names)
     if changed := pa.schema([field for field in schema if field.name not in described]):
         measured = PortStatistics(changed)
         # Statistics are taken a row group at a time, so reading only one batch ahead would leave a core waiting.
-        for group in read_ahead(regroup(source.batches_after([step], changed))):
+        for group in pace(regroup(source.batches_after([step], changed))):
             measured.add(group)
         described |= {column["name"]: column for column in measured.describe()}
     return [described[name] for name in schema.names]
@@ -111,5 +118,7 @@ def _store_step(folder: str, step: Step, number: int) -> Json:
         return step.describe()
     name = f"mask-{number}.parquet"
     with local_copies.skip_writes(), storage.open_hashed(uris.join(folder, name)) as file:
-        pq.write_table(pa.table({"keep": step.keep.combine_chunks()}), file)
+        # A column that cannot be null has no levels to decode, which would take most of the time to read it.
+        schema = pa.schema([pa.field("keep", pa.bool_(), nullable=step.keep.null_count > 0)])
+        pq.write_table(pa.table([step.keep.combine_chunks()], schema=schema), file, **LARGE_PAGES)
     return {"step": "mask", "file": name, "sha256": file.digest.hexdigest()}

@@ -25,7 +25,7 @@ import pyarrow as pa
 from ..errors import ArtifactNotFound, OperatorError
 from ..transforms import Transform, load
 from . import storage, uris
-from .batches import filter_batches
+from .batches import filter_batches, unpack_flags
 from .columns import normalised
 from .tables import VIEW_FOLDER, read_parquet
 
@@ -86,7 +86,7 @@ class Mask(Step):
         return {}
 
     def describe(self) -> dict[str, Any]:
-        bits = np.packbits(self.keep.fill_null(False).to_numpy())
+        bits = np.packbits(unpack_flags(self.keep))
         return {"step": "mask", "bits": hashlib.sha256(bits.data).hexdigest()}
 
     def count_rows(self, rows: int) -> int:
