@@ -1,22 +1,30 @@
 """How many cores an attempt may use unasked, and that its results do not depend on them."""
 
 import contextvars
+import hashlib
+import io
 import os
 import threading
 
 import numpy as np
 import pyarrow as pa
 import pytest
+from sklearn.linear_model import LogisticRegression
+from threadpoolctl import threadpool_limits
 
 from celeriac import partial_reads
 from celeriac.artifacts import batches
 from celeriac.artifacts.features import plain_feature
+from celeriac.artifacts.hashed_file import HashedFile
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import InvalidInput
-from celeriac.learning import processors
+from celeriac.learning import logistic_loss, processors
+from celeriac.learning.parallel import map_ahead
 from celeriac.learning.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
 from celeriac.runner import limits
 from celeriac.runner.host import Host
+
+WEIGHTED = {"class_weight": "balanced", "fit_intercept": False}
 
 
 @pytest.fixture(autouse=True)
@@ -121,3 +129,34 @@ def test_a_model_and_its_scores_do_not_depend_on_the_cores(workspace, monkeypatc
         assert model.metrics["train_accuracy"] == np.mean(np.equal(scored["predict_result"], scored["y"]))
         found.append(scored)
     assert found[0] == found[1]
+
+
+@pytest.mark.parametrize("cores", [1, 3])
+@pytest.mark.parametrize("options", [{}, {"solver": "newton-cg"}, {"solver": "newton-cholesky"}, WEIGHTED])
+def test_a_shared_logistic_loss_gives_the_model_of_scikit_learn(monkeypatch, cores, options):
+    monkeypatch.setattr(logistic_loss, "BLOCK_ROWS", 4_096)
+    blocks = []
+    monkeypatch.setattr(logistic_loss, "map_ahead", lambda *given, depth: blocks.append(1) or map_ahead(*given, depth))
+    random = np.random.default_rng(0)
+    x = random.normal(size=(3 * 4_096 + 3, 9))
+    y = x[:, 0] + random.logistic(size=len(x)) > 1
+    with threadpool_limits(1):
+        with share_cores(reserved=cores, taken=0), logistic_loss.share_logistic_loss(len(x)):
+            shared = LogisticRegression(**options).fit(x, y)
+        assert blocks
+        blocks.clear()
+        plain = LogisticRegression(**options).fit(x, y)
+    assert not blocks
+    assert (shared.coef_.tolist(), shared.intercept_.tolist()) == (plain.coef_.tolist(), plain.intercept_.tolist())
+
+
+@pytest.mark.parametrize("cores", [1, 2])
+def test_a_long_file_gets_its_hash_although_the_writer_reuses_its_buffer(cores):
+    threads, buffer, stored = threading.active_count(), bytearray(700_001), io.BytesIO()
+    with share_cores(reserved=cores, taken=0), HashedFile(stored) as file:
+        for number in range(20):
+            buffer[0] = number
+            file.write(buffer if number % 3 else bytes(buffer))
+        expected = hashlib.sha256(stored.getvalue()).hexdigest()
+    assert threading.active_count() == threads
+    assert file.digest.hexdigest() == expected

@@ -8,14 +8,13 @@ from contextlib import suppress
 import numpy as np
 import pyarrow as pa
 
-from .artifacts import uris
 from .artifacts.columns import matrix, require
 from .artifacts.features import Describe, Feature, feature_matrix, plain_feature
 from .artifacts.tables import TableArtifact
 from .context import Context
 from .errors import InvalidInput, OperatorError
 from .labelled_rows import leave_out_unlabelled
-from .learning.processors import read_ahead
+from .learning.parallel import map_ahead
 
 # Every read parses the file's footer, so a wide table is not read one column at a time.
 GROUP_CELLS = 4_000_000
@@ -32,12 +31,6 @@ def column_groups(source: TableArtifact, names: Sequence[str]) -> Iterator[pa.Ta
 def row_batches(source: TableArtifact, names: list[str], rows: int) -> Iterator[pa.Table]:
     """The named columns, `rows` rows at a time. Only the last batch is shorter, however the files divide the rows."""
     return source.batches(names, rows)
-
-
-def prefetch_batches(source: TableArtifact, names: list[str]) -> Iterator[pa.Table]:
-    """The named columns in batches, which a spare core reads ahead."""
-    # A remote read may wait for its store without end, and a cancel interrupts only the main thread.
-    return read_ahead(source.batches(names)) if uris.is_local(source.uri) else source.batches(names)
 
 
 def read_features(source: TableArtifact, names: Sequence[str], describe: Describe) -> tuple[list[Feature], np.ndarray]:
@@ -59,9 +52,15 @@ def read_features(source: TableArtifact, names: Sequence[str], describe: Describ
 def _fill_by_rows(source: TableArtifact, names: Sequence[str], x: np.ndarray) -> list[Feature]:
     """Plain features need no look at a whole column, so one pass fills the matrix in the order of its memory."""
     start = 0
-    for batch in prefetch_batches(source, list(dict.fromkeys(names))):
-        matrix(batch, names, out=x[start : start + batch.num_rows])
-        start += batch.num_rows
+
+    def place_batches() -> Iterator[tuple[pa.Table, np.ndarray]]:
+        nonlocal start
+        for batch in source.batches(list(dict.fromkeys(names))):
+            yield batch, x[start : start + batch.num_rows]
+            start += batch.num_rows
+
+    for _ in map_ahead(lambda placed: matrix(placed[0], names, out=placed[1]), place_batches()):
+        pass
     if start != len(x):
         raise OperatorError(f"{source.uri} has {start} rows, and its sidecar says {len(x)}")
     shape = source.schema.empty_table()

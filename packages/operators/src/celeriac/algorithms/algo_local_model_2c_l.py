@@ -9,6 +9,7 @@ from sklearn.linear_model import LogisticRegression
 from ..coefficients import binary_coefficients
 from ..context import Context
 from ..heap import reuse_freed_memory
+from ..learning.logistic_loss import share_logistic_loss
 from ..regression_metrics import training_measures
 from ..sklearn_compat import map_logistic, parse_version
 from ..training import (
@@ -43,7 +44,8 @@ def run(ctx: Context) -> None:
     mapping = map_logistic(given | {"class_weight": class_weight}, parse_version(sklearn.__version__))
     ctx.compat(mapping.records)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
-    with watched_fit() as fit, reuse_freed_memory(len(data.x)):
+    checked = sklearn.config_context(assume_finite=True)  # `training_set` has refused other values.
+    with watched_fit() as fit, checked, reuse_freed_memory(len(data.x)), share_logistic_loss(len(data.x)):
         model = LogisticRegression(**mapping.kwargs).fit(data.x, narrow_labels(data.y, classes), sample_weight=weights)
     model.classes_ = model.classes_.astype(data.y.dtype)
     require_finite(model.coef_)

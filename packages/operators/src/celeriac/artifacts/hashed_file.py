@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import hashlib
 import io
 from typing import Any
 
 from . import inventory, local_copies
+from .stream_digest import StreamDigest
 
 
 class HashedFile(io.RawIOBase):
@@ -14,7 +14,7 @@ class HashedFile(io.RawIOBase):
 
     def __init__(self, file: Any, uri: str | None = None) -> None:
         super().__init__()
-        self._file, self._uri, self.digest, self.bytes = file, uri, hashlib.sha256(), 0
+        self._file, self._uri, self.digest, self.bytes = file, uri, StreamDigest(), 0
         copies = local_copies.current.get()
         self._copy = local_copies.NewCopy(copies) if copies is not None and copies.keeps_writes else None
 
@@ -43,6 +43,7 @@ class HashedFile(io.RawIOBase):
         if self.closed:
             return
         super().close()
+        self.digest.finish()
         if self._copy is not None:
             self._copy.keep("sha256:" + self.digest.hexdigest())
         self._file.close()
@@ -54,6 +55,7 @@ class HashedFile(io.RawIOBase):
         if self.closed:
             return
         super().close()
+        self.digest.finish()
         if self._copy is not None:
             self._copy.discard()
         getattr(self._file, "abandon", self._file.close)()
