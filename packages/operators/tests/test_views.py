@@ -395,3 +395,12 @@ def test_the_halves_of_a_split_do_not_depend_on_the_cores(workspace: Workspace, 
         described.append([[result.sidecar(port)[key] for key in ("rows", "columns", "data_hash")] for port in (0, 1)])
     assert described[0] == described[1]
     assert [rows for rows, _, _ in described[1]] == [round(share * ROWS), round((1 - share) * ROWS)]
+
+
+@pytest.mark.parametrize(("match", "filled"), [(["null"], [" ", "a", "a"]), (["null", "empty"], ["a", "a", "a"])])
+def test_a_view_fills_text_without_nulls_only_if_blanks_are_missing(
+    workspace: Workspace, match: list[str], filled: list[str]
+) -> None:
+    result = run(workspace, "fill_missing", {"match": match}, workspace.table({"text": [" ", "a", "a"]}))
+    assert result.columns()["text"] == filled
+    assert len(result.json("_view/steps.json")[0]["state"]["columns"]) == len(match) - 1

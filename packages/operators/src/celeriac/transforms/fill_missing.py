@@ -78,9 +78,11 @@ class FillMissing(Transform):
         return [spec["name"], *([spec["name"] + INDICATOR_SUFFIX] if self.state["indicator"] else [])]
 
     def may_change(self, spec: dict[str, Any], kind: pa.DataType, nulls: int) -> bool:
-        if nulls or self.state["indicator"] or not is_numeric(kind) or known_tokens(kind, self.state["tokens"]):
+        if nulls or self.state["indicator"] or known_tokens(kind, self.state["tokens"]):
             return True
-        return _needs_floats(kind, spec["value"])
+        if pa.types.is_string(kind):
+            return "empty" in self.state["match"]
+        return not is_numeric(kind) or _needs_floats(kind, spec["value"])
 
     def apply_batches(self, batches: Iterable[pa.Table]) -> Iterator[pa.Table]:
         """For ffill, each batch gets a leading row with the last values of the batches before it."""
