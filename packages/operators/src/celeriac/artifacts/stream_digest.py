@@ -35,8 +35,7 @@ class StreamDigest:
             self._waiting.append(self._thread.submit(self._add, self._batch))
             self._waiting_bytes += self._batch_bytes
             self._batch, self._batch_bytes = [], 0
-        while self._waiting_bytes > MOST_WAITING_BYTES:
-            self._waiting_bytes -= self._waiting.popleft().result()
+        self._wait(MOST_WAITING_BYTES)
 
     def hexdigest(self) -> str:
         self.finish()
@@ -47,8 +46,13 @@ class StreamDigest:
         if self._thread is not None:
             self._thread.shutdown()
             self._thread = None
+        self._wait(0)
         self._add(self._batch)
         self._batch, self._batch_bytes = [], 0
+
+    def _wait(self, most_bytes: int) -> None:
+        while self._waiting and self._waiting_bytes > most_bytes:
+            self._waiting_bytes -= self._waiting.popleft().result()
 
     def _add(self, batch: list[memoryview]) -> int:
         for data in batch:
