@@ -50,6 +50,7 @@ CREATE TRIGGER document_misread BEFORE INSERT ON "dag_versions" FOR EACH ROW
 	WHEN (NEW.plan_format IS NULL) EXECUTE FUNCTION refuse_misread_document();
 
 DROP FUNCTION commit_batch(int[], int[], json, int, json, int, json, json);
+-- Without force_generic_plan, every call plans the fence again: a plan that knows the arrays' length always looks cheaper.
 CREATE FUNCTION commit_batch(
 	p_partitions int[], p_epochs int[],
 	p_heads json, p_head_count int,
@@ -61,6 +62,7 @@ LANGUAGE plpgsql
 SET enable_seqscan = off
 SET enable_hashjoin = off
 SET enable_mergejoin = off
+SET plan_cache_mode = force_generic_plan
 AS $$
 DECLARE
 	v_count int;

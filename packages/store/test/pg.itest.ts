@@ -1,5 +1,7 @@
 import { createPgStore } from '@celeriac/store'
 import { createTestDatabase, exerciseStore } from '@celeriac/testkit'
+import pg from 'pg'
+import { expect, onTestFinished, test } from 'vitest'
 
 exerciseStore('PostgreSQL', async () => {
   const database = await createTestDatabase()
@@ -13,4 +15,20 @@ exerciseStore('PostgreSQL', async () => {
       await database.drop()
     },
   }
+})
+
+test("the engine's commit is planned once per connection", async () => {
+  const database = await createTestDatabase()
+  onTestFinished(() => database.drop())
+  const client = new pg.Client({ connectionString: database.url })
+  await client.connect()
+  onTestFinished(() => client.end())
+  const plannedInside: unknown[] = []
+  client.on('notice', ({ where }) => where?.includes('commit_batch') === true && plannedInside.push(where))
+  await client.query('set debug_print_plan = on; set client_min_messages = log')
+  const commitNothing = () => client.query(`select commit_batch('{}', '{}', null, 0, null, 0, null, null, 0)`)
+  await commitNothing()
+  expect(plannedInside.splice(0)).not.toEqual([])
+  await commitNothing()
+  expect(plannedInside).toEqual([])
 })
