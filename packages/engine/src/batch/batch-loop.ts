@@ -4,6 +4,7 @@ import { AppError, messageOf, type CommitOutcome, type Delivery, type EngineBatc
 import { sleep, isOutage } from '@celeriac/runtime'
 import { BatchDraft } from './batch-draft.ts'
 import { EventApplier, type BatchDeps } from './event-applier.ts'
+import { HeldAcks } from './held-acks.ts'
 import type { InboxItem } from './inbox.ts'
 import { attemptIn, failedForGood, toReadingFault } from './incoming.ts'
 import { announceCommitted, reportCommitted } from './report-committed.ts'
@@ -24,12 +25,14 @@ const storeRetryMs = 500
 export class BatchLoop {
   readonly #deps: BatchDeps
   readonly #applier: EventApplier
+  readonly #acks: HeldAcks
   #isStopping = false
   #draining: Promise<void> | null = null
 
   constructor(deps: BatchDeps) {
     this.#deps = deps
     this.#applier = new EventApplier(deps)
+    this.#acks = new HeldAcks(deps.clock)
   }
 
   wake(): void {
@@ -42,6 +45,7 @@ export class BatchLoop {
     outbox.stop()
     await this.#draining
     await outbox.drained()
+    this.#acks.flush()
     await this.requeueAll()
   }
 
@@ -115,7 +119,7 @@ export class BatchLoop {
     const { broker, topology, logger } = this.#deps
     for (const delivery of deliveries) {
       const reason = unreadable.get(delivery)
-      if (reason === undefined) delivery.ack()
+      if (reason === undefined) this.#acks.add(delivery)
       else await parkMalformed(broker, topology, delivery, reason, logger)
     }
   }
