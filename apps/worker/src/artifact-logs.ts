@@ -16,11 +16,14 @@ import { logFields, type LogSink } from '@celeriac/tasks'
  */
 export function createArtifactLogs(logger: Logger): LogSink {
   const writers = new Map<string, LogWriter>()
-  const open = (attempt: OperatorAttempt): LogWriter => {
+  /** An algorithm that has printed will probably print again, so its next log file is created while the attempt runs. */
+  const havePrinted = new Set<string>()
+  const open = (attempt: OperatorAttempt, opensAhead: boolean): LogWriter => {
     let isReported = false
     const writer = createLogWriter({
       path: artifactLayout(attempt.artifactRoot).logUri(attempt),
       attemptId: attempt.attemptId,
+      opensAhead,
       onError: (err) => {
         // A full disk fails every write, and an operator may print without end.
         if (!isReported)
@@ -31,9 +34,9 @@ export function createArtifactLogs(logger: Logger): LogSink {
     writers.set(attempt.attemptId, writer)
     return writer
   }
-  const findOrOpen = (attempt: OperatorAttempt): LogWriter | undefined => {
+  const findOrOpen = (attempt: OperatorAttempt, opensAhead = false): LogWriter | undefined => {
     try {
-      return writers.get(attempt.attemptId) ?? open(attempt)
+      return writers.get(attempt.attemptId) ?? open(attempt, opensAhead)
     } catch (err) {
       // No driver knows this artifact root. The output is lost, the attempt is not.
       logger.error({ ...logFields(attempt), err }, 'the log of an attempt has no place')
@@ -41,7 +44,14 @@ export function createArtifactLogs(logger: Logger): LogSink {
     }
   }
   return {
-    append: (attempt, lines) => findOrOpen(attempt)?.append(lines),
+    begin: (attempt) => {
+      if (havePrinted.delete(attempt.algoName) && !isObjectStore(attempt.artifactRoot))
+        findOrOpen(attempt, true)
+    },
+    append: (attempt, lines) => {
+      havePrinted.add(attempt.algoName)
+      findOrOpen(attempt)?.append(lines)
+    },
     close: async (attempt, pollNote) => {
       if (pollNote !== undefined)
         findOrOpen(attempt)?.append([{ at: systemClock.now(), stream: 'system', text: pollMark + pollNote }])

@@ -79,3 +79,17 @@ test('of many polls only the last leaves files, and a failure between them keeps
   expect(left).toEqual([2, 3, 6].flatMap((number) => [`${number}.job`, `${number}.log.jsonl`]))
   expect((await readLogPage(last, { offset: 0 })).lines.at(-1)?.text).toBe('not yet: e')
 })
+
+test('the log of an algorithm that has just printed is created ahead, and that of a silent one never', async () => {
+  const { attempt, logs } = await setup()
+  const layout = artifactLayout(attempt.artifactRoot)
+  for (const [index, prints] of [false, true, true, false, false].entries()) {
+    const each = { ...attempt, attempt: index + 1 }
+    logs.begin?.(each)
+    if (prints) logs.append(each, [{ at: 1, stream: 'stdout', text: 'x' }])
+    await logs.close(each)
+    expect((await readLogPage(layout.logUri(each), { offset: 0 })).lines).toHaveLength(Number(prints))
+  }
+  const files = await readdir(path.dirname(pathOf(layout.logUri(attempt))))
+  expect(files.toSorted()).toEqual(['2.log.jsonl', '3.log.jsonl', '4.log.jsonl'])
+})

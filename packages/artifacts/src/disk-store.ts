@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { appendFile, constants, mkdir } from 'node:fs'
+import { appendFile, close, constants, mkdir, open } from 'node:fs'
 import * as fs from 'node:fs/promises'
 import { dirname, join, resolve, sep } from 'node:path'
 import { promisify } from 'node:util'
@@ -12,6 +12,8 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY, COPYFILE_
 // Every attempt waits for its log, and these take half the processor time of their twins in `fs/promises`.
 const appendText = promisify(appendFile)
 const makeFolders = promisify(mkdir)
+const openFile = promisify(open)
+const closeFile = promisify(close)
 // Node.js documents numeric flags for the callback API too, but its types list only strings there.
 const appendFlags = (O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW) as unknown as string
 
@@ -102,10 +104,13 @@ export class DiskStore implements ArtifactStore {
 
   /** For logs, which need not be durable. Object stores cannot append, so this is not part of the port. */
   async append(key: string, text: string): Promise<void> {
-    const path = this.#pathOf(key)
-    if (this.#appendFolder !== dirname(path)) await this.#makeFolder(dirname(path))
-    this.#appendFolder = dirname(path)
-    await appendText(path, text, { flag: appendFlags })
+    await appendText(await this.#prepareAppend(key), text, { flag: appendFlags })
+  }
+
+  /** Creates and opens the file ahead of one `append`. Call the result exactly once: it writes the text and closes the file. */
+  async openForAppend(key: string): Promise<(text: string) => Promise<void>> {
+    const descriptor = await openFile(await this.#prepareAppend(key), appendFlags)
+    return (text) => appendText(descriptor, text).finally(() => closeFile(descriptor))
   }
 
   /** Resolves with whether the root was missing, in which case the store is empty. */
@@ -183,6 +188,13 @@ export class DiskStore implements ArtifactStore {
   async #prepare(key: string): Promise<string> {
     const path = this.#pathOf(key)
     await this.#makeFolder(dirname(path))
+    return path
+  }
+
+  async #prepareAppend(key: string): Promise<string> {
+    const path = this.#pathOf(key)
+    if (this.#appendFolder !== dirname(path)) await this.#makeFolder(dirname(path))
+    this.#appendFolder = dirname(path)
     return path
   }
 

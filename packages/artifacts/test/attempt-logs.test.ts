@@ -62,6 +62,31 @@ describe('the writer', () => {
     await expect(stat(path)).rejects.toThrow('ENOENT')
   })
 
+  test('opens a file ahead, and appends to it over several writes', async () => {
+    const path = newPath()
+    const writer = createLogWriter({ path, opensAhead: true })
+    await expect.poll(() => readFile(path, 'utf8')).toBe('')
+    for (const text of ['first', 'second']) {
+      writer.append([line(text)])
+      await writer.flush()
+    }
+    await writer.close()
+    await createLogWriter({ path, opensAhead: true }).close()
+    expect(await readAll(path)).toEqual(['first', 'second'])
+  })
+
+  test('reports a file that cannot be opened ahead only if a line is lost', async () => {
+    const blocker = join(directory, 'not-a-folder')
+    await writeFile(blocker, '')
+    const onError = vi.fn()
+    for (const lines of [[], [line('lost')]]) {
+      const writer = createLogWriter({ path: join(blocker, '1.log.jsonl'), opensAhead: true, onError })
+      writer.append(lines)
+      await writer.close()
+      expect(onError).toHaveBeenCalledTimes(lines.length)
+    }
+  })
+
   test('continues a file that exists', async () => {
     const path = newPath()
     for (const text of ['before', 'after']) {

@@ -185,12 +185,15 @@ test('a lost segment is reported in its place, and a disk continues a copied log
   const long = encode('x'.repeat(100))
   for (const content of [long, long, encode('last')]) await appender.append(content)
   await store.delete(`1.log/${String(long.length).padStart(12, '0')}.jsonl`)
-  const writer = createLogWriter({ path })
-  writer.append([line('on disk')])
-  await writer.close()
+  for (const opensAhead of [false, true]) {
+    const writer = createLogWriter({ path, opensAhead })
+    writer.append([line(opensAhead ? 'opened ahead' : 'on disk')])
+    await writer.close()
+  }
   expect((await readAll(200)).slice(1)).toEqual([
     `${long.length} bytes of the log are missing`,
     'last',
     'on disk',
+    'opened ahead',
   ])
 })

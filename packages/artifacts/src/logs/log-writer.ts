@@ -24,14 +24,18 @@ export interface LogWriterOptions {
   readonly attemptId?: string | undefined
   /** Default 4 MiB of text. */
   readonly maxBufferedCharacters?: number
+  /** Creates the file at once, so that the first lines do not wait for that. It stays empty if none come. Only for a disk. */
+  readonly opensAhead?: boolean
   readonly onError?: (error: unknown) => void
 }
+
+type Append = (text: string) => Promise<void>
 
 export function createLogWriter(options: LogWriterOptions): LogWriter {
   const { path, attemptId, maxBufferedCharacters = 4 * 1024 * 1024, onError } = options
   const { store, key } = logAt(path)
   return store instanceof DiskStore
-    ? createFileWriter(store, key, new LineBuffer(maxBufferedCharacters, attemptId, 'disk'), onError)
+    ? createFileWriter(store, key, new LineBuffer(maxBufferedCharacters, attemptId, 'disk'), options)
     : new SegmentWriter({ store, key }, new LineBuffer(maxBufferedCharacters, attemptId, 'artifact store'), {
         onError,
       })
@@ -39,17 +43,25 @@ export function createLogWriter(options: LogWriterOptions): LogWriter {
 
 /**
  * One write at a time takes the whole buffer, so thousands of lines cost a few writes, and an attempt without output
- * has no file. A reader may see a partial last line during a write, never after. The lines of a failed write are lost.
+ * needs no file. A reader may see a partial last line during a write, never after. The lines of a failed write are lost.
  */
 function createFileWriter(
   store: DiskStore,
   key: string,
   buffer: LineBuffer,
-  onError: LogWriterOptions['onError'],
+  { opensAhead = false, onError }: LogWriterOptions,
 ): LogWriter {
   let isClosed = false
   let writing: Promise<void> | null = null
-  let append: ((text: string) => Promise<void>) | undefined
+  let append: Append | undefined
+  // A failure is not reported here, because the first write tries again.
+  let opened = opensAhead ? openAhead(store, key).catch(() => null) : null
+
+  const takeOpened = (): Promise<Append | null> | null => {
+    const taken = opened
+    opened = null
+    return taken
+  }
 
   const writeAll = async (): Promise<void> => {
     // One turn later, so that lines appended in the same turn share the write.
@@ -57,8 +69,8 @@ function createFileWriter(
     while (!buffer.isEmpty) {
       const text = buffer.take()
       try {
-        append ??= await chooseAppend(store, key)
-        await append(text)
+        const write = (await takeOpened()) ?? (append ??= await chooseAppend(store, key))
+        await write(text)
       } catch (error) {
         onError?.(error)
       }
@@ -77,18 +89,27 @@ function createFileWriter(
       if (!buffer.isEmpty) writing ??= writeAll()
     },
     flush,
-    close: () => {
+    close: async () => {
       isClosed = true
-      return flush()
+      await flush()
+      const unused = await takeOpened()
+      await unused?.('').catch(onError ?? (() => {}))
     },
   }
 }
 
 /** An unfinished log that was copied from an object store goes on in segments: a longer first file would hide them. */
-async function chooseAppend(store: DiskStore, key: string): Promise<(text: string) => Promise<void>> {
+async function hasSegments(store: DiskStore, key: string): Promise<boolean> {
   const isEmpty = await store.createRoot()
-  if (isEmpty || (await store.head(segmentFolder(key)))?.isFolder !== true)
-    return (text) => store.append(key, text)
+  return !isEmpty && (await store.head(segmentFolder(key)))?.isFolder === true
+}
+
+async function chooseAppend(store: DiskStore, key: string): Promise<Append> {
+  if (!(await hasSegments(store, key))) return (text) => store.append(key, text)
   const appender = new SegmentAppender({ store, key })
   return (text) => appender.append(Buffer.from(text))
 }
+
+/** The file stays open for one write only, because on NFS other machines see lines only after a close. */
+const openAhead = async (store: DiskStore, key: string): Promise<Append | null> =>
+  (await hasSegments(store, key)) ? null : store.openForAppend(key)

@@ -21,6 +21,8 @@ import { failedForGood, type Answer, type AttemptCall } from './read-attempt.ts'
 
 /** Where the output of attempts goes. @internal */
 export interface LogSink {
+  /** The attempt has started, so its log can be prepared meanwhile. Must not throw and must not block. */
+  begin?(attempt: OperatorAttempt): void
   /** Takes lines of an attempt, in order. Must not throw and must not block. */
   append(attempt: OperatorAttempt, lines: readonly LogLine[]): void
   /**
@@ -294,6 +296,7 @@ export class RunningAttempt extends ReceivedTask {
   #onStarted(): void {
     this.startedAt = this.#deps.clock.now()
     this.#cancelStarted = this.#deps.clock.after(startedDelayMs, () => this.#tellStarted())
+    if (this.#isExecuting) this.#deps.logs.begin?.(this.attempt)
   }
 
   #tellStarted(): void {
