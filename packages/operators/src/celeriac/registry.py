@@ -7,6 +7,7 @@ the first time its algorithm runs; an algorithm outside the package is loaded ag
 
 from __future__ import annotations
 
+import errno
 import functools
 import hashlib
 import importlib
@@ -14,6 +15,7 @@ import importlib.util
 import json
 import os
 import re
+import stat
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -23,6 +25,7 @@ from .errors import AlgorithmNotFound, did_you_mean
 from .manifest_defaults import complete_manifest
 
 BUILTIN_DIR = Path(__file__).parent / "algorithms"
+DIRECTORIES_VARIABLE = "CELERIAC_ALGORITHMS_DIR"
 NAME = re.compile(r"algo_[a-z0-9]+(_[a-z0-9]+)*")
 
 
@@ -43,14 +46,30 @@ def find(algo_name: str) -> Algorithm:
         raise AlgorithmNotFound(f"{algo_name!r} is not the name of an algorithm (algo_…)")
     if is_builtin(algo_name):
         return _builtin(algo_name)
-    for directory in user_directories():
-        source, manifest = directory / f"{algo_name}.py", directory / f"{algo_name}.json"
-        if source.is_file() and manifest.is_file():
-            return _from_files(source, manifest, source.stat().st_mtime_ns, manifest.stat().st_mtime_ns)
+    for source, manifest in _list_candidates(os.environ.get(DIRECTORIES_VARIABLE, ""), algo_name):
+        if (source_time := _read_mtime(source)) is not None and (manifest_time := _read_mtime(manifest)) is not None:
+            return _from_files(source, manifest, source_time, manifest_time)
     names = [manifest["algo_name"] for manifest in manifests(include_hidden=True)]
     raise AlgorithmNotFound(
         f'no algorithm "{algo_name}" is installed{did_you_mean(algo_name, names)}', algo_name=algo_name
     )
+
+
+@functools.lru_cache(maxsize=256)  # Building the paths takes longer than looking at the files.
+def _list_candidates(directories: str, algo_name: str) -> list[tuple[Path, Path]]:
+    parts = filter(None, directories.split(os.pathsep))
+    return [(Path(part, f"{algo_name}.py"), Path(part, f"{algo_name}.json")) for part in parts]
+
+
+def _read_mtime(path: Path) -> int | None:
+    """None unless the path leads to a file."""
+    try:
+        facts = path.stat()
+    except OSError as problem:
+        if problem.errno in (errno.ENOENT, errno.ENOTDIR, errno.ELOOP):
+            return None
+        raise
+    return facts.st_mtime_ns if stat.S_ISREG(facts.st_mode) else None
 
 
 @functools.lru_cache(maxsize=256)  # Every operator asks, and the package does not change under a process.
@@ -114,7 +133,7 @@ def _patched(base: Any, patch: Any) -> Any:
 
 def user_directories() -> list[Path]:
     """The directories of CELERIAC_ALGORITHMS_DIR that exist."""
-    parts = os.environ.get("CELERIAC_ALGORITHMS_DIR", "").split(os.pathsep)
+    parts = os.environ.get(DIRECTORIES_VARIABLE, "").split(os.pathsep)
     return [Path(part) for part in parts if part and Path(part).is_dir()]
 
 
