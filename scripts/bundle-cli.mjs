@@ -83,6 +83,14 @@ async function bundle(folder, isClient) {
       lazySources.set(file, `export default (text) => require('./${basename(file)}').default(text)`)
       return { path: file, namespace: 'lazy' }
     })
+    // An embedded database needs no PostgreSQL driver.
+    plugin.onResolve({ filter: /\/pg-database\.js$/ }, ({ path, resolveDir, namespace }) => {
+      if (namespace === 'lazy') return null
+      const file = join(resolveDir, path)
+      const create = `new (require('./${basename(file)}').PgDatabase)(options)`
+      lazySources.set(file, `export function PgDatabase(options) { return ${create} }`)
+      return { path: file, namespace: 'lazy' }
+    })
     // Commander needs it only for subcommands that are programs of their own.
     plugin.onResolve({ filter: /^node:child_process$/ }, ({ importer }) => {
       if (!importer.includes(`${sep}commander${sep}`)) return null

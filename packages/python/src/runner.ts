@@ -53,6 +53,7 @@ interface Expected {
 export class Runner {
   readonly #options: RunnerOptions
   #socket: RunnerSocket | null = null
+  #opening: Promise<RunnerSocket> | null = null
   #parent: RunnerParent | null = null
   #isUp = false
   #isStopped = true
@@ -83,16 +84,22 @@ export class Runner {
   async start(): Promise<void> {
     this.#isStopped = false
     const { clock, logger } = this.#options
-    this.#socket = await RunnerSocket.open({
+    this.#opening = RunnerSocket.open({
       clock,
       logger,
       onHandshake: (handshake) => this.#onHandshake(handshake),
     })
+    this.#socket = await this.#opening
     const up = new Promise<void>((resolve, reject) => {
       this.#first = { resolve, reject }
     })
     this.#launch()
     await up
+  }
+
+  /** Resolves once `start` has launched Python or has failed to, long before Python is up. */
+  async waitForLaunch(): Promise<void> {
+    await this.#opening?.catch(() => undefined)
   }
 
   async stop(): Promise<void> {

@@ -35,8 +35,9 @@ export async function loadAlgorithms(
   for (const directory of directories) {
     // The tests of contracts compile all that are built in.
     const options = { compileLater: resolve(directory) === builtinAlgorithmsDir() }
-    for (const file of await manifestFiles(directory, refusing)) {
-      const found = await readManifest(file, options)
+    const files = await manifestFiles(directory, refusing)
+    const reading = files.map(async (file) => ({ file, found: await readManifest(file, options) }))
+    for (const { file, found } of await Promise.all(reading)) {
       const read =
         ('manifest' in found &&
           !options.compileLater &&

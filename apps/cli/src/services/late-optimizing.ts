@@ -13,20 +13,25 @@ const startingBudget = 13_000_000
 const mostPerCharge = 250
 const defaultBudget = 1_800_000
 
-/** The flag's default and its rules are those of Node.js 20. Other versions are left alone. */
-function setBudget(bytes: number): void {
-  if (process.versions.node.startsWith('20.')) setFlagsFromString(`--wasm-tiering-budget=${bytes}`)
+/** The flags' defaults and rules are those of Node.js 20. Other versions are left alone. */
+function setFlag(flag: string): void {
+  if (process.versions.node.startsWith('20.')) setFlagsFromString(flag)
 }
+
+const setBudget = (bytes: number): void => setFlag(`--wasm-tiering-budget=${bytes}`)
 
 /** Call it within `withLateOptimizing`, once the database's code is loaded and before it runs. */
 export const limitOptimizingCharges = (): void => setBudget(4 * mostPerCharge)
 
 export async function withLateOptimizing(start: () => Promise<void>): Promise<void> {
   setBudget(startingBudget)
+  // Most of PostgreSQL never runs, so each function is validated at its first call.
+  setFlag('--wasm-lazy-validation')
   try {
     await start()
   } finally {
     // V8 rejects cached code, also that of Node.js itself, while a flag differs.
     setBudget(defaultBudget)
+    setFlag('--no-wasm-lazy-validation')
   }
 }

@@ -36,6 +36,8 @@ export async function buildPlatform(config: StandaloneConfig, logger: Logger): P
       prepared = await prepareWorker(settings, shared)
       // The worker waits for this start, and reports its failure.
       prepared.operators.pool?.start().catch(() => undefined)
+      // Loading the rest blocks the event loop, which would hold the launch back.
+      await prepared.operators.pool?.waitForLaunch?.()
     },
     stop: async () => prepared?.operators.pool?.stop(),
   }

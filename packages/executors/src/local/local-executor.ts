@@ -62,6 +62,8 @@ export interface LocalExecutor extends Executor {
   counts(): ExecutorCounts
   /** From now on the pool has one process more than its size, for work that takes no slot. Idempotent. */
   addSpareProcess(): void
+  /** Resolves once `start` has launched Python, long before Python is ready. */
+  waitForLaunch?(): Promise<void>
   /** Versions of Python and its libraries; empty before `start`. */
   readonly versions: Readonly<Record<string, string | null>>
   /** Process id of the Python parent, for diagnosis. */
@@ -128,6 +130,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   return {
     name,
     start: () => pool.start(),
+    waitForLaunch: () => pool.runner.waitForLaunch(),
     stop,
     run,
     status: (attemptId) => attempts.status(attemptId),

@@ -31,6 +31,16 @@ test('start fails when the interpreter does not exist', async () => {
   })
 })
 
+test('the launch of Python can be awaited apart from its start', async () => {
+  const executor = anExecutor({ python: broken({ FAKE_PARENT: 'mute' }) })
+  const started = executor.start().catch((reason: unknown) => reason)
+  expect(executor.parentPid).toBeUndefined()
+  await executor.waitForLaunch()
+  expect(isAlive(executor.parentPid)).toBe(true)
+  await executor.stop()
+  expect(await started).toMatchObject({ code: 'EXECUTOR_UNAVAILABLE' })
+})
+
 test('start fails when the parent says nothing in time', async () => {
   const executor = anExecutor({
     python: broken({ FAKE_PARENT: 'mute' }),
