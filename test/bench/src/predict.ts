@@ -8,7 +8,8 @@
  *                       first 200 of them are the figure `cold`
  *   --seconds 8         of load
  *   --connections 64    of load; Celery's client has a quarter of them as threads
- *   --only celeriac_amqp,…   subjects
+ *   --only celeriac_amqp,…   subjects, or `latency`: nothing but the sequential calls, of celeriac_amqp and fastapi unless
+ *                       subjects are named too. They take short turns, and percentiles are over the calls of all rounds
  *   --models lr,gbdt    models
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our processes
@@ -22,6 +23,7 @@ import { BareHttp } from './predict/bare-http.ts'
 import { Celeriac, probabilitiesOf } from './predict/celeriac.ts'
 import { rabbitPid, withCpuTime, type CpuPids } from './predict/cpu-time.ts'
 import { loadFor, send, timeCalls, type HttpTarget } from './predict/http-load.ts'
+import { measureLoneCalls, type LoneSubject } from './predict/lone-calls.ts'
 import { CeleryPeer, FastApiPeer, fitModels, type PeerModel } from './predict/python-peers.ts'
 import { RawRpc } from './predict/raw-rpc.ts'
 import {
@@ -59,7 +61,9 @@ const [rounds, calls, warmUp, seconds, connections] = [
   Number(values.seconds),
   Number(values.connections),
 ]
-const wanted = namesIn(values.only, subjectNames, '--only')
+const only = namesIn(values.only, ['latency', ...subjectNames], '--only')
+const isLatencyOnly = only.includes('latency')
+const wanted = isLatencyOnly && only.length === 1 ? ['celeriac_amqp', 'fastapi'] : only
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
 const redisUrl = process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
@@ -74,6 +78,8 @@ const say = (text: string): void => console.error(`${new Date().toISOString().sl
 interface Subject {
   readonly name: SubjectName
   readonly models: readonly string[]
+  /** The request for one prediction, if the subject has models and speaks HTTP. */
+  readonly target?: (model: PeerModel) => HttpTarget
   turn(model: string): Promise<Turn>
   stop(): Promise<void>
 }
@@ -144,6 +150,7 @@ async function startCeleriac(name: 'celeriac_amqp' | 'celeriac_embedded'): Promi
   return {
     name,
     models: modelNames,
+    target: (model) => celeriac.target(model, [row]),
     turn: (model) => httpTurn(celeriac.target(model as PeerModel, [row]), pids),
     stop: () => celeriac.stop(),
   }
@@ -160,6 +167,7 @@ async function start(name: SubjectName): Promise<Subject> {
       return {
         name,
         models: modelNames,
+        target: (model) => peer.target(model, [row]),
         turn: (model) => httpTurn(peer.target(model as PeerModel, [row])),
         stop: () => peer.stop(),
       }
@@ -219,14 +227,29 @@ async function celeryTurn(peer: CeleryPeer, model: PeerModel): Promise<Turn> {
 const cpuText = ({ cpuUs = {} }: Turn): string =>
   `CPU µs per answer: ${JSON.stringify(cpuUs, (_name, value: unknown) => (typeof value === 'number' ? Math.round(value) : value))}`
 
-const subjects: Subject[] = []
-const seen = new Map<string, { subject: SubjectName; model: string; turns: Turn[] }>()
-try {
-  for (const name of subjectNames)
-    if (wanted.includes(name)) {
-      say(`starting ${name}`)
-      subjects.push(await start(name))
-    }
+const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? '', node: process.version }
+const lineOf = (bench: string, fields: object): string =>
+  JSON.stringify({
+    bench,
+    at: new Date().toISOString(),
+    cpu: machine,
+    load: Number((loadavg()[0] ?? 0).toFixed(1)),
+    ...fields,
+  })
+
+async function runLatency(subjects: readonly Subject[]): Promise<readonly string[]> {
+  const lone = modelNames.flatMap((model) =>
+    subjects.flatMap(({ name, target }): LoneSubject[] =>
+      target === undefined ? [] : [{ subject: name, model, target: target(model) }],
+    ),
+  )
+  say('sequential calls')
+  const figures = await measureLoneCalls(lone, { calls: rounds * calls, warmUp })
+  return figures.map((fields) => lineOf('predict/latency', fields))
+}
+
+async function runRounds(subjects: readonly Subject[]): Promise<readonly string[]> {
+  const seen = new Map<string, { subject: SubjectName; model: string; turns: Turn[] }>()
   for (let index = 1; index <= rounds; index++)
     for (const subject of subjects)
       for (const model of subject.models) {
@@ -238,29 +261,34 @@ try {
           `round ${index} ${key}: p50 ${turn.p50.toFixed(2)} ms (cold ${turn.cold.toFixed(2)}), ${Math.round(turn.perSecond)} answers/s, ${cpuText(turn)}`,
         )
       }
+  const measured: readonly Row[] = [...seen.values()]
+  console.error(`\n${tableOf(measured)}`)
+  return measured.map((each) =>
+    lineOf('predict', {
+      subject: each.subject,
+      model: each.model,
+      ...Object.fromEntries(figureNames.map((name) => [name, Number(figureOf(each, name).toFixed(3))])),
+      cpu_us: cpuOf(each),
+      celeriac_ratio: Number(ratioOf(measured, each, 'perSecond').toFixed(3)),
+      rounds: each.turns.map((turn) => Math.round(turn.perSecond)),
+    }),
+  )
+}
+
+const subjects: Subject[] = []
+let lines: readonly string[]
+try {
+  for (const name of subjectNames)
+    if (wanted.includes(name)) {
+      say(`starting ${name}`)
+      subjects.push(await start(name))
+    }
+  lines = await (isLatencyOnly ? runLatency(subjects) : runRounds(subjects))
 } finally {
   for (const subject of subjects) await subject.stop()
   rmSync(dataDir, { recursive: true, force: true })
 }
-
-const measured: readonly Row[] = [...seen.values()]
-const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? '', node: process.version }
-const lines = measured.map((each) =>
-  JSON.stringify({
-    bench: 'predict',
-    at: new Date().toISOString(),
-    cpu: machine,
-    load: Number((loadavg()[0] ?? 0).toFixed(1)),
-    subject: each.subject,
-    model: each.model,
-    ...Object.fromEntries(figureNames.map((name) => [name, Number(figureOf(each, name).toFixed(3))])),
-    cpu_us: cpuOf(each),
-    celeriac_ratio: Number(ratioOf(measured, each, 'perSecond').toFixed(3)),
-    rounds: each.turns.map((turn) => Math.round(turn.perSecond)),
-  }),
-)
 for (const line of lines) console.log(line)
-console.error(`\n${tableOf(measured)}`)
 if (values.save) {
   const day = new Date().toISOString().slice(0, 10)
   appendFileSync(
