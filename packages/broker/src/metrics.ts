@@ -29,7 +29,7 @@ export const brokerMetricTable = {
 export function measureBroker(broker: Broker, registry: MetricsRegistry): Broker {
   const metrics = registry.register(brokerMetricTable)
   followState(broker, metrics)
-  const confirms = metrics.confirmDuration
+  const confirms = metrics.confirmDuration.labels({})
   return {
     ...forwardedOperations(() => broker),
     get state() {

@@ -52,7 +52,7 @@ class Connection {
 let connection: Connection
 beforeEach(() => {
   connection = new Connection()
-  readPlainFrames(connection)
+  readPlainFrames(connection, () => connection.stream.read() as Buffer | null)
 })
 
 function readAll(frames: Buffer, pieceBytes = frames.length): unknown[] {
@@ -132,7 +132,7 @@ test('frames are read as amqplib reads them, in pieces of any size', () => {
     fc.property(fc.array(frames, { maxLength: 8 }), fc.integer({ min: 1, max: 400 }), (each, pieceBytes) => {
       const bytes = Buffer.concat(each)
       connection = new Connection()
-      readPlainFrames(connection)
+      readPlainFrames(connection, () => connection.stream.read() as Buffer | null)
       expect(plain(readAll(bytes, pieceBytes))).toEqual(plain(readByAmqplib(bytes)))
     }),
   )
@@ -184,13 +184,13 @@ test('faults are left to amqplib: a frame too large, at once; one without its en
   const endless = makeBodyFrame(1, Buffer.from('x'))
   endless[endless.length - 1] = 0
   connection = new Connection()
-  readPlainFrames(connection)
+  readPlainFrames(connection, () => connection.stream.read() as Buffer | null)
   expect(() => readAll(endless)).toThrow('Invalid frame')
 
   const cut = defs.encodeProperties(defs.BasicProperties, 1, 0, { headers: { text: 'abcdef' } })
   cut.writeUInt32BE(1_000, cut.indexOf('S') + 1)
   connection = new Connection()
-  readPlainFrames(connection)
+  readPlainFrames(connection, () => connection.stream.read() as Buffer | null)
   // amqplib takes what is there.
   expect(plain(readAll(cut))).toEqual(plain(readByAmqplib(cut)))
   expect(connection.readByDriver).toBe(1)

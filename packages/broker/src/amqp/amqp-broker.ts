@@ -138,7 +138,7 @@ class AmqpBroker implements RabbitBroker {
     return this.#state.opened()
   }
 
-  async publish(messages: readonly OutgoingMessage[]): Promise<readonly PublishOutcome[]> {
+  publish(messages: readonly OutgoingMessage[]): Promise<readonly PublishOutcome[]> {
     return this.#publisher.publish(messages)
   }
 

@@ -26,10 +26,30 @@ const [methodFrame, headerFrame, bodyFrame, frameEnd] = [1, 2, 3, 206]
 const headBytes = 7
 const frameOverhead = headBytes + 1
 const basicClass = 60
+const noBytes = Buffer.alloc(0)
 const [deliverMethod, ackMethod] = [(60 << 16) | 60, (60 << 16) | 80]
 
+/** Returns the bytes that have arrived since the last call, or null if there are none. */
+type TakeBytes = () => Buffer | null
+
+/** Runs amqplib's frame loop as soon as bytes arrive. Waiting for `readable` would buffer them and cost two more ticks. */
+export function receiveOnArrival(connection: object): TakeBytes {
+  const { stream } = connection as DriverConnection
+  const [acceptFrames] = stream.listeners('readable') as [() => void]
+  let arrived: Buffer | null = null
+  stream.off('readable', acceptFrames).on('data', (chunk: Buffer) => {
+    arrived = chunk
+    acceptFrames()
+  })
+  return () => {
+    const chunk = arrived
+    arrived = null
+    return chunk
+  }
+}
+
 /** Makes the connection read by itself what it can. */
-export function readPlainFrames(connection: object): void {
+export function readPlainFrames(connection: object, takeBytes: TakeBytes): void {
   const driver = connection as DriverConnection
   const readOther = driver.recvFrame.bind(driver)
   const reader = new PlainFrameReader()
@@ -40,7 +60,7 @@ export function readPlainFrames(connection: object): void {
       const length = frameLength(bytes, at)
       const isTooLarge = driver.maxFrameSize > 0 && length > driver.maxFrameSize + frameOverhead
       if (bytes.length < at + length && !isTooLarge) {
-        const incoming = driver.stream.read() as Buffer | null
+        const incoming = takeBytes()
         if (incoming === null) return keepRest()
         driver.recvSinceLastCheck = true
         bytes = at === bytes.length ? incoming : Buffer.concat([bytes.subarray(at), incoming])
@@ -61,7 +81,7 @@ export function readPlainFrames(connection: object): void {
   }
   /** amqplib's own reading may go on from here. */
   const keepRest = (): false => {
-    driver.rest = bytes = bytes.subarray(at)
+    driver.rest = bytes = at === bytes.length ? noBytes : bytes.subarray(at)
     at = 0
     return false
   }

@@ -10,7 +10,8 @@ export class PublishBatch {
 
   /** @param expiresAt when what has no outcome becomes `unknown`, in the time of `performance.now()` */
   constructor(size: number, expiresAt: number) {
-    this.#outcomes = Array.from<PublishOutcome | undefined>({ length: size })
+    // oxlint-disable-next-line unicorn/no-new-array -- `Array.from` takes V8's slow path
+    this.#outcomes = new Array<PublishOutcome | undefined>(size)
     this.#missing = size
     this.expiresAt = expiresAt
     this.outcomes = new Promise((resolve) => {

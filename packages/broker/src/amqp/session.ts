@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { Channel, ChannelModel, ConfirmChannel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
-import { readPlainFrames } from './frame-reader.ts'
+import { readPlainFrames, receiveOnArrival } from './frame-reader.ts'
 import { readAnyHeaders } from './header-frames.ts'
 import { startHeartbeatThread } from './heartbeat-thread.ts'
 import { openConnection } from './open-connection.ts'
@@ -59,7 +59,7 @@ export class Session {
     try {
       const model = await openConnection(address, name, socket.signal)
       readAnyHeaders(model.connection)
-      readPlainFrames(model.connection)
+      readPlainFrames(model.connection, receiveOnArrival(model.connection))
       const session = new Session(address, model, socket)
       if (socket.signal.aborted) throw new Error('the connection was given up')
       if (address.hasHeartbeatThread === true) {
