@@ -1,4 +1,5 @@
 import { collectDefaultMetrics, Counter, Gauge, type Histogram, Registry } from 'prom-client'
+import { SeriesCounter } from './series-counter.ts'
 import { SeriesHistogram } from './series-histogram.ts'
 
 /**
@@ -65,7 +66,7 @@ function createMetric(definition: MetricDefinition, registry: Registry): AnyMetr
   }
   switch (definition.type) {
     case 'counter':
-      return new Counter(options)
+      return new SeriesCounter(options)
     case 'gauge':
       return new Gauge(options)
     case 'histogram':

@@ -1,14 +1,16 @@
 import { Histogram, type LabelValues } from 'prom-client'
 
-/** How prom-client 15 stores a histogram. A test compares the exposition with that of its own class. */
-interface Internals {
+/** How prom-client 15 stores a metric. Tests compare the exposition with that of its own classes. */
+export interface SeriesTable<Values> {
   readonly labelNames: readonly string[]
+  readonly hashMap: Readonly<Record<string, Values & { readonly labels: LabelValues<string> }>>
+}
+
+interface Internals extends SeriesTable<Series> {
   readonly upperBounds: readonly number[]
-  readonly hashMap: Readonly<Record<string, Series>>
 }
 
 interface Series {
-  readonly labels: LabelValues<string>
   readonly bucketValues: Record<string, number>
   sum: number
   count: number
@@ -44,7 +46,10 @@ export class SeriesHistogram extends Histogram {
   }
 }
 
-const findHash = ({ hashMap, labelNames }: Internals, labels: LabelValues<string>): string | undefined =>
+export const findHash = (
+  { hashMap, labelNames }: SeriesTable<object>,
+  labels: LabelValues<string>,
+): string | undefined =>
   Object.keys(hashMap).find((hash) =>
     labelNames.every((name) => hashMap[hash]?.labels[name] === labels[name]),
   )
