@@ -15,24 +15,24 @@ import { getHeapSpaceStatistics } from 'node:v8'
 const wantedBytes = 32 * 2 ** 20
 /** V8 shrinks the generation again while its last ten collections include an idle period. */
 const busyScavenges = 10
-/** A larger generation may be forbidden by `--max-semi-space-size` or a memory limit. Four doublings reach 16 MiB. */
-const mostTries = 8
+/** A larger generation may be forbidden by `--max-semi-space-size` or a memory limit. Four doublings reach 16 MiB, in up to three tries each. */
+const mostTries = 12
 
 /**
  * Starts watching the collections of this thread, and returns the function that stops it. It sets no timer.
  *
- * @param busyGapMs scavenges that are further apart mean less than 1 MB of allocations a second, at which V8 shrinks it again
+ * @param busyGapMs per MiB of a semi-space. Longer gaps between scavenges mean under 1 MB a second, at which V8 shrinks it again
  */
 export function watchYoungGeneration(busyGapMs = 750): () => void {
   const survivors: unknown[] = []
   let lastAt = -Infinity
   let streak = 0
   const onScavenge = ({ startTime }: PerformanceEntry): void => {
-    streak = startTime - lastAt < busyGapMs ? streak + 1 : 0
+    const bytes = measureYoungGeneration()
+    streak = startTime - lastAt < busyGapMs * Math.max(1, bytes / 2 / 2 ** 20) ? streak + 1 : 0
     lastAt = startTime
     survivors.length = 0
     if (streak < busyScavenges || streak >= busyScavenges + mostTries) return
-    const bytes = measureYoungGeneration()
     // oxlint-disable-next-line unicorn/no-new-array -- only its size matters: 8 bytes an element, one semi-space in all
     if (bytes < wantedBytes) survivors.push(new Array(bytes / 2 / 8))
   }
