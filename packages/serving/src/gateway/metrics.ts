@@ -49,7 +49,11 @@ export const gatewayMetricTable = {
 /** Series of models and versions that are told apart; a number of them is a client's choice, so it is bounded. */
 const mostSeries = 200
 
-export interface GatewayMetrics extends Omit<MetricsOf<typeof gatewayMetricTable>, 'requests' | 'duration'> {
+export interface GatewayMetrics extends Omit<
+  MetricsOf<typeof gatewayMetricTable>,
+  'requests' | 'duration' | 'underWay'
+> {
+  readonly underWay: { inc(): void; dec(): void }
   /** By the side that answered. */
   readonly durations: Readonly<Record<'primary' | 'canary' | 'pinned', { observe(seconds: number): void }>>
   /** Counts a request; `version` 0 where none was found. */
@@ -57,11 +61,15 @@ export interface GatewayMetrics extends Omit<MetricsOf<typeof gatewayMetricTable
 }
 
 export function createGatewayMetrics(registry: MetricsRegistry): GatewayMetrics {
-  const { requests, duration, ...metrics } = registry.register(gatewayMetricTable)
+  const { requests, duration, underWay, ...metrics } = registry.register(gatewayMetricTable)
   const children = new Map<string, ReturnType<typeof requests.labels>>()
   const told = new Set<string>()
+  // A gauge hashes its labels on every change, so it is set only for a scrape.
+  let inFlight = 0
+  registry.onExpose(() => underWay.set(inFlight))
   return {
     ...metrics,
+    underWay: { inc: () => void inFlight++, dec: () => void inFlight-- },
     durations: {
       primary: duration.labels({ route: 'primary' }),
       canary: duration.labels({ route: 'canary' }),

@@ -43,7 +43,8 @@ export function createPredictions(parts: PredictionParts): Predictions {
   const metrics = createGatewayMetrics(parts.metrics)
   const routes = new ModelRoutes({ ...parts, onRefresh: (reason) => metrics.refreshes.inc({ reason }) })
   const changes = new ModelChanges({ ...parts, routes })
-  const client = new PredictClient({ ...parts, onSent: (rows) => metrics.messageRows.observe(rows) })
+  const messageRows = metrics.messageRows.labels({})
+  const client = new PredictClient({ ...parts, onSent: (rows) => messageRows.observe(rows) })
   const signatures = new Signatures(parts.artifacts)
   const shadow = new Shadow({
     client,

@@ -1,4 +1,4 @@
-import { encodeJson, encodeOutcome, type TaskMessage } from '@celeriac/contracts/messages'
+import { encodeOutcome, type TaskMessage } from '@celeriac/contracts/messages'
 import { AppError, maxMessageBytes, type OutgoingMessage, type TaskFailure } from '@celeriac/core'
 import type { PredictAnswer } from './predict-runtime.ts'
 
@@ -16,7 +16,7 @@ export function predictionMessage(
   worker: string,
   { predictions, model, runtime, timing }: PredictAnswer,
 ): OutgoingMessage {
-  const body = encodeJson({
+  const text = JSON.stringify({
     task_id: id,
     status: 'SUCCESS',
     result: {
@@ -33,6 +33,8 @@ export function predictionMessage(
     children: [],
     worker,
   })
+  // A small Buffer comes from Node's pool, while TextEncoder allocates outside the heap each time.
+  const body = Buffer.from(text)
   if (body.byteLength > maxMessageBytes)
     return failureMessage(
       id,

@@ -28,6 +28,8 @@ export class PredictionCounts implements PredictService {
   readonly #counts = new Map<string, PredictionCount>()
   /** The version that answered last: a failure does not say which one it was. */
   readonly #latest = new Map<string, number>()
+  /** The last entry of `#counts`. Moving an entry rebuilds the map in V8's old generation, so this one stays in place. */
+  #last: PredictionCount | null = null
 
   constructor(service: PredictService, clock: Clock) {
     this.#service = service
@@ -83,6 +85,7 @@ export class PredictionCounts implements PredictService {
   }
 
   #countOf(name: string, version: number): PredictionCount {
+    if (this.#last?.version === version && this.#last.name === name) return this.#last
     const key = keyOf(name, version)
     const count = this.#counts.get(key) ?? {
       name,
@@ -99,6 +102,7 @@ export class PredictionCounts implements PredictService {
     // The last in the map is the one asked last.
     this.#counts.delete(key)
     this.#counts.set(key, count)
+    this.#last = count
     const [oldest] = this.#counts.keys()
     if (this.#counts.size > mostVersions && oldest !== undefined) {
       this.#counts.delete(oldest)
