@@ -7,6 +7,7 @@
  *   --calls 1000        round trips per round, after four rounds that do not count; the first of those is `cold_p99`
  *   --only on_redis,…   parts (throughput, latency, on_redis, history), subjects (celeriac, celery_prefork, celery_solo,
  *                       raw, bullmq), or both
+ *   --backends rpc,redis   result backends of the round trips
  *   --skip history,…    parts
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our worker and this publisher
@@ -29,6 +30,7 @@ const { values } = parseArgs({
     tasks: { type: 'string', default: '30000' },
     calls: { type: 'string', default: '1000' },
     only: { type: 'string' },
+    backends: { type: 'string', default: 'rpc,redis' },
     skip: { type: 'string', default: '' },
     save: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
@@ -51,6 +53,7 @@ const choose = <Name extends string>(names: readonly Name[]): readonly Name[] =>
 const parts = choose(partNames).filter((part) => !values.skip.split(',').includes(part))
 const subjects = subjectNames.filter((name) => choose(allSubjects).includes(name))
 const redisSubjects = redisSubjectNames.filter((name) => choose(allSubjects).includes(name))
+const backends = namesIn(values.backends, ['rpc', 'redis'] as const, '--backends')
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const redisUrl = process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
 const profileDir = values['cpu-prof']
@@ -182,10 +185,7 @@ async function runLatency(backend: BackendName): Promise<void> {
 
 try {
   if (parts.includes('throughput')) await runThroughput()
-  if (parts.includes('latency')) {
-    await runLatency('rpc')
-    await runLatency('redis')
-  }
+  if (parts.includes('latency')) for (const backend of backends) await runLatency(backend)
   if (parts.includes('on_redis')) await runOnRedis()
   if (parts.includes('history') && subjects.includes('celeriac')) await runHistory()
 } finally {
