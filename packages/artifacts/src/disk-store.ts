@@ -110,7 +110,13 @@ export class DiskStore implements ArtifactStore {
   /** Creates and opens the file ahead of one `append`. Call the result exactly once: it writes the text and closes the file. */
   async openForAppend(key: string): Promise<(text: string) => Promise<void>> {
     const descriptor = await openFile(await this.#prepareAppend(key), appendFlags)
-    return (text) => appendText(descriptor, text).finally(() => closeFile(descriptor))
+    return async (text) => {
+      try {
+        await appendText(descriptor, text)
+      } finally {
+        await closeFile(descriptor)
+      }
+    }
   }
 
   /** Resolves with whether the root was missing, in which case the store is empty. */
