@@ -33,7 +33,7 @@ def pack(folder, work, **order):
     path = folder.parent / "job.zip"
     defaults = {"task": {}, "folder": str(folder), "soft_time_limit_s": None, "time_limit_s": None, "env": {}}
     with zipfile.ZipFile(path, "w") as archive:
-        for pattern in ("__init__.py", "errors.py", "artifacts/*.py", "job/*.py", "runner/*.py"):
+        for pattern in ("__init__.py", "errors.py", "artifacts/*.py", "job/*.py", "learning/*.py", "runner/*.py"):
             for source in PACKAGE.glob(pattern):
                 archive.write(source, source.relative_to(PACKAGE.parent))
         archive.writestr(
