@@ -66,10 +66,11 @@ const standIn = isWhole ? tools.otherNodes.find(({ isNear }) => isNear) : undefi
 const inParts = (...names) => files.filter(({ part }) => names.includes(part))
 await vitest(inParts('unit'), standIn)
 await vitest(inParts('integration', 'e2e', 'interop'), standIn)
+// The long tests wait for much of their time, and Python's tests compute.
+const pythonTests = pytest('python', python.python, 2)
 // The checks read the compiled files, which the slow test of packing rewrites.
 await checks
-// The long tests wait for much of their time, and Python's tests compute.
-await Promise.all([pytest('python', python.python, 2), vitest(inParts('chaos', 'slow'))])
+await Promise.all([pythonTests, vitest(inParts('chaos', 'slow'))])
 await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
