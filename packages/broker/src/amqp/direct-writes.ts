@@ -1,7 +1,7 @@
 import type { Channel } from 'amqplib'
 import type { Writable } from 'node:stream'
 
-/** What this relies on in amqplib's channel and connection. */
+/** The internals of amqplib's channel and connection that this module uses. */
 interface DriverChannel {
   readonly ch: number
   readonly connection: {
