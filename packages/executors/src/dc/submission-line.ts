@@ -1,7 +1,6 @@
-import { usesSpark } from './choose-platform.ts'
-import type { JobRequest } from './driver.ts'
 import type { JobContext } from './job-context.ts'
 import { fitsNowhere } from './job-failure.ts'
+import { buildRequest } from './job-request.ts'
 import type { JobView } from './job-view.ts'
 import { isAway, pauses, unlessAborted } from './waiting.ts'
 
@@ -26,7 +25,7 @@ export class SubmissionLine {
   async #submitWhenPossible(context: JobContext): Promise<string | null> {
     const { driver, platform, record, job, clock, timing, meter } = context
     job.stopSignal.throwIfAborted()
-    const request = await requestOf(context)
+    const request = await buildRequest(context)
     const pause = pauses(clock, timing, job.stopSignal)
     let isInDoubt = false
     for (; ; await pause()) {
@@ -55,27 +54,5 @@ export class SubmissionLine {
         for (const view of this.#waiting) view.waits('waiting_for_platform', error.message)
       }
     }
-  }
-}
-
-async function requestOf({ attempt, record, job, platform, pack }: JobContext): Promise<JobRequest> {
-  const { folder } = record
-  return {
-    attemptId: record.attemptId,
-    title: `${attempt.operatorId} of run ${attempt.runId}`,
-    code: await pack({
-      task: {
-        ...job.task,
-        attempt: folder.attempt,
-        attempt_id: record.attemptId,
-        output_prefix: folder.outputPrefix,
-      },
-      folder: folder.path,
-      soft_time_limit_s: attempt.softTimeLimitS,
-      time_limit_s: attempt.timeLimitS,
-    }),
-    env: platform.env ?? {},
-    resources: {},
-    usesSpark: usesSpark(attempt.algoName),
   }
 }
