@@ -10,7 +10,7 @@ from ..artifacts.columns import is_numeric, is_text, logical_type, require
 from ..context import Context
 from ..reading import ARROW_TYPES, DATE_PATTERN
 from ..spark.cell_types import bare, parsed
-from ..spark.columns import column, shape, spark_type
+from ..spark.columns import column, shape, spark_type, try_cast
 from ..spark.lazy import F
 from ..spark.tables import read_table, write_table
 
@@ -34,9 +34,9 @@ def cast(ctx: Context, field: pa.Field, wanted: str) -> Column:
         value = bare(value, [""])
         result = from_text(value, wanted)
     elif is_numeric(kind) and wanted != "datetime":
-        result = value.try_cast(spark_type(ARROW_TYPES[wanted]))
+        result = try_cast(value, spark_type(ARROW_TYPES[wanted]))
         if wanted != "float":  # 2.5 is no integer, and 2 is no boolean.
-            result = F.when(result.try_cast(spark_type(kind)) == value, result)
+            result = F.when(try_cast(result, spark_type(kind)) == value, result)
     elif logical_type(kind) == wanted:
         result = value.cast("timestamp_ntz")
     else:

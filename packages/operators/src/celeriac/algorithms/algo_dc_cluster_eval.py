@@ -10,6 +10,7 @@ from ..artifacts.columns import labels
 from ..artifacts.models import ModelArtifact
 from ..cluster_metrics import cross_table
 from ..context import Context
+from ..spark.arrow import to_arrow
 from ..spark.columns import column, shape
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import distinct_labels, number, number_ranges
@@ -34,7 +35,7 @@ def run(ctx: Context) -> None:
     metrics, charts, _ = cluster_report(rows, names, centres, params["silhouette_sample"], params["random_state"] or 0)
     if (name := params["label_col"]) is not None:
         distinct_labels(frame, name)
-        pairs = frame.select(column(name).alias("label"), cluster).groupBy("label", "cluster").count().toArrow()
+        pairs = to_arrow(frame.select(column(name).alias("label"), cluster).groupBy("label", "cluster").count())
         charts.append(cross_table(labels(pairs, "label"), pairs["cluster"].to_numpy(), name, pairs["count"].to_numpy()))
         metrics |= agreement(charts[-1]["values"])
     write_report(ctx, metrics, charts)

@@ -38,4 +38,4 @@ def quartiles(frame: DataFrame, names: list[str]) -> dict[str, dict[str, float]]
     [row] = frame.agg(
         *(F.percentile_approx(F.when(F.abs(x) < math.inf, x), list(QUARTILES.values())) for x in numbers)
     ).collect()
-    return {name: dict(zip(QUARTILES, found, strict=True)) for name, found in zip(names, row, strict=True) if found}
+    return {name: dict(zip(QUARTILES, found)) for name, found in zip(names, row) if found}

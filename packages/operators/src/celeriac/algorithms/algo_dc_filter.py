@@ -56,4 +56,4 @@ def is_met(ctx: Context, field: pa.Field, op: str, value: Any) -> Column:
 
 
 def constant(value: pa.Scalar) -> Column:
-    return F.lit(value.as_py()) if isinstance(value.as_py(), bool | str) else literal(value)
+    return F.lit(value.as_py()) if isinstance(value.as_py(), (bool, str)) else literal(value)

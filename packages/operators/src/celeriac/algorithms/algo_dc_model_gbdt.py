@@ -49,7 +49,7 @@ def run(ctx: Context) -> None:
 
 
 def converted(ctx: Context, fitted: Any, data: TrainingRows) -> PlainModel:
-    weighted = zip(read_trees(ctx, fitted, class_shares=False), fitted.treeWeights, strict=True)
+    weighted = zip(read_trees(ctx, fitted, class_shares=False), fitted.treeWeights)
     trees = packed_trees(tree._replace(values=weight * tree.values) for tree, weight in weighted)
     link = "identity" if data.shape.is_regression else "half_logistic"
     return PlainModel({"kind": "boosted", "link": link, "outputs": 1, "base": [0.0], "trees": trees}, data.classes)

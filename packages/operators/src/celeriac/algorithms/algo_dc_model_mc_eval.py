@@ -8,6 +8,7 @@ import numpy as np
 
 from ..context import Context
 from ..multiclass_metrics import EPSILON, charts, confusion, count_measures, mean_area
+from ..spark.arrow import to_arrow
 from ..spark.columns import column
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import distinct_labels, index_in, number, require_scores
@@ -31,7 +32,7 @@ def run(ctx: Context) -> None:
     sums = ["count(*) AS n", "sum(weight) AS weight"]
     if chances is not None:
         sums.append(f"sum(-weight * ln(greatest(chances[truth], {EPSILON}))) AS loss")
-    found = scored.groupBy("key", "truth", "predicted").agg(*map(F.expr, sums)).toArrow().to_pandas()
+    found = to_arrow(scored.groupBy("key", "truth", "predicted").agg(*map(F.expr, sums))).to_pandas()
     measured = {key: measures(part, len(names)) for key, part in found.groupby("key")}
     metrics, whole, areas = measured[WHOLE], found[found["key"] == WHOLE], None
     if chances is not None:

@@ -135,7 +135,7 @@ class Apply(Step):
             for spec in (spec for spec in specs if spec["name"] in coded):
                 outputs = part.list_outputs(spec)
                 columns = _apply_to_codes(part.narrow([spec]), batch.select([spec["name"]]), outputs)
-                made |= zip(outputs, columns, strict=True)
+                made |= zip(outputs, columns)
             if plain := [spec for spec in specs if spec["name"] not in coded]:
                 rest = part.narrow(plain)
                 table = normalised(rest.apply(batch.select(list(dict.fromkeys(rest.columns)))))
@@ -196,13 +196,13 @@ def evaluate(
     for step in reversed(steps):
         wanted.insert(0, step.needs(wanted[0]))
     batches = read_base(wanted[0])
-    for step, names in zip(steps, wanted[1:], strict=True):
+    for step, names in zip(steps, wanted[1:]):
         batches = step.apply(batches, names)
     if keeps_codes:
         yield from batches
         return
     for batch in batches:
-        pairs = zip(batch.columns, schema.types, strict=True)
+        pairs = zip(batch.columns, schema.types)
         yield pa.Table.from_arrays(
             [each if each.type == kind else _decode(each) for each, kind in pairs], schema=schema
         )

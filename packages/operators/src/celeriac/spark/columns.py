@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, cast
 
 import pyarrow as pa
 
-from .lazy import F, LazyModule
+from .lazy import F, LazyModule, sql
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -47,6 +47,18 @@ def spark_type(kind: pa.DataType) -> DataType:
 def literal(value: pa.Scalar) -> Column:
     """The value in its own type. It travels as text, since PySpark would read a date in this machine's time zone."""
     return F.lit(str(value.as_py())).cast(spark_type(value.type))
+
+
+def try_cast(value: Column, kind: DataType) -> Column:
+    """The value in another type, and null where it does not fit."""
+    if hasattr(type(value), "try_cast"):
+        return value.try_cast(kind)
+    # Spark 3.5 has this cast in SQL and in Scala only.
+    java: Any = LazyModule("pyspark").SparkContext.getOrCreate()._jvm
+    spark_sql, expression = java.org.apache.spark.sql, cast("Any", value)._jc.expr()
+    target, catalyst = spark_sql.types.DataType.fromJson(kind.json()), spark_sql.catalyst.expressions
+    made = catalyst.Cast(expression, target, java.scala.Option.empty(), catalyst.EvalMode.TRY())
+    return sql.Column(spark_sql.Column(made))
 
 
 def trimmed(text: Column) -> Column:

@@ -66,8 +66,7 @@ def read_parts(spark: SparkSession, parts: Sequence[str], row_number: str | None
     if row_number is not None:
         starts = itertools.accumulate(map(row_count, parts[:-1]), initial=0)
         frames = [
-            frame.withColumn(row_number, frame.metadataColumn("_metadata")["row_index"] + start)
-            for frame, start in zip(frames, starts, strict=True)
+            frame.withColumn(row_number, F.col("_metadata.row_index") + start) for frame, start in zip(frames, starts)
         ]
     return with_microseconds(union(frames), schema)
 

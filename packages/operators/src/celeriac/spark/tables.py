@@ -101,13 +101,11 @@ def _normalised(frame: DataFrame) -> DataFrame:
 
 def _plain(field: StructField) -> str:
     name, kind = quoted(field.name), field.dataType
-    if isinstance(kind, T.FloatType | T.DoubleType):
+    if isinstance(kind, (T.FloatType, T.DoubleType)):
         return f"if(isnan({name}), NULL, {name})"
-    if isinstance(kind, T.NullType | T.StringType | T.CharType | T.VarcharType):
+    if isinstance(kind, (T.NullType, T.StringType, T.CharType, T.VarcharType)):
         return f"CAST({name} AS STRING)"
-    if isinstance(
-        kind, T.NumericType | T.BooleanType | T.BinaryType | T.DateType | T.TimestampType | T.TimestampNTZType
-    ):
+    if isinstance(kind, (T.NumericType, T.BooleanType, T.BinaryType, T.DateType, T.TimestampType, T.TimestampNTZType)):
         return name
     raise InvalidInput(
         f'column "{field.name}" is {kind.simpleString()}; a table holds numbers, text, booleans and dates: '

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -11,6 +10,7 @@ import pandas as pd
 from ... import binary_metrics
 from ...artifacts.reports import CURVE_POINTS
 from ...binary_metrics import LOG_LOSS_EPSILON, Bin
+from ..arrow import to_arrow
 from ..lazy import F
 from .evaluated_rows import WHOLE
 from .ranking import rank_measures
@@ -39,7 +39,7 @@ def binary_report(
     """The measures of each key, and the charts of the whole table, which has `rows` rows."""
     sums = [F.expr(f"sum({term})").alias(name) for name, term in (_COUNTS | _LOSSES | _CALIBRATION).items()]
     by_bin = scored.groupBy("key", F.expr(f"least(floor(score * {bins}), {bins - 1}) AS bin")).agg(*sums)
-    cells = by_bin.toArrow().to_pandas().sort_values("bin")
+    cells = to_arrow(by_bin).to_pandas().sort_values("bin")
     ends = _bin_ends(rows, bins)
     ranks = rank_measures(scored, _is_drawn(ends)) if has_scores else {}
     measured = {}
@@ -92,7 +92,7 @@ def _bins(points: pd.DataFrame, ends: list[int]) -> list[Bin]:
         return point[f"{side}_upto"] - point[side] * ((point["n_upto"] - row) / point["n"])
 
     bins = []
-    for start, end in itertools.pairwise(ends):
+    for start, end in zip(ends, ends[1:]):
         hits, others = (upto(end, side) - upto(start, side) for side in ("pos", "neg"))
         bins.append(Bin(end - start, point_of(end)["score"], point_of(start + 1)["score"], hits, hits + others))
     return bins

@@ -11,6 +11,7 @@ import pyarrow as pa
 from ...artifacts.columns import labels, matrix, require
 from ...errors import InvalidInput
 from ...training import MAX_CLASSES, row_weights
+from ..arrow import to_arrow
 from ..columns import column, quoted, shape
 from ..lazy import F
 
@@ -30,7 +31,7 @@ def number_ranges(
     values = [f"double({quoted(name)})" for name in names]
     sums = [f"struct(min({x}), max({x}), count(*) - count_if(abs({x}) < double('inf')))" for x in values]
     [found] = frame.selectExpr(*sums).collect()
-    for name, (low, high, bad) in zip(names, found, strict=True):
+    for name, (low, high, bad) in zip(names, found):
         if bad:
             raise InvalidInput(
                 f'{what} "{name}" has {bad} missing or infinite values; fill them first (algo_dc_fill_missing)',
@@ -42,7 +43,7 @@ def number_ranges(
 
 
 def require_scores(frame: DataFrame, names: Sequence[str]) -> None:
-    for name, (low, high) in zip(names, number_ranges(frame, names, "score column"), strict=True):
+    for name, (low, high) in zip(names, number_ranges(frame, names, "score column")):
         if low < 0 or high > 1:
             raise InvalidInput(f'score column "{name}" must be in [0, 1]; it spans {low:g} to {high:g}', column=name)
 
@@ -60,7 +61,7 @@ def label_counts(frame: DataFrame, name: str, what: str = "label column", weight
     """`label`, `rows` and `weight` of each value, ascending; one more than MAX_CLASSES at most. Raises InvalidInput."""
     require(shape(frame), [name], what)
     sums = F.count("*").alias("rows"), F.sum(F.lit(1.0) if weight is None else weight).alias("weight")
-    found = frame.groupBy(column(name).alias("label")).agg(*sums).orderBy("label").limit(MAX_CLASSES + 1).toArrow()
+    found = to_arrow(frame.groupBy(column(name).alias("label")).agg(*sums).orderBy("label").limit(MAX_CLASSES + 1))
     if found["label"].null_count:
         raise InvalidInput(
             f'{what} "{name}" has {found["rows"][0]} missing values; leave those rows out, or fill them first '
@@ -89,4 +90,4 @@ def index_in(values: Sequence[Any], value: Column) -> Column:
 
 def sample(frame: DataFrame, most: int, seed: int = 0) -> pa.Table:
     """Up to `most` rows drawn from the whole frame."""
-    return frame.orderBy(F.rand(seed)).limit(most).toArrow()
+    return to_arrow(frame.orderBy(F.rand(seed)).limit(most))

@@ -8,6 +8,7 @@ import numpy as np
 
 from ...cluster_metrics import size_charts
 from ...errors import InvalidInput
+from ..arrow import to_arrow
 from ..lazy import F
 from .checked_columns import sample
 from .cluster_scores import calinski_harabasz, davies_bouldin, silhouette
@@ -27,7 +28,7 @@ def cluster_report(
     square = F.expr("aggregate(zip_with(x, mean, (a, b) -> (a - b) * (a - b)), 0D, (total, d) -> total + d)")
     apart = rows.join(rows.groupBy("cluster").agg(mean.alias("mean")), "cluster").withColumn("square", square)
     sums = "count(*) AS size", "first(mean) AS mean", "sum(square) AS squares", "avg(sqrt(square)) AS spread"
-    found = apart.groupBy("cluster").agg(*map(F.expr, sums)).orderBy("cluster").limit(MAX_CLUSTERS + 1).toArrow()
+    found = to_arrow(apart.groupBy("cluster").agg(*map(F.expr, sums)).orderBy("cluster").limit(MAX_CLUSTERS + 1))
     if found.num_rows > MAX_CLUSTERS:
         raise InvalidInput(
             f"the table has more than {MAX_CLUSTERS} clusters; check that cluster_col names the right one"
@@ -45,7 +46,7 @@ def cluster_report(
         "clusters": len(labels),
         "rows": int(sizes.sum()),
     }
-    return metrics, size_charts(labels, sizes, means, names), dict(zip(labels.tolist(), sizes.tolist(), strict=True))
+    return metrics, size_charts(labels, sizes, means, names), dict(zip(labels.tolist(), sizes.tolist()))
 
 
 def sampled_silhouette(rows: DataFrame, most: int, seed: int) -> float | None:

@@ -17,7 +17,7 @@ def calinski_harabasz(sizes: Array, means: Array, within: float) -> float:
 def davies_bouldin(means: Array, spreads: Array) -> float:
     """`spreads` has the mean distance of each cluster's rows to its mean."""
     worst = []
-    for mean, spread in zip(means, spreads, strict=True):
+    for mean, spread in zip(means, spreads):
         apart = np.linalg.norm(means - mean, axis=1)
         worst.append(((spreads + spread) / np.where(apart == 0, np.inf, apart)).max())
     return float(np.mean(worst))

@@ -12,6 +12,7 @@ from ...artifacts import storage, uris
 from ...artifacts.plain_model import PlainModel, Tree
 from ...context import Context
 from ...errors import OperatorError
+from ..arrow import to_arrow
 from ..lazy import F
 from ..parquet import exact_path, spark_path
 from ..session import session
@@ -37,7 +38,7 @@ def read_trees(ctx: Context, model: Any, *, class_shares: bool) -> list[Tree]:
     place = ctx.outputs.place("spark-model")
     model.write().save(spark_path(place))
     saved = session(ctx).read.parquet(exact_path(uris.join(place, "data")))
-    nodes = saved.selectExpr(
+    found = saved.selectExpr(
         "treeID AS tree",
         "nodeData.id AS id",
         "nodeData.split.featureIndex AS feature",
@@ -45,16 +46,16 @@ def read_trees(ctx: Context, model: Any, *, class_shares: bool) -> list[Tree]:
         "nodeData.leftChild AS left",
         "nodeData.rightChild AS right",
         f"{'nodeData.impurityStats' if class_shares else 'array(nodeData.prediction)'} AS values",
-    ).toArrow()
+    )
+    nodes = to_arrow(found).sort_by([("tree", "ascending"), ("id", "ascending")])
     _remove(place)
-    nodes = nodes.sort_by([("tree", "ascending"), ("id", "ascending")])
     values = as_matrix(nodes["values"])
     if class_shares:
         sums = values.sum(axis=1, keepdims=True)
         values = values / np.where(sums == 0, 1, sums)
     starts = np.flatnonzero(nodes["id"].to_numpy() == 0)[1:]
     columns = [*(nodes[name].to_numpy() for name in ("feature", "threshold", "left", "right")), values]
-    trees = [Tree(*parts) for parts in zip(*(np.split(each, starts) for each in columns), strict=True)]
+    trees = [Tree(*parts) for parts in zip(*(np.split(each, starts) for each in columns))]
     # A tree that drew no row has no vote in Spark.
     return [tree for tree in trees if not class_shares or tree.values.any()]
 

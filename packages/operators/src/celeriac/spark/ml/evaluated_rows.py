@@ -10,6 +10,7 @@ from ...artifacts.columns import require
 from ...context import Context
 from ...errors import InvalidInput
 from ...group_metrics import MAX_GROUPS, group_label
+from ..arrow import to_arrow
 from ..columns import column, shape
 from ..lazy import F
 from ..tables import read_table
@@ -38,7 +39,7 @@ def keyed_rows(ctx: Context, frame: DataFrame, **columns: Column) -> tuple[DataF
         require(shape(frame), [name], "group_by column")
         text = F.coalesce(F.concat(F.lit("="), column(name).cast("string")), F.lit("missing"))
         counted = frame.groupBy(text.alias("text")).agg(F.count("*").alias("n"), F.first(column(name)).alias("value"))
-        found = counted.orderBy(F.desc("n"), "value").limit(MAX_GROUPS).toArrow().to_pydict()
+        found = to_arrow(counted.orderBy(F.desc("n"), "value").limit(MAX_GROUPS)).to_pydict()
         labels = [group_label(value) for value in found["value"]]
         key = F.explode(F.array_distinct(F.array(key, index_in(found["text"], text))))
     columns |= {"key": key, "weight": weight_column(frame, ctx.params["weight_col"])}

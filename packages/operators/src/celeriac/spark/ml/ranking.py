@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from ..arrow import to_arrow
 from ..lazy import F
 
 if TYPE_CHECKING:
@@ -51,7 +52,7 @@ def rank_measures(scored: DataFrame, kept: str = "false") -> dict[int, dict[str,
         f"sort_array(collect_list(if({kept}, {point}, NULL))) AS points",
     )
     found = ranked.where("pos_all > 0 AND neg_all > 0").groupBy("key").agg(*map(F.expr, measures))
-    return {row["key"]: row for row in found.toArrow().to_pylist()}
+    return {row["key"]: row for row in to_arrow(found).to_pylist()}
 
 
 def weighted_median(frame: DataFrame) -> float:

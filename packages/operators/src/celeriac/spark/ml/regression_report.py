@@ -50,7 +50,7 @@ def regression_charts(scored: DataFrame, bins: int) -> list[dict[str, Any]]:
     counts = dict(scored.select(bar.alias("bin")).groupBy("bin").count().collect())
     parts = scored.withColumn("bin", F.size(F.filter(F.lit(cuts), lambda cut: cut < prediction))).groupBy("bin")
     found = parts.agg(F.avg(prediction), F.avg("truth"), _quantiles(residual, SPREAD)).collect()
-    _, means, truths, spreads = zip(*sorted(found), strict=True)
+    _, means, truths, spreads = zip(*sorted(found))
     return [
         residual_chart(np.array([counts.get(index, 0) for index in range(bins)]), edges),
         *prediction_charts(means, truths, spreads),

@@ -9,6 +9,7 @@ import pyarrow as pa
 
 from ...artifacts.columns import is_numeric, is_text
 from ...transforms.fill_missing import INDICATOR_SUFFIX, FillMissing, known_tokens, scalar
+from ..arrow import to_arrow
 from ..columns import column, literal, select, shape, trimmed, unused_name
 from ..lazy import F, sql
 
@@ -76,8 +77,8 @@ def _as_null(frame: DataFrame, names: Sequence[str], match: Sequence[str], token
 def _aggregated(frame: DataFrame, wanted: dict[str, Column]) -> dict[str, pa.ChunkedArray]:
     if not wanted:
         return {}
-    row = frame.agg(*(value.alias(name) for name, value in wanted.items())).toArrow()
-    return dict(zip(wanted, row.columns, strict=True))
+    row = to_arrow(frame.agg(*(value.alias(name) for name, value in wanted.items())))
+    return dict(zip(wanted, row.columns))
 
 
 def _aggregate(value: Column, kind: pa.DataType, strategy: str, place: Column) -> Column:
@@ -98,7 +99,7 @@ def _median(value: Column, low: float, high: float) -> Column:
 
 def _mode(frame: DataFrame, name: str) -> pa.ChunkedArray:
     counted = frame.select(column(name).alias("value")).dropna().groupBy("value").count()
-    return counted.orderBy(F.desc("count"), "value").limit(1).toArrow().column("value")
+    return to_arrow(counted.orderBy(F.desc("count"), "value").limit(1)).column("value")
 
 
 def _filled_forward(frame: DataFrame, names: Sequence[str]) -> DataFrame:

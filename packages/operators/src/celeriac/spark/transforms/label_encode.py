@@ -14,8 +14,9 @@ import pyarrow as pa
 from ...artifacts.columns import logical_type
 from ...errors import InvalidInput
 from ...transforms.label_encode import LabelEncode, comparable
-from ..columns import column, shape, spark_type, unused_name
-from ..lazy import F, T
+from ..arrow import from_arrow, to_arrow
+from ..columns import column, shape, unused_name
+from ..lazy import F
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -30,13 +31,12 @@ _ORDERS = {
 
 def learn(frame: DataFrame, name: str, order: str) -> list[Any]:
     """The template of a column. Only its distinct values leave the cluster."""
-    counted = (
+    counted = to_arrow(
         frame.select(column(name).alias("value"), F.monotonically_increasing_id().alias("place"))
         .dropna()
         .groupBy("value")
         .agg(F.count("*").alias("times"), F.min("place").alias("place"))
         .limit(MOST_VALUES + 1)
-        .toArrow()
     )
     if counted.num_rows > MOST_VALUES:
         raise InvalidInput(
@@ -60,9 +60,7 @@ def apply(transform: LabelEncode, frame: DataFrame) -> DataFrame:
         else:
             keys, answers = _codes(empty.column(name), spec["values"])
             made[target] = F.coalesce(F.col(found), _unknown(state, name))
-        dictionary = pa.table({key: keys, found: answers})
-        schema = T.StructType([T.StructField(field.name, spark_type(field.type)) for field in dictionary.schema])
-        sent = frame.sparkSession.createDataFrame(dictionary, schema)
+        sent = from_arrow(frame.sparkSession, pa.table({key: keys, found: answers}))
         frame = frame.join(F.broadcast(sent), column(name) == F.col(key), "left")
         working += [key, found]
     return frame.withColumns(made).drop(*working)
