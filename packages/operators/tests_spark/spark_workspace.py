@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 import uuid
 from pathlib import Path
@@ -12,6 +11,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from celeriac.artifacts import uris
+from celeriac.compat import pairwise
 from workspace import Reference, Result, Workspace
 
 
@@ -32,7 +32,7 @@ class SparkWorkspace(Workspace):
         reference = self.table(columns)
         folder = uris.to_path(reference["uri"])
         table, files = pq.read_table(folder / "table.parquet"), []
-        for start, end in itertools.pairwise([0, *cuts, table.num_rows]):
+        for start, end in pairwise([0, *cuts, table.num_rows]):
             files.append(f"part-{start}-{end}.parquet")
             pq.write_table(table[start:end], folder / files[-1])
         (folder / "table.parquet").unlink()

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 import numpy as np
 
 from .artifacts import reports
+from .compat import zip
 from .ranking import Ranking
 
 Array = np.ndarray

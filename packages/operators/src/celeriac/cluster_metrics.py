@@ -13,6 +13,7 @@ from typing import Any
 import numpy as np
 
 from .artifacts import reports
+from .compat import zip
 
 Array = np.ndarray
 

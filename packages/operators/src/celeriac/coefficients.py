@@ -6,6 +6,7 @@ from typing import Any
 
 import numpy as np
 
+from .compat import zip
 from .training import label_text
 
 

@@ -14,6 +14,7 @@ import pyarrow.compute as pc
 from .artifacts import uris
 from .artifacts.columns import is_numeric, numbers
 from .artifacts.tables import TableArtifact
+from .compat import zip
 from .learning.parallel import map_ahead
 from .learning.processors import spare_cores
 from .streamed_numbers import StreamedNumbers

@@ -18,6 +18,7 @@ from .artifacts.disk_store import DiskStore, link_or_copy
 from .artifacts.tables import SIDECAR_FILE, TABLE_FILE
 from .cache import code
 from .cache.contents import digest
+from .compat import file_digest
 from .context import Context
 from .errors import StoreRefused
 
@@ -115,7 +116,7 @@ class ColumnarCopy:
             entry = self._load_entry(self._name)
             if entry is not None:
                 with self._store.open_read(f"{self._prefix}/{self._name}.parquet") as file:
-                    found = hashlib.file_digest(file, "sha256").hexdigest()  # type: ignore[call-overload]
+                    found = file_digest(file, "sha256").hexdigest()  # type: ignore[call-overload]
                 if f"sha256:{found}" == entry["sidecar"]["data_hash"]:
                     return entry
             print("the columnar copy of the data set is damaged, so the file is read again")

@@ -14,6 +14,7 @@ from http import HTTPStatus
 from typing import Any
 
 from .commands import find_program
+from .compat import zip
 from .connections import Connection
 from .errors import OperatorError
 

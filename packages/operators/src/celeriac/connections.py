@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
 
+from .compat import zip
 from .connection_urls import read_command, read_definition
 from .errors import InvalidParams, did_you_mean
 

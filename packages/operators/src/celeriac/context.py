@@ -26,6 +26,7 @@ from .artifacts.commit import Outputs
 from .artifacts.models import ModelArtifact
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
+from .compat import parse_datetime
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 from .polling import Duration, create_not_yet
 from .transforms import Transform
@@ -94,14 +95,14 @@ class Context:
     @property
     def due_at(self) -> datetime | None:
         """When the run was due, in UTC. None for a run that has neither a schedule nor parameters."""
-        return datetime.fromisoformat(self.run_context["due_at"]) if self.run_context else None
+        return parse_datetime(self.run_context["due_at"]) if self.run_context else None
 
     @property
     def interval(self) -> tuple[datetime, datetime] | None:
         """The time that the run stands for: from the due time before its own, up to and without its own."""
         if not (times := self.run_context):
             return None
-        return datetime.fromisoformat(times["interval_start"]), datetime.fromisoformat(times["interval_end"])
+        return parse_datetime(times["interval_start"]), parse_datetime(times["interval_end"])
 
     def skip(self, reason: str = "") -> NoReturn:
         """Ends the operator as `skipped`. What it has written so far is discarded."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing, suppress
-from typing import Any
+from typing import Any, Optional
 
 import pyarrow as pa
 import pyarrow.csv as pacsv
@@ -14,7 +14,7 @@ from .learning.parallel import map_ahead
 # Arrow's options for a stretch of the file, by whether it starts with the header.
 Settings = Callable[[bool], dict[str, Any]]
 # The offset in the file, the content, and whether it has a quote. The content is None if a line is too long.
-Block = tuple[int, pa.Buffer | None, bool]
+Block = tuple[int, Optional[pa.Buffer], bool]
 
 
 def parse_blocks(file: Any, settings: Settings, block_bytes: int) -> Generator[pa.Table, None, None]:

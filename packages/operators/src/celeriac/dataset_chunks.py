@@ -14,6 +14,7 @@ import pyarrow.parquet as pq
 
 from .artifacts import storage
 from .artifacts.columns import is_text, logical_type, normalised
+from .compat import zip
 from .dataset_reading import as_uploaded, open_csv
 from .errors import InvalidInput
 from .reading import (

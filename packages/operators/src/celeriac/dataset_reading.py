@@ -12,6 +12,7 @@ import pyarrow.csv as pacsv
 
 from .artifacts import storage
 from .artifacts.columns import is_text
+from .compat import zip
 from .csv_blocks import parse_blocks
 from .reading import (
     ARROW_TYPES,

@@ -9,12 +9,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Union
 
 from .errors import OperatorError
 
 Place = dict[str, Any]
-Path = list[str | int]
+Path = list[Union[str, int]]
 
 MOST_PLACES = 10
 SQL_PARAMS = ("query", "expression")

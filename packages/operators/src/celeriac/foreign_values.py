@@ -40,7 +40,7 @@ def spell_long_integers(value: Any, level: int = 0) -> Any:
         return value
     if isinstance(value, dict):
         return {key: spell_long_integers(item, level + 1) for key, item in value.items()}
-    if isinstance(value, list | tuple):
+    if isinstance(value, (list, tuple)):
         return [spell_long_integers(item, level + 1) for item in value]
     is_exact = isinstance(value, int) or (isinstance(value, decimal.Decimal) and value.is_finite())
     return f"{decimal.Decimal(value):f}" if is_exact and abs(int(value)) > LARGEST_INTEGER else value

@@ -6,6 +6,7 @@ import contextlib
 import gzip
 import http.client
 import re
+import socket
 import ssl
 import urllib.error
 import urllib.request
@@ -20,6 +21,7 @@ from .errors import InvalidInput, OperatorError
 
 MOST_REDIRECTS = 5
 REDIRECTS = (301, 302, 303, 307, 308)
+TIMEOUTS = (TimeoutError, socket.timeout)  # They differ on Python 3.9.
 URL_SAFE = "%/:@!$&'()*+,;=?"
 
 
@@ -107,9 +109,9 @@ def naming_failures(
         yield
     except (http.client.IncompleteRead, EOFError, zlib.error, gzip.BadGzipFile):
         raise OperatorError(f"{where}: the download was cut off or damaged") from None
-    except (urllib.error.URLError, http.client.HTTPException, ConnectionError, TimeoutError, ssl.SSLError) as problem:
+    except (urllib.error.URLError, http.client.HTTPException, ConnectionError, ssl.SSLError, *TIMEOUTS) as problem:
         cause = problem.reason if isinstance(problem, urllib.error.URLError) else problem
-        if isinstance(cause, TimeoutError):
+        if isinstance(cause, TIMEOUTS):
             raise OperatorError(f"{where}: the server sent nothing for {timeout_s:g} s{advice}") from None
         if isinstance(cause, ssl.SSLCertVerificationError):
             remedy = "for a private authority, set SSL_CERT_FILE on the worker"

@@ -14,13 +14,13 @@ import io
 import re
 import sys
 from collections.abc import Callable, Iterator
-from typing import TextIO
+from typing import Optional, TextIO
 
 # "Iteration 3, inertia 78.9." of KMeans (from 0), "Minibatch step 3/40: mean batch inertia: 0.5, …" (from 1).
 _ITERATION = re.compile(r"Iteration (\d+), inertia ([\d.eE+-]*\d)")
 _STEP = re.compile(r"Minibatch step (\d+)/(\d+): mean batch inertia: ([\d.eE+-]*\d)")
 
-Listener = Callable[[int, int | None, str], None]
+Listener = Callable[[int, Optional[int], str], None]
 
 
 class IterationLines(io.TextIOBase):

@@ -7,6 +7,8 @@ from typing import Any
 import numpy as np
 from scipy import stats
 
+from .compat import zip
+
 LARGEST_CONDITION = 1e12
 
 

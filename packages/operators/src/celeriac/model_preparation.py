@@ -22,6 +22,7 @@ from .artifacts.deployments import signature
 from .artifacts.models import ModelArtifact
 from .artifacts.tables import TableArtifact, read_sidecar
 from .artifacts.transforms import read_transform
+from .compat import zip
 from .context import Context
 from .dataset_reading import serving_steps
 from .errors import ArtifactNotFound
@@ -266,7 +267,7 @@ def _keys(transform: Transform) -> set[str]:
     """The parts of a transform that can be applied separately, each named by a column."""
     if isinstance(transform, Rename):
         return set(transform.columns)
-    if isinstance(transform, Pca | PythonStep):
+    if isinstance(transform, (Pca, PythonStep)):
         return {[*transform.outputs, *transform.columns, transform.kind][0]}
     # Feature selection only drops columns, and the model ignores those anyway.
     return set() if transform.kind == "select_features" else {spec["name"] for spec in transform.state["columns"]}
@@ -296,7 +297,7 @@ def _restrict(transform: Transform, keys: set[str]) -> Transform:
     """The transform for some of its parts. Forward fill becomes its fitted constant, as it does in serving."""
     if isinstance(transform, Rename):
         return Rename({"rename": {old: new for old, new in transform.state["rename"].items() if old in keys}})
-    if isinstance(transform, Pca | PythonStep):
+    if isinstance(transform, (Pca, PythonStep)):
         return transform
     specs = [spec for spec in transform.state["columns"] if spec["name"] in keys]
     specs = [spec | {"strategy": "constant"} if spec.get("strategy") == "ffill" else spec for spec in specs]
@@ -307,7 +308,7 @@ def _involved(transform: Transform) -> dict[str, list[str]]:
     """The columns that each part of a transform reads or replaces."""
     if isinstance(transform, Rename):
         return {old: [old, new] for old, new in transform.state["rename"].items()}
-    if isinstance(transform, Pca | PythonStep):
+    if isinstance(transform, (Pca, PythonStep)):
         return {key: [*transform.columns, *transform.outputs] for key in _keys(transform)}
     return {spec["name"]: [spec["name"], *spec.get("inputs", [])] for spec in transform.state["columns"]}
 

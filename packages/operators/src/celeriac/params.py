@@ -82,7 +82,7 @@ def _kind(value: Any) -> str:
         return "null"
     if isinstance(value, bool):
         return "boolean"
-    if isinstance(value, int | float):
+    if isinstance(value, (int, float)):
         return "integer" if float(value).is_integer() else "number"
     return {str: "string", list: "array", dict: "object"}.get(type(value), type(value).__name__)
 
@@ -98,8 +98,8 @@ def _as_integer(value: Any) -> Any:
 
 
 def _show(value: Any) -> str:
-    text = {None: "null", True: "true", False: "false"}.get(value) if not isinstance(value, list | dict) else None
-    if isinstance(value, int | float) and not isinstance(value, bool):
+    text = {None: "null", True: "true", False: "false"}.get(value) if not isinstance(value, (list, dict)) else None
+    if isinstance(value, (int, float)) and not isinstance(value, bool):
         text = repr(value)
     text = text if text is not None else repr(value).replace("'", '"')
     return text if len(text) <= 80 else text[:79] + "…"

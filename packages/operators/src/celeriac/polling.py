@@ -6,6 +6,7 @@ import datetime as dt
 import math
 import numbers
 import re
+from typing import Union
 
 from .errors import InvalidParams, NotYet
 
@@ -13,7 +14,7 @@ NOTE_LIMIT = 2_000
 UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 _PART = re.compile(r"(\d+(?:\.\d+)?)(ms|s|m|h|d)")
 
-Duration = float | dt.timedelta | str
+Duration = Union[float, dt.timedelta, str]
 
 
 def create_not_yet(note: object, after: Duration | None) -> NotYet:

@@ -26,6 +26,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.csv as pacsv
 
+from .compat import zip
 from .errors import InvalidInput, InvalidParams
 
 ARROW_TYPES = {

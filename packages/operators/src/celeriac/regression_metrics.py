@@ -14,6 +14,7 @@ import numpy as np
 
 from .artifacts import reports
 from .artifacts.distribution import histogram
+from .compat import zip
 
 Array = np.ndarray
 QUANTILES = (0, 0.01, 0.05, 0.25, 0.5, 0.75, 0.95, 0.99, 1)

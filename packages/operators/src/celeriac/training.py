@@ -15,6 +15,7 @@ import pyarrow as pa
 
 from .artifacts.columns import is_numeric, labels, logical_type, matrix, numbers, numeric_names, require
 from .artifacts.features import Describe, Feature, plain_feature
+from .compat import zip
 from .context import Context
 from .default_features import default_features
 from .errors import InvalidInput
@@ -322,7 +323,7 @@ def match_label(classes: Sequence[Any], wanted: Any, param: str, ctx: Context) -
 
 def label_text(value: Any) -> str:
     """A label as text: true/false for booleans, no fraction for whole numbers."""
-    if isinstance(value, bool | np.bool_):
+    if isinstance(value, (bool, np.bool_)):
         return "true" if value else "false"
     if isinstance(value, float) and value.is_integer():
         return str(int(value))

@@ -11,6 +11,7 @@ import pyarrow.compute as pc
 
 from .artifacts.models import ModelArtifact
 from .artifacts.tables import TableArtifact
+from .compat import zip
 from .context import Context
 from .transforms import FillMissing, Transform
 from .transforms.label_encode import indexes_in

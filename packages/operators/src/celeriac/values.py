@@ -16,6 +16,7 @@ from collections.abc import Mapping, Sized
 from pathlib import PurePath
 from typing import Any
 
+from .compat import zip
 from .errors import InvalidValue
 
 # The same as `maxValuesBytes` in packages/core.
@@ -62,7 +63,7 @@ def to_json(value: Any, place: str, level: int = 0) -> Any:
         if len(converted) < len(value):
             raise InvalidValue(f"{place} has two keys that are the same as text; rename one")
         return converted
-    if isinstance(value, list | tuple | range):
+    if isinstance(value, (list, tuple, range)):
         return [to_json(item, f"{place}[{index}]", level + 1) for index, item in enumerate(value)]
     return _to_scalar(value, place)
 
@@ -70,16 +71,16 @@ def to_json(value: Any, place: str, level: int = 0) -> Any:
 def _unwrap(value: Any) -> Any:
     """Replaces a value of NumPy, pandas or Arrow with one of Python. The items of a list stay as they are."""
     np, pd, pa = (sys.modules.get(name) for name in ("numpy", "pandas", "pyarrow"))
-    if np is not None and isinstance(value, np.ndarray | np.generic):
+    if np is not None and isinstance(value, (np.ndarray, np.generic)):
         return _unwrap_numpy(value, np)
-    if pa is not None and isinstance(value, pa.Array | pa.ChunkedArray | pa.Table | pa.Scalar):
+    if pa is not None and isinstance(value, (pa.Array, pa.ChunkedArray, pa.Table, pa.Scalar)):
         return value.as_py() if isinstance(value, pa.Scalar) else value.to_pylist()
     if pd is None:
         return value
     if isinstance(value, pd.DataFrame) and value.columns.is_unique:
         columns = [_unwrap(column) for _, column in value.items()]
         return [dict(zip(value.columns, cells, strict=True)) for cells in zip(*columns, strict=True)]
-    if isinstance(value, pd.Series | pd.Index | pd.api.extensions.ExtensionArray):
+    if isinstance(value, (pd.Series, pd.Index, pd.api.extensions.ExtensionArray)):
         return list(value.to_numpy() if value.dtype == "float32" else value)
     return None if value is pd.NA or value is pd.NaT else value
 
@@ -102,16 +103,18 @@ def _unwrap_numpy(value: Any, np: Any) -> Any:
 def _to_scalar(value: Any, place: str) -> Any:
     if value is None or isinstance(value, bool):
         return value
-    if isinstance(value, str | uuid.UUID | PurePath):
+    if isinstance(value, (str, uuid.UUID, PurePath)):
         text = str.__str__(value) if isinstance(value, str) else str(value)
         if UNSTORABLE.search(text):
             raise InvalidValue(f"{place} holds a NUL character or is not valid Unicode; remove that, or encode it")
         return text
-    if isinstance(value, dt.date | dt.time):
+    if isinstance(value, (dt.date, dt.time)):
         return value.isoformat()
-    if isinstance(value, int | float | decimal.Decimal):
+    if isinstance(value, (int, float, decimal.Decimal)):
         return _to_number(value, place)
-    advice = "use sorted(…)" if isinstance(value, set | frozenset) else "convert it to text, a number, a list or a dict"
+    advice = (
+        "use sorted(…)" if isinstance(value, (set, frozenset)) else "convert it to text, a number, a list or a dict"
+    )
     raise InvalidValue(f"{place} is of the type {type(value).__name__}, which JSON cannot hold; {advice}")
 
 

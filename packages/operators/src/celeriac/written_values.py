@@ -8,6 +8,7 @@ import unicodedata
 from collections.abc import Callable
 from decimal import Decimal
 
+from .compat import parse_datetime
 from .reading import DATE_PATTERN
 
 LONGEST_NUMBER = 400
@@ -56,10 +57,10 @@ def read_moment(text: str, date_format: str | None) -> datetime.datetime | None:
         if date_format is not None:
             moment = datetime.datetime.strptime(text, date_format)
         elif _ISO_DATE.fullmatch(text):
-            moment = datetime.datetime.fromisoformat(text)
+            moment = parse_datetime(text)
         else:
             return None
-        return moment.astimezone(datetime.UTC).replace(tzinfo=None) if moment.tzinfo else moment
+        return moment.astimezone(datetime.timezone.utc).replace(tzinfo=None) if moment.tzinfo else moment
     except (ValueError, OverflowError):
         # A text that fails as year-day-month must not pass as year-month-day.
         return None if date_format is None or date_format.startswith("%Y-%d") else read_moment(text, None)

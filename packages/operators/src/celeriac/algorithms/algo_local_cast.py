@@ -61,7 +61,7 @@ def check_params(ctx: Context) -> None:
 
 def keeps_year(date_format: str) -> bool:
     """With `invalid: missing`, a format such as dd/MM/yyyy would otherwise empty the column in silence."""
-    moment = datetime.datetime(2024, 3, 31, tzinfo=datetime.UTC)
+    moment = datetime.datetime(2024, 3, 31, tzinfo=datetime.timezone.utc)
     try:
         return datetime.datetime.strptime(moment.strftime(date_format), date_format).year == moment.year
     except (ValueError, re.error):

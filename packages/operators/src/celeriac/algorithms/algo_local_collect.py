@@ -12,6 +12,7 @@ import pyarrow as pa
 
 from ..artifacts import inventory, lineage, references, storage
 from ..artifacts.tables import COLUMN_FACTS, TableArtifact
+from ..compat import zip
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
 from ..preparation import find_common_type, integer_as_decimal
@@ -164,13 +165,13 @@ def tabulate(items: list[Item]) -> pa.Table:
         for name, value in (item.get("values") or {}).items():
             while name in fields:
                 name += "_value"
-            if not isinstance(value, list | dict):
+            if not isinstance(value, (list, dict)):
                 row[name] = value
     # Integers past 2^53 arrive as text, so the smaller ones in their column become text too.
     spelled = {name for row in rows for name, value in row.items() if is_long_integer(value)}
     for row, item in zip(rows, items, strict=True):
         for name, value in row.items():
-            if isinstance(value, list | dict) or (name in spelled and type(value) is int):
+            if isinstance(value, (list, dict)) or (name in spelled and type(value) is int):
                 row[name] = json.dumps(value, ensure_ascii=False)
             elif type(value) is int and abs(value) > LARGEST_INTEGER:
                 # The scheduler writes a large double without a point.

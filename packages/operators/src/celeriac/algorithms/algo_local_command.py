@@ -10,11 +10,11 @@ import os
 import shlex
 import signal
 import sys
-import tempfile
 from typing import Any
 
 from ..artifacts import storage
 from ..commands import build_environment, find_program, run_program
+from ..compat import scratch_directory
 from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidParams, OperatorError
@@ -81,7 +81,7 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
         "CELERIAC_ATTEMPT": str(ctx.attempt),
     }
     scratch = os.environ.get("CELERIAC_SCRATCH_DIR")
-    with tempfile.TemporaryDirectory(prefix="celeriac-command-", dir=scratch, ignore_cleanup_errors=True) as empty:
+    with scratch_directory("celeriac-command-", scratch) as empty:
         try:
             return run_program(arguments, connection.cwd or empty, env, output.add)
         except OSError as problem:

@@ -7,12 +7,13 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..compat import parse_datetime
 from ..context import Context
 from ..errors import InvalidParams, did_you_mean
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
 
-READERS = {"date": dt.date.fromisoformat, "datetime": dt.datetime.fromisoformat, "number": float}
+READERS = {"date": dt.date.fromisoformat, "datetime": parse_datetime, "number": float}
 
 
 def run(ctx: Context) -> None:
@@ -21,7 +22,7 @@ def run(ctx: Context) -> None:
     columns = {name: pa.array([value], pa.float64() if value is None else None) for name, value in row.items()}
     table = pa.table(columns or {"row": pa.nulls(1)})
     verdict = evaluate(expression, table, input_types(expression, table))[0].as_py()
-    if not isinstance(verdict, bool | None):
+    if not isinstance(verdict, (bool, type(None))):
         raise InvalidParams(f"{expression.title} gives {shown(verdict)}, and a condition must be true or false")
     sentence = f"{expression.title.removeprefix('expression ')} is {shown(verdict)}"
     if row:

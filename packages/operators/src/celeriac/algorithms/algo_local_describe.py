@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..artifacts import reports, statistics
 from ..artifacts.columns import is_numeric, numbers, numeric_names, require
+from ..compat import zip
 from ..context import Context
 
 QUARTILES = {"25%": 0.25, "50%": 0.5, "75%": 0.75}

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import datetime
 import functools
 from collections.abc import Iterable
 from typing import Any
@@ -12,6 +11,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, require
+from ..compat import parse_datetime
 from ..context import Context
 from ..preparation import decoded
 from ..sql.evaluation import evaluate, input_types
@@ -101,7 +101,7 @@ def operand(ctx: Context, field: pa.Field, value: Any) -> pa.Scalar:
             if is_text(kind):
                 return pa.scalar(value)
             if logical_type(kind) == "datetime":
-                return pa.scalar(datetime.datetime.fromisoformat(value), pa.timestamp("us"))
+                return pa.scalar(parse_datetime(value), pa.timestamp("us"))
             if pa.types.is_integer(kind):  # A document holds an id beyond 2^53 exactly only as text.
                 return pa.scalar(int(value), pa.int64())
         elif is_numeric(kind) and not pa.types.is_boolean(kind):

@@ -9,6 +9,7 @@ from sklearn.ensemble import IsolationForest
 from ..artifacts import reports
 from ..artifacts.columns import with_columns
 from ..artifacts.distribution import histogram
+from ..compat import zip
 from ..context import Context
 from ..learning.estimators import AnomalyDetector
 from ..learning.supervised import arguments

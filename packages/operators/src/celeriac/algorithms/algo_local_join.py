@@ -7,6 +7,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import require, with_column
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from ..preparation import family, in_one_type, key_column, write_rows

@@ -13,6 +13,7 @@ from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
 from ..artifacts.tables import read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
+from ..compat import zip
 from ..context import Context
 from ..drift.reference import build_input_reference, build_score_reference
 from ..errors import OperatorError

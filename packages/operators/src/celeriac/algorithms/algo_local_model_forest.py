@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 import warnings
-from typing import Any
+from typing import Any, Union
 
 import numpy as np
 from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
@@ -27,7 +27,7 @@ OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
 CLASS_CRITERIA = ("gini", "entropy")
 CHUNK_S = 0.1  # trees are grown in chunks that take at least this, so that the checks around each cost little
 
-Model = RandomForestClassifier | RandomForestRegressor
+Model = Union[RandomForestClassifier, RandomForestRegressor]
 
 
 def run(ctx: Context) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator
-from typing import Any
+from typing import Any, Union
 
 import sklearn
 from sklearn.ensemble import GradientBoostingClassifier, GradientBoostingRegressor
@@ -27,7 +27,7 @@ from ..watched_fit import watched_fit
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
 CLASS_LOSSES = (None, "log_loss", "deviance", "exponential")
 
-Model = GradientBoostingClassifier | GradientBoostingRegressor
+Model = Union[GradientBoostingClassifier, GradientBoostingRegressor]
 
 
 def run(ctx: Context) -> None:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Union
 
 import numpy as np
 from sklearn.linear_model import ElasticNet, Lasso, LinearRegression, Ridge
 
 from ..artifacts import reports
+from ..compat import zip
 from ..context import Context
 from ..least_squares import coefficient_errors
 from ..regression_metrics import charts, measure, training_measures
@@ -17,7 +18,7 @@ from ..watched_fit import watched_fit
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 BINS = 20
 
-Model = LinearRegression | Ridge | Lasso | ElasticNet
+Model = Union[LinearRegression, Ridge, Lasso, ElasticNet]
 
 
 def run(ctx: Context) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Union
 
 import numpy as np
 import sklearn
@@ -31,7 +31,7 @@ STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "scheme")
 OF_TWO_CLASSES = {"multi_class": None, "dual": False, "intercept_scaling": 1.0}  # what map_logistic takes as well
 
-Model = LogisticRegression | OneVsRestClassifier
+Model = Union[LogisticRegression, OneVsRestClassifier]
 
 
 def run(ctx: Context) -> None:

@@ -11,6 +11,7 @@ from sklearn.linear_model import LogisticRegression
 from ..artifacts import reports
 from ..artifacts.transforms import read_transform
 from ..coefficients import binary_coefficients
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning.estimators import Scorecard

@@ -7,6 +7,7 @@ import pyarrow as pa
 
 from ..artifacts import reports
 from ..artifacts.columns import is_numeric, matrix
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from ..fitting import fit_or_apply

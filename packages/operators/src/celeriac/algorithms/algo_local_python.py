@@ -7,6 +7,7 @@ from typing import Any
 
 from .. import params as schemas
 from ..artifacts import reports, storage
+from ..compat import zip
 from ..context import Context
 from ..environments import Callback, prepare
 from ..errors import did_you_mean

@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from ..preparation import key_column, write_rows

@@ -5,7 +5,6 @@ Both parts keep the order of the input.
 
 from __future__ import annotations
 
-import datetime
 import re
 from typing import Any
 
@@ -16,6 +15,7 @@ import pyarrow.compute as pc
 from ..artifacts.columns import is_numeric, logical_type, numbers, require
 from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact
+from ..compat import parse_datetime
 from ..context import Context
 from ..errors import InvalidInput
 from ..held_out import earliest_rows, whole_groups
@@ -103,7 +103,7 @@ def by_threshold(ctx: Context, table: pa.Table) -> np.ndarray:
             f'column "{name}" is {logical_type(column.type)}; a threshold needs numbers or dates', column=name
         )
     try:
-        moment = pa.scalar(datetime.datetime.fromisoformat(str(threshold)), column.type)
+        moment = pa.scalar(parse_datetime(str(threshold)), column.type)
     except (ValueError, pa.ArrowInvalid) as problem:
         raise ctx.invalid("ext2", f'column "{name}" holds dates; "{threshold}" is not an ISO date') from problem
     return _mask(pc.less(column, moment))

@@ -6,6 +6,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import is_text, with_column
+from ..compat import zip
 from ..context import Context
 from ..fitting import fit_or_apply
 from ..labelled_rows import with_label

@@ -30,7 +30,7 @@ def run(ctx: Context) -> None:
     if row is None:
         ctx.not_yet("the query has no rows")
     cell = next(iter(row.values()))
-    shown = "NULL" if cell is None else repr(cell) if isinstance(cell, str | bytes) else str(cell).lower()
+    shown = "NULL" if cell is None else repr(cell) if isinstance(cell, (str, bytes)) else str(cell).lower()
     sentence = f"the query's first cell is {connection.redact(shown)[:80]}"
     verdict = read_truth(cell)
     if verdict is None:
@@ -44,7 +44,7 @@ def run(ctx: Context) -> None:
 
 def read_truth(cell: Any) -> bool | None:
     """None for a cell such as 'pending', since either guess could be wrong. A date is true, as from max(loaded_at)."""
-    if cell is None or isinstance(cell, int | float | decimal.Decimal):
+    if cell is None or isinstance(cell, (int, float, decimal.Decimal)):
         return bool(cell)
     if isinstance(cell, dt.date):
         return True

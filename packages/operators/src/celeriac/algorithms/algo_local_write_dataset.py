@@ -12,6 +12,7 @@ import pyarrow as pa
 
 from ..artifacts import storage, strict_json, uris
 from ..artifacts.tables import TableArtifact
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
 from ..files.receipts import hash_file

@@ -14,6 +14,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..compat import zip
 from ..errors import InvalidInput, did_you_mean, suggest_names
 
 LARGEST_INT64 = 2**63 - 1
@@ -214,6 +215,6 @@ def with_columns(table: pa.Table, made: dict[str, pa.Array]) -> pa.Table:
 
 def with_column(table: pa.Table, name: str, values: Any) -> pa.Table:
     """`table` with the column `name` replaced in place, or appended."""
-    array = values if isinstance(values, pa.Array | pa.ChunkedArray) else pa.array(values)
+    array = values if isinstance(values, (pa.Array, pa.ChunkedArray)) else pa.array(values)
     index = table.schema.get_field_index(name)
     return table.append_column(name, array) if index < 0 else table.set_column(index, name, array)

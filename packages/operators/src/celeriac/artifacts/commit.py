@@ -34,6 +34,7 @@ import secrets
 import uuid
 from typing import Any
 
+from ..compat import parse_datetime
 from ..errors import ArtifactNotFound, OperatorError
 from . import inventory, outages, references, storage, strict_json, uris
 
@@ -69,7 +70,7 @@ def _is_foreign(marker: dict[str, Any], attempt_id: str | None) -> bool:
     if "attempt_id" in marker:
         return marker["attempt_id"] != attempt_id
     try:
-        parsed, committed_at = uuid.UUID(attempt_id), datetime.datetime.fromisoformat(marker["committed_at"])
+        parsed, committed_at = uuid.UUID(attempt_id), parse_datetime(marker["committed_at"])
     except (KeyError, ValueError):
         return False
     return parsed.version == 7 and committed_at.timestamp() + CLOCK_SKEW_S < (parsed.int >> 80) / 1_000
@@ -255,4 +256,4 @@ class Outputs:
 
 def utc_now() -> str:
     """The current instant, ISO 8601 with milliseconds and Z."""
-    return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+    return datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -10,7 +10,6 @@ sample.json      up to 50 raw rows with Python's answers, to check any other sco
 
 from __future__ import annotations
 
-import datetime
 import functools
 import json
 import math
@@ -20,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 import pyarrow as pa
 
+from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, OperatorError
 from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
@@ -191,7 +191,7 @@ class Deployment:
         if wanted == "datetime":
             moment = self._moment(value, path, problems)
             return moment.replace(tzinfo=None) if moment and name in self.date_inputs else moment
-        is_number = isinstance(value, int | float) and not isinstance(value, bool) and _is_double(value)
+        is_number = isinstance(value, (int, float)) and not isinstance(value, bool) and _is_double(value)
         fits = {"string": isinstance(value, str), "boolean": isinstance(value, bool), "number": is_number}[wanted]
         if not fits:
             problems.append(_problem(path, wanted, _shown(value)))
@@ -206,7 +206,7 @@ class Deployment:
         try:
             if _MOMENT.fullmatch(value) is None:
                 raise ValueError(value)
-            return datetime.datetime.fromisoformat(value)
+            return parse_datetime(value)
         except (TypeError, ValueError):
             problems.append(_problem(path, "datetime", _shown(value)))
             return None

@@ -10,9 +10,10 @@ import contextlib
 import re
 import weakref
 from collections.abc import Iterator
-from typing import Any, NotRequired, TypedDict
+from typing import Any, TypedDict
 from urllib.parse import unquote
 
+from ..compat import NotRequired
 from . import uris
 
 INLINE_BYTES = 64 << 10

@@ -23,6 +23,8 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import IO, TYPE_CHECKING
 
+from ..compat import file_digest
+
 if TYPE_CHECKING:
     import pyarrow as pa
 
@@ -76,7 +78,7 @@ class LocalCopies:
             os.utime(self.path(data_hash))
             file = stack.enter_context(self.path(data_hash).open("rb"))
             if data_hash not in self.verified:
-                if "sha256:" + hashlib.file_digest(file, "sha256").hexdigest() != data_hash:
+                if "sha256:" + file_digest(file, "sha256").hexdigest() != data_hash:
                     log.warning("a damaged copy in %s is fetched again", self.directory)
                     self.drop(data_hash)
                     return None

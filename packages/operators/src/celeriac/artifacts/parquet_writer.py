@@ -9,6 +9,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
+from ..compat import zip
 from .hashed_file import HashedFile
 from .row_groups import regroup
 

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 import numpy as np
 import pyarrow as pa
 
+from ..compat import zip
 from . import statistics
 from .column_summary import ColumnSummary, Figures
 from .row_groups import RowGroups

@@ -14,6 +14,7 @@ from typing import Any
 
 import numpy as np
 
+from ..compat import zip
 from . import commit, storage, strict_json, uris
 from .tables import SIDECAR_FILE
 

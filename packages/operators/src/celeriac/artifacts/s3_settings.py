@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlsplit
 
+from ..compat import parse_datetime
 from ..errors import StoreRefused
 
 Profile = dict[str, str]
@@ -109,7 +110,7 @@ def _fetch_container_credentials(url: str) -> dict[str, Any]:
         "access_key_id": answer["AccessKeyId"],
         "secret_access_key": answer["SecretAccessKey"],
         "token": answer.get("Token") or None,
-        "expires_at": datetime.datetime.fromisoformat(answer["Expiration"]).astimezone(datetime.UTC),
+        "expires_at": parse_datetime(answer["Expiration"]).astimezone(datetime.timezone.utc),
     }
 
 

@@ -40,7 +40,7 @@ class S3Store(ArtifactStore):
     def fetch(self, key: str, span: tuple[int, int] | None, etag: str | None = None) -> tuple[bytes, int, str | None]:
         """A range of the object, its size and its ETag. A range beyond the end gives no bytes and the size 0."""
         try:
-            return cast(tuple[bytes, int, str | None], self._send("fetch", key, span, etag))
+            return cast("tuple[bytes, int, str | None]", self._send("fetch", key, span, etag))
         except RequestRefused as problem:
             if problem.details["code"] in ("InvalidRange", "416"):
                 return b"", 0, None

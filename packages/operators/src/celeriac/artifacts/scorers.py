@@ -23,6 +23,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from ..compat import zip
 from . import strict_json
 from .models import SCORER_LIMIT_BYTES, ModelArtifact, numbers_of
 from .plain_model import NotNative

@@ -10,6 +10,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..compat import zip
 from . import strict_json
 from .columns import is_numeric, is_text, logical_type, numbers
 from .distribution import moments, sorted_counts

@@ -31,9 +31,9 @@ def plain(value: Any) -> Any:
         return plain(value.tolist())
     if isinstance(value, np.bool_):
         return bool(value)
-    if isinstance(value, np.integer | int):
+    if isinstance(value, (np.integer, int)):
         return int(value)
-    if isinstance(value, datetime.date | datetime.time):  # datetime is a date
+    if isinstance(value, (datetime.date, datetime.time)):  # datetime is a date
         return value.isoformat()
     if isinstance(value, np.datetime64):
         return None if np.isnat(value) else str(value)

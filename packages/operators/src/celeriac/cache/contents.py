@@ -11,6 +11,7 @@ import json
 from pathlib import Path
 from typing import Any
 
+from .. import compat
 from ..artifacts import commit, inventory, references, storage, uris
 from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE, read_sidecar
 
@@ -28,7 +29,7 @@ def file_digest(file: Path | str) -> str:
     if isinstance(file, str) and (known := inventory.find_hash(file)):
         return f"sha256:{known}"
     with file.open("rb") if isinstance(file, Path) else storage.open_read(file) as content:
-        return "sha256:" + hashlib.file_digest(content, "sha256").hexdigest()
+        return "sha256:" + compat.file_digest(content, "sha256").hexdigest()
 
 
 class Contents:

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from ..artifacts import references, storage, strict_json, uris
 from ..artifacts.commit import Outputs, require_committed
 from ..artifacts.tables import SIDECAR_FILE
+from ..compat import zip
 from .code import Modules
 from .contents import digest
 

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 
 import pyarrow as pa
 
+from ..compat import zip
 from ..connections import Connection
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from .result_columns import ResultColumn

@@ -9,6 +9,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric
+from ..compat import zip
 from ..errors import InvalidInput
 from .result_columns import INSTANT, NAIVE, SHOWN_VALUE_LIMIT, find_misfit, parse_text
 from .target import Target, TargetColumn

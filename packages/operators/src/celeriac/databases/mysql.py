@@ -14,6 +14,7 @@ import pymysql
 from pymysql.converters import encoders
 from pymysql.cursors import SSCursor
 
+from ..compat import zip
 from ..errors import InvalidInput, OperatorError
 from . import mysql_types as types
 from .database import Database, Fault, Result, split_into_parts

@@ -54,7 +54,7 @@ class TimeColumn(ResultColumn):
 
 class BitColumn(ResultColumn):
     def convert(self, cells: pa.Array) -> pa.Array:
-        numbers = [None if cell is None else int.from_bytes(cell) for cell in cells.to_pylist()]
+        numbers = [None if cell is None else int.from_bytes(cell, "big") for cell in cells.to_pylist()]
         return pc.cast(pa.array(numbers, pa.uint64()), self.type)
 
 

@@ -11,6 +11,7 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..compat import zip
 from ..context import Context
 from ..table_parts import store_parts
 from .database import Database, Part

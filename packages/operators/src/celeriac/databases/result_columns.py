@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from datetime import UTC, datetime
+from datetime import timezone
 from typing import Any
 
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..compat import parse_datetime
 from ..errors import InvalidInput
 
 DECIMAL128_DIGITS = 38
@@ -134,6 +135,6 @@ def find_misfit(values: pa.Array, convert: Callable[[pa.Array], object]) -> int:
 def _without_offset_seconds(cell: str | None) -> str | None:
     """Before standard time, zones had offsets such as +00:53:28, which Arrow cannot parse."""
     try:
-        return cell and datetime.fromisoformat(cell).astimezone(UTC).isoformat()
+        return cell and parse_datetime(cell).astimezone(timezone.utc).isoformat()
     except (ValueError, OverflowError):
         return cell

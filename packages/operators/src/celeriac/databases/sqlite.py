@@ -10,6 +10,7 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..compat import zip
 from ..errors import InvalidParams
 from . import sqlite_types as types
 from .database import Database, Fault, Result, split_into_parts
@@ -78,7 +79,7 @@ class Sqlite(Database):
             raise self._signalled from None
         named = re.search(r'near "(.*)":|(?:no such \w+|column name): (.*)', str(error))
         line = statement.find_line(named[1] or named[2]) if statement and named else None
-        return Fault(str(error), getattr(error, "sqlite_errorname", "").startswith(TRANSIENT_ERRORS), line)
+        return Fault(str(error), _name_error(error).startswith(TRANSIENT_ERRORS), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
         return self._session.execute(sql, values).fetchall()
@@ -129,7 +130,7 @@ class Sqlite(Database):
             try:
                 rows = self.execute(sql, *values)
             except sqlite3.OperationalError as error:
-                if not error.sqlite_errorname.startswith("SQLITE_BUSY"):
+                if not _name_error(error).startswith("SQLITE_BUSY"):
                     raise
             else:
                 self.execute(f"PRAGMA busy_timeout = {self._timeout_ms}")
@@ -149,3 +150,8 @@ class Sqlite(Database):
         sql = f"INSERT INTO {table} ({', '.join(names)}) VALUES ({', '.join('?' * len(names))})"
         for batch in batches:
             self._session.executemany(sql, zip(*map(types.python_values, batch.columns), strict=True))
+
+
+def _name_error(error: Exception) -> str:
+    """Before Python 3.11, an error has only its text."""
+    return getattr(error, "sqlite_errorname", "SQLITE_BUSY" if str(error) == "database is locked" else "")

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+from ..compat import compile_possessive, zip
 from ..errors import InvalidParams, did_you_mean
 
 REFERENCE = r"\$?\$\{\{\s*((?:parameters|run)\.\w+%s)\s*\}\}"
@@ -108,7 +109,7 @@ class Statement:
             "word": r"\w(?:\w|\$(?!\{\{))*",
             "other": ".",
         }
-        pattern = re.compile("|".join(f"(?P<{kind}>{each})" for kind, each in kinds.items()), re.DOTALL)
+        pattern = compile_possessive("|".join(f"(?P<{kind}>{each})" for kind, each in kinds.items()), re.DOTALL)
         position, line = 0, 1
         while match := pattern.match(self._text, position):
             kind, end = str(match.lastgroup), match.end()
@@ -163,7 +164,7 @@ def _is_reference(name: str) -> bool:
 
 
 def _value_token(value: Any, line: int) -> Token:
-    return Token("value", "", line, json.dumps(value, ensure_ascii=False) if isinstance(value, dict | list) else value)
+    return Token("value", "", line, json.dumps(value, ensure_ascii=False) if isinstance(value, (dict, list)) else value)
 
 
 def _end_of_nested_comment(text: str, start: int) -> int:

@@ -13,6 +13,7 @@ import pyarrow as pa
 
 from ..artifacts.columns import require
 from ..artifacts.tables import TableArtifact
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from .database import Database

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Collection, Sequence
-from typing import Any
+from typing import Any, Optional
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -26,7 +26,7 @@ MIN_CATEGORY_ROWS = 10
 RARE_BYTES = 128 * 1024  # Of all inputs together, because the histograms are part of a sidecar.
 
 # Input name -> every value that the model was trained on, or None if that is not known.
-KnownValues = Callable[[str], Sequence[Any] | None]
+KnownValues = Callable[[str], Optional[Sequence[Any]]]
 
 
 def build_input_histograms(

@@ -11,6 +11,7 @@ from scipy import sparse
 from scipy.special import expit
 
 from ..artifacts.models import ModelArtifact, Scores
+from ..compat import zip
 from ..errors import NotExplainable
 from ..imported.model import ImportedModel
 from ..imported.pipeline_columns import steps_of

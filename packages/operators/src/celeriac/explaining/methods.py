@@ -12,6 +12,7 @@ from sklearn import ensemble, svm, tree
 
 from ..artifacts.plain_model import NotNative, PlainModel
 from ..artifacts.scorer_models import describe_estimator
+from ..compat import zip
 from ..errors import NotExplainable
 from ..extras import import_extra
 from ..learning.estimators import Relabelled, Scorecard
@@ -50,9 +51,9 @@ def find_method(estimator: Any) -> Method:
         return _xgboost(estimator)
     if isinstance(estimator, (*_FORESTS, tree.BaseDecisionTree)):
         return _forest(estimator)
-    if isinstance(estimator, ensemble.GradientBoostingClassifier | ensemble.GradientBoostingRegressor):
+    if isinstance(estimator, (ensemble.GradientBoostingClassifier, ensemble.GradientBoostingRegressor)):
         return _boosted(estimator)
-    if isinstance(estimator, ensemble.HistGradientBoostingClassifier | ensemble.HistGradientBoostingRegressor):
+    if isinstance(estimator, (ensemble.HistGradientBoostingClassifier, ensemble.HistGradientBoostingRegressor)):
         return _histogram_boosted(estimator)
     if getattr(estimator, "loss", None) == "modified_huber":  # Its probability is not a logistic function.
         return _linear(_read_weights(estimator), "margin")
@@ -82,7 +83,7 @@ def _read_weights(estimator: Any) -> Array:
             scaled[:, -1] -= [each.b_ for each in first.calibrators]
             return scaled
     is_linear = type(estimator).__module__.startswith("sklearn.linear_model.") and hasattr(estimator, "coef_")
-    if not is_linear and not isinstance(estimator, svm.LinearSVC | svm.LinearSVR):
+    if not is_linear and not isinstance(estimator, (svm.LinearSVC, svm.LinearSVR)):
         raise NotExplainable(f"{kind} is not a linear model, a scorecard, a forest or boosted trees")
     coefficients = np.atleast_2d(estimator.coef_)
     return np.column_stack([coefficients, np.broadcast_to(estimator.intercept_, len(coefficients))])

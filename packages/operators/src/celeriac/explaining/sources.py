@@ -13,6 +13,7 @@ from typing import Any
 
 import numpy as np
 
+from ..compat import zip
 from ..errors import NotExplainable
 from ..imported.pipeline_columns import is_vectorizer, list_branches, steps_of
 from ..imported.predictor import numbered
@@ -65,7 +66,7 @@ def _trace_step(step: Any, sources: list[str]) -> list[str]:
     if kind == "FeatureUnion":
         members = [member for _, member in step.transformer_list if member != "drop"]
         return [source for member in members for source in trace_steps(steps_of(member), sources)]
-    if step == "passthrough" or (kind == "FunctionTransformer" and isinstance(step.func, np.ufunc | None)):
+    if step == "passthrough" or (kind == "FunctionTransformer" and isinstance(step.func, (np.ufunc, type(None)))):
         return sources
     # What the user's own code reads is not known, whatever it calls its outputs.
     if kind == "FunctionTransformer" or not type(step).__module__.startswith("sklearn."):

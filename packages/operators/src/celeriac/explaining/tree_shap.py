@@ -18,6 +18,8 @@ import numpy as np
 from numpy.typing import NDArray
 from scipy import sparse
 
+from ..compat import zip
+
 Array = NDArray[Any]
 _NODES_AT_ONCE = 4_096
 _CELLS_AT_ONCE = 1_000_000

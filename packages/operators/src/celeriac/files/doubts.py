@@ -7,6 +7,7 @@ import re
 import pyarrow as pa
 
 from ..artifacts.columns import is_text
+from ..compat import zip
 from ..context import Context
 from ..written_values import number_reader
 

@@ -12,6 +12,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import normalised, require
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams, OperatorError, did_you_mean
 from ..reading import ARROW_TYPES, CsvOptions, convert, infer

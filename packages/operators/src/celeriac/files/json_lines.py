@@ -9,6 +9,7 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..compat import zip
 from ..errors import InvalidInput
 from ..reading import check_names
 from .column_types import TextSurvey

@@ -13,6 +13,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..artifacts.batches import iterate_parquet
+from ..compat import zip
 from ..dataset_chunks import first_misfit
 from ..errors import InvalidInput, InvalidParams
 from ..reading import (

@@ -9,6 +9,7 @@ import codecs
 import re
 from collections.abc import Callable, Iterator
 
+from ..compat import compile_possessive
 from ..errors import InvalidInput, InvalidParams
 from ..reading import MAX_RECORD_BYTES, marked_encoding
 
@@ -82,5 +83,5 @@ def _cell_part(delimiter: str, quote: str, stops: bytes) -> bytes:
 
 
 def _match_end(pattern: bytes, content: bytes, end: int) -> int:
-    found = re.compile(pattern).match(content, 0, end)
+    found = compile_possessive(pattern).match(content, 0, end)
     return found.end() if found else 0

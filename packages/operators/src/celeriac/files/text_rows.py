@@ -8,6 +8,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, is_text
+from ..compat import zip
 from ..errors import InvalidInput
 
 # These two patterns are those of downloads, in packages/tabular/src/tables/spreadsheet-csv.ts.

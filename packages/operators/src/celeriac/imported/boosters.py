@@ -15,6 +15,7 @@ import pandas as pd
 from scipy.special import softmax
 
 from ..artifacts.models import Scores
+from ..compat import zip
 from ..errors import InvalidInput
 from ..extras import import_extra
 from .predictor import Column, Predictor, by_probabilities, column_of, numbered, one_per_row, type_of

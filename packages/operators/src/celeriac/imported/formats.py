@@ -75,7 +75,7 @@ def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tu
             missing = missing_module(problem.name or "")
             raise (AlgorithmNotFound(missing.message + PYFUNC_HINT) if packed else missing) from None
         except Exception as problem:
-            if isinstance(problem, OperatorError | MemoryError) or getattr(problem, "errno", None):
+            if isinstance(problem, (OperatorError, MemoryError)) or getattr(problem, "errno", None):
                 raise
             reason = reason_of(problem).replace(f"{scratch}/", "")
             raise InvalidInput(f"the file cannot be read as {title} ({reason}); save the model again") from problem

@@ -10,6 +10,7 @@ import pyarrow as pa
 
 from ..artifacts.columns import logical_type
 from ..artifacts.deployments import arrow_type, signature_type
+from ..compat import zip
 from ..errors import InvalidInput, did_you_mean
 from .predictor import Column, Predictor
 

@@ -12,6 +12,7 @@ from ..artifacts import uris
 from ..artifacts.deployments import arrow_type
 from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.plain_model import chosen_classes
+from ..compat import zip
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from .formats import read_model
 from .predictor import Predictor, reason_of

@@ -10,6 +10,7 @@ import numpy as np
 import pandas as pd
 
 from ..artifacts.models import Scores
+from ..compat import zip
 from ..errors import InvalidInput
 from ..extras import import_extra
 from .predictor import Column, Predictor, numbered, one_per_row

@@ -69,7 +69,7 @@ def column_of(name: str, categories: Sequence[Any] | None) -> Column:
 
 
 def type_of(value: Any) -> str:
-    if isinstance(value, bool | np.bool_):
+    if isinstance(value, (bool, np.bool_)):
         return "boolean"
     return "string" if isinstance(value, str) else "number"
 

@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
 from ..extras import import_extra

@@ -13,7 +13,7 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-OLDEST_PYTHON = (3, 11)
+OLDEST_PYTHON = (3, 9)
 PR_SET_PDEATHSIG = 1
 FETCH_TIMEOUT_S = 60
 EXIT_TIMEOUT_S = 30

@@ -16,6 +16,7 @@ import numpy as np
 from numpy.typing import NDArray
 from sklearn.linear_model import _logistic
 
+from ..compat import pairwise
 from .parallel import map_ahead
 
 # BLAS treats the last few rows of a matrix differently, so a block has a multiple of any such number.
@@ -74,5 +75,5 @@ def _evaluate_by_blocks(evaluate: Callable[..., Any]) -> Callable[..., Any]:
 def _run_blocks(work: Callable[[slice], None], rows: int) -> None:
     """The last block takes the remaining rows, because BLAS has other kernels for small matrices."""
     edges = [*range(0, max(1, rows - BLOCK_ROWS + 1), BLOCK_ROWS), rows]
-    for _ in map_ahead(work, itertools.starmap(slice, itertools.pairwise(edges)), depth=8):
+    for _ in map_ahead(work, itertools.starmap(slice, pairwise(edges)), depth=8):
         pass

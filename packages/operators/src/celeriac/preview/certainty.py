@@ -120,7 +120,7 @@ def would_fail_run(error: BaseException, certainty: Certainty) -> bool:
     if not isinstance(error, OperatorError):
         return False
     details = error.details if isinstance(error.details, dict) else {}
-    if not isinstance(error, InvalidInput | InvalidParams):
+    if not isinstance(error, (InvalidInput, InvalidParams)):
         return error.user_traceback is not None and not certainty.is_sample
     if error.retryable:  # A file may still arrive.
         return False

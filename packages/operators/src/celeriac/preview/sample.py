@@ -10,6 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts import storage, uris
+from ..compat import zip
 from ..context import Context
 from ..preparation import decoded
 

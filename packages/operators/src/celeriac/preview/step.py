@@ -11,6 +11,7 @@ from ..algorithms.algo_local_sql import check_query
 from ..artifacts import references, statistics, strict_json, tables
 from ..artifacts.columns import logical_type, require
 from ..artifacts.tables import TableArtifact
+from ..compat import zip
 from ..context import Context
 from ..error_places import locate
 from ..errors import OperatorError, SoftTimeLimitExceeded, describe

@@ -123,7 +123,7 @@ def _plain(value: object) -> Any:
     """Turns what JSON cannot hold into text. A loss of NaN in an attribute must not fail the operator's result."""
     if isinstance(value, Mapping):
         return {_plain(str(name)): _plain(each) for name, each in value.items()}
-    if isinstance(value, list | tuple):
+    if isinstance(value, (list, tuple)):
         return [_plain(each) for each in value]
     if isinstance(value, int) or (isinstance(value, float) and math.isfinite(value)):
         return value

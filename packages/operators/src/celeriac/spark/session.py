@@ -7,6 +7,7 @@ A task with the key `spark: {remote, session_id, tag}` works through Spark Conne
 from __future__ import annotations
 
 import contextlib
+import importlib.util
 import logging
 import os
 import warnings
@@ -73,12 +74,18 @@ def _attempt_session(ctx: Context) -> Iterator[SparkSession]:
     opened = _connected(ctx.spark_connect) if ctx.spark_connect else _classic()
     with contextlib.ExitStack() as stack, explained():  # A Java error can only be read while the session lives.
         spark = stack.enter_context(opened)
-        for name in NOISY_LOGGERS:
-            LazyModule("pyspark.logger").PySparkLogger.getLogger(name).setLevel(logging.CRITICAL)
+        _silence_loggers()
         for key, value in SETTINGS.items():
             spark.conf.set(key, value)
         s3a.set_endpoint(spark, ctx.outputs.prefix)
         yield spark
+
+
+def _silence_loggers() -> None:
+    if importlib.util.find_spec("pyspark.logger") is None:  # Spark 3.5 has none of them.
+        return
+    for name in NOISY_LOGGERS:
+        LazyModule("pyspark.logger").PySparkLogger.getLogger(name).setLevel(logging.CRITICAL)
 
 
 @contextlib.contextmanager

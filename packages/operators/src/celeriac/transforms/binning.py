@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterable
 
 import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import is_text
+from ..compat import pairwise
 from ..errors import InvalidInput
 from .by_column import Column, ColumnTransform, Spec, column_spec, finite_numbers, numbers_of
 from .categories import categories_of, codes_of
@@ -108,7 +108,7 @@ def _tree_edges(values: np.ndarray, is_positive: np.ndarray, bins: int, min_shar
 def _labels(spec: Spec) -> list[str]:
     if "values" in spec:
         return [*spec["values"], "(missing or unknown)"]
-    ends = itertools.pairwise([-np.inf, *spec["edges"], np.inf])
+    ends = pairwise([-np.inf, *spec["edges"], np.inf])
     return [*(f"({low:.12g}, {high:.12g}]" for low, high in ends), "(missing)"]
 
 

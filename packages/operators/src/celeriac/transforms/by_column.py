@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 import abc
-from typing import Any, ClassVar
+from typing import Any, ClassVar, Union
 
 import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, with_columns
+from ..compat import zip
 from ..errors import InvalidInput
 from .base import Need, Transform, merged
 
 Spec = dict[str, Any]
-Column = pa.Array | pa.ChunkedArray
+Column = Union[pa.Array, pa.ChunkedArray]
 
 
 class ColumnTransform(Transform):

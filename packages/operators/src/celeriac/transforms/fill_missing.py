@@ -11,6 +11,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, refuse, require, with_columns
+from ..compat import parse_datetime
 from ..errors import InvalidInput, InvalidParams
 from .base import Need, Transform
 
@@ -142,7 +143,7 @@ def known_tokens(kind: pa.DataType, tokens: Sequence[Any]) -> list[Any]:
     if is_text(kind):
         return [str(token) for token in tokens]
     if is_numeric(kind):
-        return [t for t in tokens if isinstance(t, int | float) and not isinstance(t, bool)]
+        return [t for t in tokens if isinstance(t, (int, float)) and not isinstance(t, bool)]
     return []
 
 
@@ -224,7 +225,7 @@ def scalar(name: str, value: Any, kind: pa.DataType) -> pa.Scalar:
         if is_text(kind):
             return pa.scalar(str(value), kind)
         if logical_type(kind) == "datetime":
-            moment = datetime.datetime.fromisoformat(str(value))
+            moment = parse_datetime(str(value))
             return pa.scalar(moment, kind)
         if isinstance(value, str):
             raise ValueError("it is text")
@@ -243,4 +244,4 @@ def scalar(name: str, value: Any, kind: pa.DataType) -> pa.Scalar:
 def _json(value: Any) -> Any:
     if isinstance(value, datetime.date):
         return value.isoformat()
-    return float(value) if not isinstance(value, str | bool | int | float) else value
+    return float(value) if not isinstance(value, (str, bool, int, float)) else value

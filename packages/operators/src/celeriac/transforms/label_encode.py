@@ -10,6 +10,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.columns import logical_type, numbers, refuse, require
+from ..compat import zip
 from ..errors import InvalidInput
 from .base import Need
 from .by_column import Column, ColumnTransform, Spec
@@ -101,7 +102,7 @@ def indexes_in(column: pa.ChunkedArray, values: list[Any]) -> pa.ChunkedArray:
 
 def _template(values: list[Any]) -> pa.Array:
     """Mixed templates compare as text: [1, "a"] is ["1", "a"]."""
-    kinds = {bool if isinstance(v, bool) else float if isinstance(v, int | float) else str for v in values}
+    kinds = {bool if isinstance(v, bool) else float if isinstance(v, (int, float)) else str for v in values}
     return pa.array(values if len(kinds) <= 1 else [_text(v) for v in values], None if values else pa.string())
 
 

@@ -9,6 +9,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, require
+from ..compat import zip
 from ..errors import InvalidInput
 from .by_column import Column, ColumnTransform, Spec
 
@@ -76,7 +77,7 @@ class Standardize(ColumnTransform):
         """Shifting and scaling keeps every count."""
         top = before.get("top", [])
         given = [before.get(key) for key in ("min", "max", "mean", "std")] + [value for value, _ in top]
-        if not all(isinstance(value, int | float) for value in given):  # Long numbers are text there.
+        if not all(isinstance(value, (int, float)) for value in given):  # Long numbers are text there.
             return None
 
         def move(value: float) -> float:

@@ -14,6 +14,7 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts import commit, local_copies, tables, uris
+from ..compat import scratch_directory
 from ..context import Context, Reporter
 from ..operator_task import execute
 
@@ -63,5 +64,5 @@ def scratch_of(ctx: Context) -> Iterator[Scratch]:
     if uris.is_local(ctx.outputs.prefix):
         parent = uris.to_path(ctx.outputs.place("scratch")).parent
         parent.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="celeriac-trials-", dir=parent, ignore_cleanup_errors=True) as folder:
+    with scratch_directory("celeriac-trials-", parent) as folder:
         yield Scratch(ctx, Path(folder))

@@ -52,7 +52,7 @@ def _fields_of(answer: Any) -> dict[Any, Any]:
 
 def _column(name: str, values: list[Any], kind: str) -> pa.Array:
     if kind not in _ARROW_TYPES:
-        texts = [v if isinstance(v, str | None) else json.dumps(v, ensure_ascii=False) for v in values]
+        texts = [v if isinstance(v, (str, type(None))) else json.dumps(v, ensure_ascii=False) for v in values]
         return pa.array(texts, pa.string())
     for value in values:
         found = _KINDS.get(type(value))

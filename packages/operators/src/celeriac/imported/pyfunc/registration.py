@@ -11,6 +11,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ...artifacts.models import Scores
+from ...compat import zip
 from ...context import Context
 from ...errors import InvalidInput
 from ..inputs import given_column
@@ -41,7 +42,7 @@ def install_and_load(ctx: Context, predictor: Predictor, pyfunc: Pyfunc) -> tupl
 
 def _as_sample(example: dict[str, Any] | None, predictor: Predictor, given: list[str] | None) -> pd.DataFrame | None:
     """The example under the names of the inputs, or None if it does not fit them."""
-    if example is None or any(isinstance(cell, list | dict) for cells in example.values() for cell in cells):
+    if example is None or any(isinstance(cell, (list, dict)) for cells in example.values() for cell in cells):
         return None
     frame, names = pd.DataFrame(example), [column.name for column in predictor.columns]
     if not predictor.is_named:

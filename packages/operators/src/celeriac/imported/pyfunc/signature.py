@@ -9,6 +9,7 @@ from typing import Any, Literal
 import numpy as np
 import pandas as pd
 
+from ...compat import zip
 from ...errors import InvalidInput
 from ..predictor import Column, numbered
 

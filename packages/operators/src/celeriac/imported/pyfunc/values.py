@@ -10,6 +10,8 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
+from ...compat import parse_datetime, zip
+
 
 def build_input(request: dict[str, Any]) -> Any:
     """The columns in the form that the signature asks for; see `signature.Layout`."""
@@ -35,7 +37,7 @@ def build_input(request: dict[str, Any]) -> Any:
 
 
 def _objects(column: dict[str, Any]) -> list[Any]:
-    convert = datetime.datetime.fromisoformat if column["dtype"] == "datetime64[ns]" else lambda value: value
+    convert = parse_datetime if column["dtype"] == "datetime64[ns]" else lambda value: value
     return [None if value is None else convert(value) for value in column["values"]]
 
 
@@ -44,7 +46,7 @@ def _series(column: dict[str, Any]) -> pd.Series[Any]:
     is_complete = None not in column["values"]
     if dtype == "object" or (dtype == "bool" and not is_complete):
         # Text gets the dtype that this pandas gives it, even if every value is missing.
-        is_text = dtype == "object" and all(isinstance(value, str | None) for value in column["values"])
+        is_text = dtype == "object" and all(isinstance(value, (str, type(None))) for value in column["values"])
         return pd.Series(values, dtype=pd.Series([""]).dtype if is_text else None if is_complete else object)
     if np.dtype(dtype).kind not in "iu":
         return pd.Series(values, dtype=dtype)
@@ -73,7 +75,7 @@ def split_rows(output: Any, count: int) -> list[Any]:
 def plain(value: Any) -> Any:
     if value is None or value is pd.NA or value is pd.NaT:
         return None
-    if isinstance(value, float | decimal.Decimal):
+    if isinstance(value, (float, decimal.Decimal)):
         return float(value) if math.isfinite(value) else None
     if isinstance(value, bool):
         return value
@@ -88,11 +90,11 @@ def plain(value: Any) -> Any:
         if not value.columns.is_unique:
             raise ValueError("predict returned a DataFrame with two columns of the same name")
         return plain(value.to_dict(orient="records"))
-    if isinstance(value, list | tuple) or (isinstance(value, np.ndarray) and value.dtype.kind == "M" and value.ndim):
+    if isinstance(value, (list, tuple)) or (isinstance(value, np.ndarray) and value.dtype.kind == "M" and value.ndim):
         return [plain(item) for item in value]
     if isinstance(value, np.datetime64):
         return plain(pd.Timestamp(value))
-    if isinstance(value, datetime.date | datetime.time):
+    if isinstance(value, (datetime.date, datetime.time)):
         return value.isoformat()
     for method in ("tolist", "model_dump"):  # Arrays, Series and tensors; pydantic models.
         if hasattr(value, method):
