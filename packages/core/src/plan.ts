@@ -88,8 +88,10 @@ export interface PlanOperator extends PoolChoice {
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string
-  /** Present when the operator asks its worker for resources or labels. */
+  /** What the operator asks of its worker; with the executor `dc`, the size of its job. See `workerDemandOf`. */
   readonly resources?: Resources
+  /** Present when an operator of the executor `dc` has Spark properties. They are sorted by name. */
+  readonly conf?: Readonly<Record<string, string>>
   /** Present when it uses connections: the params that name them. */
   readonly connectionParams?: readonly string[]
   readonly params: JsonObject

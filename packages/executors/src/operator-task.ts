@@ -20,6 +20,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.trace && { trace_context: attempt.trace }),
   ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
+  ...(attempt.conf && { conf: attempt.conf }),
   ...(attempt.preview && { preview: attempt.preview }),
   ...(attempt.materialize === undefined ? {} : { materialize: attempt.materialize }),
 })

@@ -44,3 +44,12 @@ test('the page of a job is an HTTP address', () => {
     expect.objectContaining({ code: 'BROKER_MESSAGE_MALFORMED' }),
   )
 })
+
+test('the size and conf of a job are read and written as in the golden message', () => {
+  const message = decodeTaskMessage(deliveryOf(golden('job-size')['operator task']!))
+  const attempt = operatorAttemptOf(message)
+  expect(attempt.jobResources).toEqual({ milliCpu: 8_000, memoryMib: 4_096, gpu: 1, labels: {} })
+  expect(attempt.conf).toEqual({ 'spark.sql.shuffle.partitions': '64' })
+  expect(attempt).not.toHaveProperty('resources')
+  expect(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }).kwargs).toEqual(message.kwargs)
+})

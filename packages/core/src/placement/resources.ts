@@ -11,6 +11,12 @@ export interface Resources extends Amounts {
 
 export const noResources: Resources = { milliCpu: 0, memoryMib: 0, gpu: 0, labels: {} }
 
+/** What an operator needs of its worker. The resources of a `dc` operator size its job instead. */
+export const workerDemandOf = (operator: {
+  readonly executor: string
+  readonly resources?: Resources | undefined
+}): Resources | undefined => (operator.executor === 'dc' ? undefined : operator.resources)
+
 export const fitsInto = (demand: Amounts, room: Amounts): boolean =>
   resourceKinds.every((kind) => demand[kind] <= room[kind])
 

@@ -31,6 +31,10 @@ export interface OperatorAttempt {
   readonly platform?: string
   /** What the operator asks of its worker. */
   readonly resources?: Resources
+  /** The size of its job on a compute platform. The worker reserves none of it. */
+  readonly jobResources?: Resources
+  /** The operator's Spark properties. The executor `dc` checks them against what the platform allows. */
+  readonly conf?: Readonly<Record<string, string>>
   /** The connections that the operator names. */
   readonly connectionNames?: readonly string[]
   /** Their addresses and secrets, by name. A worker adds them; they are in no message. */

@@ -36,6 +36,7 @@ export function compilePlan(
       executor: operator.executor,
       ...(operator.platform === null ? {} : { platform: operator.platform }),
       ...(operator.resources && { resources: operator.resources }),
+      ...(operator.conf && { conf: operator.conf }),
       ...findConnectionParams(operator),
       params: operator.params,
       ...(operator.templates !== null && { templates: operator.templates }),

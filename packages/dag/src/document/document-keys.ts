@@ -55,6 +55,7 @@ export const operatorKeys: KnownKeys = {
     'executor',
     'platform',
     'resources',
+    'conf',
     'retries',
     'retry_delay',
     'cache',

@@ -5,6 +5,7 @@ import {
   poolNameOf,
   sumOf,
   type Requirements,
+  workerDemandOf,
 } from '@celeriac/core'
 import { resourceClassKey } from '../dispatch/placement/offers.ts'
 import type { EngineState } from '../engine-state.ts'
@@ -44,7 +45,8 @@ export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'p
       const operator = executedOperator(written)
       // Plain tasks take no operator slot.
       if (operator.task !== undefined) continue
-      const { executor, resources } = operator
+      const { executor } = operator
+      const resources = workerDemandOf(operator)
       const { id, partition } = run.head
       const connections = connectionsOf(operator, run.head)
       const classKey = `${partition}/${resourceClassKey({ operator, connections })}`

@@ -8,6 +8,7 @@ import {
   resourceKinds,
   shortfallOf,
   timesItFits,
+  workerDemandOf,
   type Amounts,
   type ResourceKind,
   type Resources,
@@ -45,9 +46,8 @@ export function explainPlacement(subject: Subject): Told | null {
   const offers = facts.offers.serving(operator.executor).filter((offer) => hasConnections(offer, connections))
   if (connections.length > 0 && offers.length === 0) return explainNoConnection(connections, subject)
   const holder = offers.find(({ attempts }) => attempts.has(task.attemptId ?? ''))
-  const demand = facts.offers.isDeclared(operator.executor, operator.resources)
-    ? operator.resources
-    : undefined
+  const asked = workerDemandOf(operator)
+  const demand = facts.offers.isDeclared(operator.executor, asked) ? asked : undefined
   if (
     demand === undefined &&
     connections.length > 0 &&
@@ -66,8 +66,8 @@ export function explainPlacement(subject: Subject): Told | null {
 
 /** An operator that is not ready yet tells ahead that it fits nowhere, since its upstream may run for hours. */
 export function withMisfit(told: Told, subject: Subject): Told {
-  const { resources, connectionParams } = subject.operator
-  if (resources === undefined && connectionParams === undefined) return told
+  if (workerDemandOf(subject.operator) === undefined && subject.operator.connectionParams === undefined)
+    return told
   const misfit = explainPlacement(subject)?.reasons.find(
     ({ code }) => code === 'fits_nowhere' || code === 'no_connection',
   )

@@ -10,6 +10,7 @@ export interface JobCode {
 export interface JobResources {
   readonly cores?: number
   readonly memoryMib?: number
+  readonly gpus?: number
 }
 
 export interface JobRequest {
@@ -19,6 +20,8 @@ export interface JobRequest {
   readonly code: JobCode
   readonly env: Readonly<Record<string, string>>
   readonly resources: JobResources
+  /** The operator's Spark properties, which the platform allows. They take precedence over the platform's own. */
+  readonly conf?: Readonly<Record<string, string>>
   /** A job with a Spark session needs executors beside its own process. */
   readonly usesSpark: boolean
 }
@@ -53,7 +56,7 @@ export type Room = { readonly fits: 'now' } | { readonly fits: 'later' | 'never'
 export interface ComputeDriver {
   /** Reaches the platform and resolves with its name and version. */
   describe(): Promise<string>
-  room(job: Pick<JobRequest, 'resources' | 'usesSpark'>): Promise<Room>
+  room(job: Pick<JobRequest, 'resources' | 'conf' | 'usesSpark'>): Promise<Room>
   /**
    * Resolves with the platform's id of the job. A second call for one attempt finds the first job where the platform
    * allows that; where it does not, the starter's claim in the artifact store keeps the second job from working.

@@ -1,6 +1,8 @@
+import type { Resources } from '@celeriac/core'
 import { usesSpark } from './choose-platform.ts'
-import type { JobRequest } from './driver.ts'
+import type { JobRequest, JobResources } from './driver.ts'
 import type { JobContext } from './job-context.ts'
+import { checkConf } from './operator-conf.ts'
 
 /** Packs an attempt and says what its job asks of the platform. */
 export async function buildRequest({
@@ -11,6 +13,7 @@ export async function buildRequest({
   pack,
 }: JobContext): Promise<JobRequest> {
   const { folder } = record
+  const conf = checkConf(platform, attempt.conf, (text) => job.note(text))
   return {
     attemptId: record.attemptId,
     title: `${attempt.operatorId} of run ${attempt.runId}`,
@@ -26,7 +29,14 @@ export async function buildRequest({
       time_limit_s: attempt.timeLimitS,
     }),
     env: platform.env ?? {},
-    resources: {},
+    resources: attempt.jobResources ? toJobResources(attempt.jobResources) : {},
+    conf,
     usesSpark: usesSpark(attempt.algoName),
   }
 }
+
+const toJobResources = ({ milliCpu, memoryMib, gpu }: Resources): JobResources => ({
+  ...(milliCpu > 0 && { cores: milliCpu / 1_000 }),
+  ...(memoryMib > 0 && { memoryMib }),
+  ...(gpu > 0 && { gpus: gpu }),
+})

@@ -5,6 +5,15 @@ const text = z.string().trim().min(1)
 const httpUrl = z.url({ protocol: /^https?$/, error: 'must be a URL that starts with http:// or https://' })
 const token = text.regex(/^[!-~]+$/, { error: 'must be printable ASCII without spaces' }).optional()
 
+/** The Spark properties that operators may set besides the tuning properties. */
+const allowConf = z
+  .array(
+    text.regex(/^spark(\.[\w-]+)*\.([\w-]+|\*)$/, {
+      error: 'must be the name of a Spark property, or a prefix such as spark.sql.cbo.*',
+    }),
+  )
+  .optional()
+
 const jobFields = {
   url: httpUrl,
   token,
@@ -18,6 +27,7 @@ const jobFields = {
 const sparkFields = {
   ...jobFields,
   conf: z.record(text, z.union([z.string(), z.number(), z.boolean()]).transform(String)).optional(),
+  allow_conf: allowConf,
   code_url: httpUrl.optional(),
   code_listen: text.optional(),
 }
@@ -37,6 +47,7 @@ const platformSchema = z.discriminatedUnion(
       kind: z.literal('spark-connect'),
       url: text.regex(/^sc:\/\/[^/]/, { error: 'must be a URL that starts with sc://' }),
       token,
+      allow_conf: allowConf,
     }),
   ],
   { error: 'must be ray, spark, livy or spark-connect' },

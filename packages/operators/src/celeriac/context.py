@@ -69,6 +69,7 @@ class Context:
         self.artifact_root: str | None = task.get("artifact_root")
         self.outputs = Outputs(task.get("output_prefix") or "")
         self.spark_connect: dict[str, str] | None = task.get("spark")
+        self.spark_conf: dict[str, str] = task.get("conf") or {}
         self.connections: dict[str, dict[str, Any]] | None = task.get("connections")
         self.run_context: dict[str, Any] = task.get("context") or {}
         self.reserved_memory_mib: int | None = (task.get("resources") or {}).get("memory_mib")

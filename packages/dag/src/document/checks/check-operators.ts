@@ -19,6 +19,7 @@ import {
 } from './operator-site.ts'
 import { readAlgorithm, readCall } from './read-algorithm.ts'
 import { readChildRun } from './read-child-run.ts'
+import { readConf } from './read-conf.ts'
 import { readForEach } from './read-for-each.ts'
 import { readPlainTask } from './read-plain-task.ts'
 import { readResources } from './read-resources.ts'
@@ -120,6 +121,7 @@ function checkOperator(
     timeoutMs: settings.timeoutMs,
     forEach: readForEach(kind, work.templates ?? [], site),
     resources: readResources(details, path, executor, problems),
+    conf: readConf(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }
 }
@@ -161,6 +163,7 @@ const unreadOperator = {
   executor: '',
   platform: null,
   resources: null,
+  conf: null,
   params: {},
   templates: null,
   triggerRule: 'all_success',

@@ -40,6 +40,7 @@ export interface CheckedOperator {
   readonly executor: string
   readonly platform: string | null
   readonly resources: Resources | null
+  readonly conf: Readonly<Record<string, string>> | null
   readonly params: JsonObject
   /** Null when nothing in its params or arguments refers to values of the run. */
   readonly templates: readonly Template[] | null

@@ -13,14 +13,14 @@ import { show } from '../../values/show-value.ts'
 import { checkKeys, type KnownKeys } from '../document-keys.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
-import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'
+import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 
 const resourceKeys: KnownKeys = { used: ['cpu', 'memory', 'gpu', 'labels'] }
 const labelsForm = `a mapping such as { disk: ssd } or a list such as [ssd], of at most ${mostLabels} names and values with ${labelForm}`
 
 /**
- * Reads what an operator asks of its worker, or returns null if it asks nothing. Every fault is a warning, because
- * documents are in use that have anything under this key.
+ * Reads what an operator asks of its worker or compute platform, or returns null if it asks nothing. Every fault is a
+ * warning, because documents are in use that have anything under this key.
  */
 export function readResources(
   details: YamlMapping,
@@ -37,7 +37,6 @@ export function readResources(
   }
   if (executor === plainTaskExecutor)
     return ignore(path, 'a task goes to the workers of its queue; set queue')
-  if (executor === 'dc') return ignore(path, "a dc job's size is set in its platform's configuration")
   if (node.kind !== 'mapping')
     return ignore(path, `it must be a mapping such as { cpu: 2, memory: 8GiB }, got ${show(node.value)}`)
   checkKeys(node, path, resourceKeys, problems)
@@ -46,11 +45,13 @@ export function readResources(
     if (value === null) return null
     return parse(value) ?? ignore([...path, key], `it must be ${form}; got ${show(value)}`)
   }
+  if (executor === 'dc' && present(node, 'labels'))
+    ignore([...path, 'labels'], 'a dc job runs on its platform, not on a worker; set platform')
   const resources = {
     milliCpu: read('cpu', cpuForm, milliCpuOf) ?? 0,
     memoryMib: read('memory', memoryForm, memoryMibOf) ?? 0,
     gpu: read('gpu', `a whole number up to ${mostGpus}`, gpusOf) ?? 0,
-    labels: read('labels', labelsForm, labelsOf) ?? {},
+    labels: (executor === 'dc' ? null : read('labels', labelsForm, labelsOf)) ?? {},
   }
   return fitsInto(resources, noResources) && Object.keys(resources.labels).length === 0 ? null : resources
 }

@@ -38,3 +38,34 @@ test('a plain task cannot ask for resources, and is told so', () => {
   expect(findings(source)).toEqual([expect.stringMatching(/^ignored_key .*resources$/)])
   expect(read(source)).toBeUndefined()
 })
+
+const onSpark = 'algo_name: algo_local_read_file, params: {data_id: 40}, executor: dc'
+
+test('a dc operator has a size, but no labels', () => {
+  const source = asking('{cpu: 8, memory: 4g, gpu: 1, labels: [ssd]}', onSpark)
+  expect(findings(source)).toEqual([expect.stringMatching(/^ignored_key .*labels$/)])
+  expect(read(source)).toEqual({ milliCpu: 8_000, memoryMib: 4_096, gpu: 1, labels: {} })
+})
+
+const readConf = (source: string) => parsed(source).plan.operators[0]?.conf
+
+test('conf is read as texts, sorted by name', () => {
+  const source = asking('null', `${onSpark}, conf: {spark.z: 64, spark.a.b: false, spark.m: 4g}`)
+  expect(findings(source)).toEqual([])
+  expect(JSON.stringify(readConf(source))).toBe('{"spark.a.b":"false","spark.m":"4g","spark.z":"64"}')
+})
+
+test.each([
+  `${onSpark}, conf: prod.ini`,
+  `${onSpark}, conf: [a]`,
+  `${onSpark}, conf: {owner: me}`,
+  `${onSpark}, conf: {spark: {sql: 1}}`,
+  `${onSpark}, conf: {spark.a: null}`,
+  `${onSpark}, conf: {spark.a: "1\\nspark.jars=x"}`,
+  `${onSpark}, conf: {spark.a: "\${{ parameters.size }}"}`,
+  'algo_name: algo_local_read_file, params: {data_id: 40}, conf: {spark.a: 1}',
+  'task: reports.send, conf: {spark.a: 1}',
+])('the document stays valid and its conf is ignored with a warning: %s', (what) => {
+  expect(findings(asking('null', what))).toEqual([expect.stringMatching(/^ignored_key .*conf/)])
+  expect(readConf(asking('null', what))).toBeUndefined()
+})

@@ -1,6 +1,6 @@
 import { refusalOf, workerQueue } from '@celeriac/broker'
 import { encodeAssignment } from '@celeriac/contracts'
-import { noResources, roomAfter } from '@celeriac/core'
+import { noResources, roomAfter, workerDemandOf } from '@celeriac/core'
 import type { Assignment, Candidate, Instant, OutgoingMessage } from '@celeriac/core'
 import { newId, RecentMap } from '@celeriac/runtime'
 import { leaseTtlMs } from '../../leases/leases.ts'
@@ -79,7 +79,7 @@ export class Assignments {
       if (candidate === undefined) continue
       candidate.hasLine ||= isInLine && message !== null && entry.resourceClass === resourceClass
       if (candidate.attempts.has(entry.attemptId)) continue
-      candidate.room = roomAfter(candidate.room, entry.operator.resources ?? noResources)
+      candidate.room = roomAfter(candidate.room, workerDemandOf(entry.operator) ?? noResources)
       if (entry.executor === executor) candidate.freeSlots -= 1
     }
     return [...byWorker.values()]

@@ -1,5 +1,12 @@
 import { resourcesOfJson, type WorkerEvent, type WorkerOffer } from '@celeriac/contracts'
-import { noResources, timesItFits, type Amounts, type Clock, type Instant } from '@celeriac/core'
+import {
+  noResources,
+  timesItFits,
+  workerDemandOf,
+  type Amounts,
+  type Clock,
+  type Instant,
+} from '@celeriac/core'
 import type { PlanOperator, ResourceClass, ResourceDeclaration, Resources, Site } from '@celeriac/core'
 import type { WorkerGroup } from '@celeriac/core'
 
@@ -16,8 +23,8 @@ export interface Needs {
 }
 
 /** Operators that ask the same executor for the same resources and connections form a resource class. */
-export const resourceClassKey = ({ operator: { executor, resources }, connections }: Needs): string =>
-  JSON.stringify([executor, resources, ...connections])
+export const resourceClassKey = ({ operator, connections }: Needs): string =>
+  JSON.stringify([operator.executor, workerDemandOf(operator), ...connections])
 
 export const hasConnections = (offer: Offer, names: readonly string[]): boolean =>
   names.every((name) => offer.connections.includes(name))
@@ -112,7 +119,8 @@ export class Offers {
 
   /** Counts how many operators like this one the fleet runs at once. Returns null if only slots limit that. */
   resourceClassOf(needs: Needs): ResourceClass | null {
-    const { resources, executor } = needs.operator
+    const { executor } = needs.operator
+    const resources = workerDemandOf(needs.operator)
     const demand = resources !== undefined && this.isDeclared(executor, resources) ? resources : null
     if (demand === null && needs.connections.length === 0) return null
     let slots = 0

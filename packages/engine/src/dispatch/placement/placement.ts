@@ -1,4 +1,4 @@
-import { chooseWorker, homeOf, localityWaitMs, type Instant } from '@celeriac/core'
+import { chooseWorker, homeOf, localityWaitMs, workerDemandOf, type Instant } from '@celeriac/core'
 import type { Pools } from '../pools/pools.ts'
 import { taskOf, type DispatchDeps, type PassOn, type ReadyAttempt } from '../ready-attempt.ts'
 import { Assignments } from './assignments.ts'
@@ -84,7 +84,8 @@ export class Placement {
     return true
   }
 
-  #needsResources({ executor, operator: { resources } }: ReadyAttempt): boolean {
+  #needsResources({ executor, operator }: ReadyAttempt): boolean {
+    const resources = workerDemandOf(operator)
     return resources !== undefined && (this.#offers.isDeclared(executor, resources) || this.#isNew)
   }
 
@@ -165,6 +166,6 @@ export class Placement {
   }
 }
 
-const asksForResources = ({ operator }: ReadyAttempt): boolean => operator.resources !== undefined
+const asksForResources = ({ operator }: ReadyAttempt): boolean => workerDemandOf(operator) !== undefined
 const isDemanding = (attempt: ReadyAttempt): boolean =>
   asksForResources(attempt) || attempt.connections.length > 0

@@ -159,7 +159,7 @@ class LivyDriver implements ComputeDriver {
       'spark.log.level': 'WARN',
       // YARN and Kubernetes count executors, of one core unless told otherwise, and ignore spark.cores.max.
       ...(executors && { 'spark.executor.instances': `${executors.cores / (executors.coresEach ?? 1)}` }),
-      ...jobProperties(size, this.#options),
+      ...jobProperties(size, this.#options, job.conf),
     }
     return { queue, proxyUser, conf }
   }

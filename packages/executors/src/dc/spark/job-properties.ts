@@ -33,14 +33,27 @@ export interface ExecutorShare extends Share {
 export interface JobSize {
   readonly driver: Share
   readonly executors: ExecutorShare | null
+  /** Of each executor, or of the driver if there are none. */
+  readonly gpus?: number
 }
 
-/** The resources of a job go where its work is done: to the executors if it has a session, else to its own process. */
-export function jobSize(job: Pick<JobRequest, 'resources' | 'usesSpark'>, options: SparkJobOptions): JobSize {
-  const { conf = {} } = options
-  const asked = job.resources.cores ?? options.cores
+/**
+ * The resources of a job go where its work is done: to the executors if it has a session, else to its own process. The
+ * first that is given applies: the operator's resources, its conf, the platform's size, the platform's conf.
+ */
+export function jobSize(
+  job: Pick<JobRequest, 'resources' | 'conf' | 'usesSpark'>,
+  options: SparkJobOptions,
+): JobSize {
+  const own = job.conf ?? {}
+  const conf = { ...options.conf, ...own }
+  const [coresKey, memoryKey] = job.usesSpark
+    ? ['spark.cores.max', 'spark.executor.memory']
+    : ['spark.driver.cores', 'spark.driver.memory']
+  const asked = job.resources.cores ?? (coresKey in own ? undefined : options.cores)
   const cores = asked === undefined ? undefined : Math.ceil(asked)
-  const memoryMib = job.resources.memoryMib ?? options.memoryMib
+  const memoryMib = job.resources.memoryMib ?? (memoryKey in own ? undefined : options.memoryMib)
+  const gpus = job.resources.gpus === undefined ? {} : { gpus: job.resources.gpus }
   const driver = {
     cores: count(conf, 'spark.driver.cores') ?? 1,
     memoryMib: mebibytes(conf, 'spark.driver.memory'),
@@ -49,6 +62,7 @@ export function jobSize(job: Pick<JobRequest, 'resources' | 'usesSpark'>, option
     return {
       driver: { cores: cores ?? driver.cores, memoryMib: memoryMib ?? driver.memoryMib },
       executors: null,
+      ...gpus,
     }
   }
   const each = count(conf, 'spark.executor.cores')
@@ -61,16 +75,20 @@ export function jobSize(job: Pick<JobRequest, 'resources' | 'usesSpark'>, option
       coresEach,
       memoryMib: memoryMib ?? mebibytes(conf, 'spark.executor.memory'),
     },
+    ...gpus,
   }
 }
 
 export function jobProperties(
-  { driver, executors }: JobSize,
+  { driver, executors, gpus }: JobSize,
   options: SparkJobOptions,
+  operatorConf: JobRequest['conf'] = {},
 ): Record<string, string> {
   return {
     'spark.ui.showConsoleProgress': 'false',
     ...options.conf,
+    ...operatorConf,
+    ...(gpus && { [`spark.${executors ? 'executor' : 'driver'}.resource.gpu.amount`]: `${gpus}` }),
     ...(options.python !== undefined && { 'spark.pyspark.python': options.python }),
     'spark.driver.cores': `${driver.cores}`,
     'spark.driver.memory': `${driver.memoryMib}m`,

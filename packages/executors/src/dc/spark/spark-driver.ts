@@ -53,7 +53,7 @@ class SparkDriver implements ComputeDriver {
     return `Spark ${version} standalone, ${counted(workers.length, 'worker')}, ${counted(cores, 'core')}`
   }
 
-  async room(job: Pick<JobRequest, 'resources' | 'usesSpark'>): Promise<Room> {
+  async room(job: Pick<JobRequest, 'resources' | 'conf' | 'usesSpark'>): Promise<Room> {
     const size = jobSize(job, this.#options)
     return clusterRoom(await this.#labelledState(), this.#labels, size)
   }
@@ -65,7 +65,7 @@ class SparkDriver implements ComputeDriver {
     const size = jobSize(job, this.#options)
     const label = { attemptId: job.attemptId, executors: size.executors }
     const properties = {
-      ...jobProperties(size, this.#options),
+      ...jobProperties(size, this.#options, job.conf),
       'spark.app.name': applicationName(job.title, job.attemptId),
     }
     const offer = await this.#code.offer(jobProgram(job))

@@ -36,6 +36,7 @@ class Settings(TypedDict, total=False):
     pool: str
     priority: int
     resources: Mapping[str, Any]
+    conf: Mapping[str, str | float | bool]
     executor: str
     platform: str
     trigger_rule: Literal["all_success", "all_done", "one_success", "none_failed", "one_failed", "always", "finally"]
