@@ -24,6 +24,9 @@ const permissionVariables = [
   'CELERIAC_SPARK_ALLOW',
   'CELERIAC_CODE_ROOTS',
   'CELERIAC_JDBC_FILE',
+  'CELERIAC_WRITE_ROOTS',
+  'CELERIAC_READ_TABLES',
+  'CELERIAC_WRITE_TABLES',
 ]
 
 export type PackJob = (order: JobOrder) => Promise<JobCode>

@@ -43,7 +43,7 @@ def run(ctx: Context) -> None:
         returned = module.run(spark, inputs, dict(ctx.params["params"]), **offered)
     for value_name, value in step.values.items():
         ctx.value(value_name, value)
-    frames = list(returned) if isinstance(returned, list | tuple) else [] if returned is None else [returned]
+    frames = list(returned) if isinstance(returned, (list, tuple)) else [] if returned is None else [returned]
     if len(frames) > len(ROW_METRICS) or not all(isinstance(frame, sql.DataFrame) for frame in frames):
         got = ", ".join(f"{type(each).__module__}.{type(each).__name__}" for each in frames[:3])
         raise ctx.invalid(param, f"run must return one or two Spark DataFrames, or None; got {got}")

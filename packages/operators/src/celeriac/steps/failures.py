@@ -6,6 +6,7 @@ import contextlib
 import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Optional
 
 from ..errors import InvalidParams, OperatorError
 
@@ -13,7 +14,7 @@ _OURS = (str(Path(__file__).parents[1]), "<frozen importlib")
 _IMPORT_MODULE = str(Path("importlib", "__init__.py"))
 LONGEST_LINE = 200
 
-NameFile = Callable[[str], str | None]
+NameFile = Callable[[str], Optional[str]]
 
 
 @contextlib.contextmanager
@@ -32,7 +33,7 @@ def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorE
     lines = [(name, frame.lineno, frame.line) for frame in summary.stack if (name := name_file(frame.filename))]
     cause = f"{type(error).__name__}: {error}".removesuffix(": ")
     # Another attempt cannot fix these.
-    is_final = isinstance(error, SyntaxError | ImportError | SystemExit)
+    is_final = isinstance(error, (SyntaxError, ImportError, SystemExit))
     if isinstance(error, SyntaxError) and (name := name_file(error.filename or "")):
         lines.append((name, error.lineno, error.text))
         cause, summary.filename = f"{type(error).__name__}: {error.msg}", name

@@ -13,6 +13,7 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 
+from ..compat import zip
 from ..errors import InvalidParams
 
 _CONVERSION_ERRORS = (pa.ArrowInvalid, pa.ArrowTypeError, pa.ArrowNotImplementedError, OverflowError, TypeError)
@@ -60,15 +61,15 @@ def to_table(value: object, port: str, known: Mapping[str, pa.DataType]) -> pa.T
 
 def to_report(value: object, port: str) -> dict[str, float | str | None]:
     """Numbers and booleans become metrics. Nested names are joined with an underscore."""
-    if not isinstance(value, Mapping | pd.Series):
+    if not isinstance(value, (Mapping, pd.Series)):
         raise InvalidParams(f'the step returned {describe_value(value)} for the report "{port}"; return a dict')
     report: dict[str, float | str | None] = {}
     for name, item in value.items():
-        if isinstance(item, Mapping | pd.Series):
+        if isinstance(item, (Mapping, pd.Series)):
             report |= {f"{name}_{inner}": each for inner, each in to_report(item, port).items()}
-        elif isinstance(item, numbers.Integral | np.bool_):
+        elif isinstance(item, (numbers.Integral, np.bool_)):
             report[str(name)] = int(item)
-        elif isinstance(item, numbers.Real | decimal.Decimal):
+        elif isinstance(item, (numbers.Real, decimal.Decimal)):
             report[str(name)] = float(item) if math.isfinite(item) else None
         else:
             report[str(name)] = None if item is None or item is pd.NA else str(item)
@@ -106,8 +107,8 @@ def _to_array(name: str, column: pd.Series, known: pa.DataType | None) -> Any:
         column = column.sparse.to_dense()
     is_object = column.dtype == object
     first = next(iter(column.dropna().head(1)), None) if is_object else None
-    if isinstance(column.dtype, pd.IntervalDtype | pd.PeriodDtype) or isinstance(
-        first, pd.Interval | pd.Period | uuid.UUID
+    if isinstance(column.dtype, (pd.IntervalDtype, pd.PeriodDtype)) or isinstance(
+        first, (pd.Interval, pd.Period, uuid.UUID)
     ):
         column = column.astype(object).map(str, na_action="ignore")
     try:

@@ -14,6 +14,7 @@ from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
+from ..compat import chdir
 from .source import Source, unpack
 
 # Pickled state names its classes by module, so this name is part of the stored format.
@@ -30,7 +31,7 @@ class UserModules:
         self._source = source
         self._modules: dict[str, ModuleType] = {}
         self._directory = tempfile.TemporaryDirectory(
-            prefix="celeriac-step-", dir=os.environ.get("CELERIAC_SCRATCH_DIR"), ignore_cleanup_errors=True
+            prefix="celeriac-step-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")
         )
         self.folder = Path(self._directory.name).resolve()
         unpack(source["files"], self.folder)
@@ -44,13 +45,14 @@ class UserModules:
 
     def close(self) -> None:
         self._modules.clear()
-        self._directory.cleanup()
+        with contextlib.suppress(OSError):
+            self._directory.cleanup()
 
     @contextlib.contextmanager
     def active(self) -> Iterator[None]:
         """Imports and relative paths work as if Python had been started in the bundle's folder."""
         folder = str(self.folder)
-        with _lock, contextlib.chdir(folder):
+        with _lock, chdir(folder):
             hidden = {name: sys.modules.pop(name) for name in _loaded_below(self._shadowing)}
             path = sys.path[:]
             sys.modules.update(self._modules)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Union
 
 from ..environments import Environment, Remote
 from .source import Source
@@ -23,7 +23,7 @@ class LocalProgram:
         self._program.close()
 
 
-AnyProgram = LocalProgram | Remote
+AnyProgram = Union[LocalProgram, Remote]
 
 
 def open_program(environment: Environment | None, source: Source, state: bytes | None = None) -> AnyProgram:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import copy
-import datetime
 import inspect
 import pickle
 import re
@@ -14,6 +13,7 @@ from typing import Any
 import pandas as pd
 import pyarrow as pa
 
+from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, did_you_mean
 from .failures import with_user_errors
 from .frames import describe_value, to_frame, to_report, to_table
@@ -178,7 +178,7 @@ class Program:
         keywords = self._copy_params()
         for name, parameter in inspect.signature(self._callable).parameters.items():
             if isinstance(keywords.get(name), str) and (wanted := _MOMENT.fullmatch(_name_type(parameter.annotation))):
-                moment = datetime.datetime.fromisoformat(keywords[name])
+                moment = parse_datetime(keywords[name])
                 keywords[name] = moment if wanted["time"] else moment.date()
         return keywords
 

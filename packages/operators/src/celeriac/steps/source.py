@@ -6,12 +6,12 @@ import base64
 import hashlib
 import json
 from pathlib import Path
-from typing import Any, TypedDict
+from typing import Any, TypedDict, Union
 
 from ..errors import ArtifactNotFound, InvalidInput
 
 # By path: text, or {"base64": ...}.
-Files = dict[str, str | dict[str, str]]
+Files = dict[str, Union[str, dict[str, str]]]
 
 
 class Source(TypedDict):
