@@ -15,6 +15,8 @@ from .context import Context
 # Ends the name of the default data directory, and of the folders in which `write_file` keeps its receipts.
 PRIVATE_SUFFIX = ".celeriac"
 OWN_DIRECTORIES = ("CELERIAC_DATA_DIR", "CELERIAC_CONFINED_DATA_DIR", "CELERIAC_ALGORITHMS_DIR", "CELERIAC_CODE_ROOTS")
+# One entry of a list. The colons of a scheme, an IPv6 address and a port separate nothing.
+_ROOT = re.compile(r"[A-Za-z][\w+.-]*://(?:\[[^\]/]*\]|[^:/]|:(?![A-Za-z][\w+.-]*://)(?=[^:/]))*[^:]*|[^:]+")
 
 
 def readable(ctx: Context, uri: str) -> str:
@@ -64,6 +66,24 @@ def writable(ctx: Context, uri: str) -> str:
     return target
 
 
+def writable_on_cluster(ctx: Context, uri: str) -> str:
+    """As `writable`, and also for the file systems that only Spark reaches."""
+    if uris.is_local(uri) or uris.is_s3(uri):
+        return writable(ctx, uri)
+    target, roots = uri.rstrip("/"), _listed("CELERIAC_WRITE_ROOTS")
+    _below(ctx, "path", target, roots, "a directory listed in CELERIAC_WRITE_ROOTS")
+    # The draft is written beside the target, so that place must be allowed too.
+    if not any(_is_within(uris.parent(target), root) for root in roots):
+        raise ctx.invalid("path", f"{uri} is itself listed in CELERIAC_WRITE_ROOTS; name a file or folder inside it")
+    names = target.split("/")[3:]
+    if {"", "."} & set(names) or any(name.endswith(PRIVATE_SUFFIX) for name in names):
+        raise ctx.invalid("path", f"{uri} must not have //, . or a name that ends in {PRIVATE_SUFFIX}")
+    store = ctx.artifact_root
+    if store and (_is_within(target, store) or _is_within(store, target)):
+        raise ctx.invalid("path", f"{uri} holds Celeriac's own data; choose another directory")
+    return target
+
+
 def is_in_store(ctx: Context, uri: str) -> bool:
     """Whether a canonical URI belongs to an artifact store on S3."""
     root = ctx.artifact_root
@@ -104,13 +124,17 @@ def _below_prefix(ctx: Context, param: str, uri: str, variable: str) -> str:
     canonical, roots = uris.join(f"s3://{bucket}", *names), _listed(variable)
     if is_in_store(ctx, canonical):
         raise ctx.invalid(param, f"{uri} is in Celeriac's artifact store; use a data set, or another prefix")
-    # The rest of a key with a colon looks like a relative path, and its start would admit too much.
-    if relative := [root for root in roots if uris.is_local(root) and not root.startswith(("/", "file:///"))]:
-        raise ctx.invalid(param, f"{variable} must list absolute paths and URIs separated by colons, not {relative[0]}")
+    _require_absolute(ctx, param, roots, variable)
     if not any(uris.is_s3(root) and _is_within(uri, root) for root in roots):
         advice = f"an administrator allows it by listing a prefix such as s3://{bucket}/folder there, on the workers"
         raise ctx.invalid(param, f"{uri} is not below a prefix listed in {variable}; {advice}")
     return canonical
+
+
+def _require_absolute(ctx: Context, param: str, roots: Sequence[str], variable: str) -> None:
+    """The rest of an entry with a colon looks like a relative path, and its start would admit too much."""
+    if relative := [root for root in roots if uris.is_local(root) and not root.startswith(("/", "file:///"))]:
+        raise ctx.invalid(param, f"{variable} must list absolute paths and URIs separated by colons, not {relative[0]}")
 
 
 def _is_within(uri: str, root: str) -> bool:
@@ -119,8 +143,7 @@ def _is_within(uri: str, root: str) -> bool:
 
 
 def _listed(variable: str) -> list[str]:
-    """The colon of `s3://` separates nothing."""
-    return [root for root in re.split(re.escape(os.pathsep) + "(?!//)", os.environ.get(variable, "")) if root]
+    return _ROOT.findall(os.environ.get(variable, ""))
 
 
 def _resolve_local(places: Sequence[str]) -> list[Path]:
@@ -132,8 +155,9 @@ def _below(ctx: Context, param: str, uri: str, roots: Sequence[str], places: str
     advice = "; write s3:// instead of s3a://" if uri.startswith("s3a://") and any(map(uris.is_s3, roots)) else ""
     refusal = ctx.invalid(param, f"{uri} is not below {places}{advice}")
     if not uris.is_local(uri):
+        _require_absolute(ctx, param, roots, "the list of roots")
         prefixes = [root.rstrip("/") + "/" for root in roots if not uris.is_local(root)]
-        if ".." in uri.split("/") or not uri.startswith(tuple(prefixes)):
+        if ".." in unquote(uri).split("/") or not f"{uri}/".startswith(tuple(prefixes)):
             raise refusal
         return uri
     try:
