@@ -125,3 +125,16 @@ def test_an_address_keeps_its_options_and_gets_the_session() -> None:
 def test_an_error_of_spark_becomes_a_code_and_its_cause(text: str, code: str, ending: str) -> None:
     assert failure(text).code == code
     assert failure(text).message.endswith(ending)
+
+
+def test_on_spark_3_5_the_state_of_a_cause_and_a_raised_error_are_lasting() -> None:
+    assert failure("[DIVIDE_BY_ZERO] Division by zero.", ["", "22012"]).code == "TASK_INVALID_INPUT"
+    raised = "java.lang.RuntimeException: bad cell\n\tat org.apache.spark.sql.catalyst.expressions.GeneratedClass$A.b()"
+    assert (failure(raised).code, failure(raised).message) == ("TASK_INVALID_INPUT", "Spark: bad cell")
+    assert failure("java.lang.RuntimeException: disk\n\tat org.apache.hadoop.A.b()").code == "TASK_FAILED"
+
+
+@pytest.mark.parametrize(("name", "is_advised"), [("`AGE`", True), ("`t`.`Age`", True), ("`aeg`", False)])
+def test_a_name_in_the_wrong_case_is_explained(name: str, is_advised: bool) -> None:
+    text = f"[UNRESOLVED_COLUMN.WITH_SUGGESTION] A column {name} cannot be resolved. Did you mean? [`id`, `t`.`age`]."
+    assert failure(text).message.endswith("case-sensitive in Celeriac: write `age`.") == is_advised

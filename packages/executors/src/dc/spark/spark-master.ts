@@ -9,6 +9,24 @@ const DEFAULT_WEB_PORT = '8080'
 export const SUBMIT_CLASS = 'org.apache.spark.deploy.SparkSubmit'
 /** `spark-submit` resolves these before it looks at the properties of its JVM. */
 const EARLY_PROPERTY = /^spark\.(app\.name|jars(\..+)?|files|archives|submit\.pyFiles)$/
+const OPENED_PACKAGES = [
+  ...['lang', 'lang.invoke', 'lang.reflect', 'io', 'net', 'nio'].map((name) => `java.base/java.${name}`),
+  ...['util', 'util.concurrent', 'util.concurrent.atomic'].map((name) => `java.base/java.${name}`),
+  ...['nio.ch', 'nio.cs', 'security.action', 'util.calendar'].map((name) => `java.base/sun.${name}`),
+  'java.base/jdk.internal.ref',
+  'java.security.jgss/sun.security.krb5',
+]
+/**
+ * Spark's `JavaModuleOptions`, which Java 17 needs and the REST server adds only from Spark 4. The first option lets
+ * Java 8 ignore the others.
+ */
+const JAVA_OPTIONS = [
+  '-XX:+IgnoreUnrecognizedVMOptions',
+  ...OPENED_PACKAGES.map((name) => `--add-opens=${name}=ALL-UNNAMED`),
+  '-Djdk.reflect.useDirectMethodHandle=false',
+  '-Dio.netty.tryReflectionSetAccessible=true',
+].join(' ')
+const DRIVER_OPTIONS = 'spark.driver.extraJavaOptions'
 
 const answerSchema = z.object({
   serverSparkVersion: z.string(),
@@ -73,8 +91,13 @@ export class SparkMaster {
         argument,
       ],
       environmentVariables: { SPARK_ENV_LOADED: '1' },
-      // Retries are the engine's business.
-      sparkProperties: { ...properties, 'spark.master': master, 'spark.driver.supervise': 'false' },
+      sparkProperties: {
+        ...properties,
+        [DRIVER_OPTIONS]: `${JAVA_OPTIONS} ${properties[DRIVER_OPTIONS] ?? ''}`.trim(),
+        'spark.master': master,
+        // Retries are the engine's business.
+        'spark.driver.supervise': 'false',
+      },
     })
     // A reading that began before this does not have the job.
     this.#reading = null

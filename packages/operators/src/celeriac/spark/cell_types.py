@@ -6,8 +6,8 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
 from ..reading import ARROW_TYPES, DATE_PATTERN
-from .columns import spark_type, trimmed
-from .lazy import F
+from .columns import spark_type, trimmed, try_cast
+from .lazy import F, T
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -34,8 +34,8 @@ def form_of(cell: Column) -> Column:
     return (
         F.when(cell.isNull(), None)
         .when(cell.rlike(r"^-?(0|[1-9]\d{0,17})$"), "int")
-        .when(cell.rlike(_INTEGER) & cell.try_cast("long").isNotNull(), "long")
-        .when(cell.rlike(_DECIMAL) & (F.abs(cell.try_cast("double")) < float("inf")), "float")
+        .when(cell.rlike(_INTEGER) & try_cast(cell, T.LongType()).isNotNull(), "long")
+        .when(cell.rlike(_DECIMAL) & (F.abs(try_cast(cell, T.DoubleType())) < float("inf")), "float")
         .when(cell.rlike(r"^(?i)[+-]?(inf|infinity|nan)$"), "float")
         .when(F.lower(cell).isin("true", "false"), "bool")
         .when(
@@ -58,5 +58,5 @@ def parsed(cell: Column, wanted: str) -> Column:
     """A bare cell in another type; missing where it does not fit."""
     if wanted == "datetime":
         # Spark takes a zone only after seconds, and converts it to UTC only for a timestamp with a zone.
-        cell = F.regexp_replace(cell, r"^(.{11}\d\d:\d\d)(?=[Z+-])", "$1:00").try_cast("timestamp")
-    return cell.try_cast(spark_type(ARROW_TYPES[wanted]))
+        cell = try_cast(F.regexp_replace(cell, r"^(.{11}\d\d:\d\d)(?=[Z+-])", "$1:00"), T.TimestampType())
+    return try_cast(cell, spark_type(ARROW_TYPES[wanted]))

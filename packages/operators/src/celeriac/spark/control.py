@@ -13,10 +13,9 @@ from collections.abc import Callable
 
 from ..artifacts import storage, uris
 from ..errors import OperatorError
-from . import s3a
 from .failures import explained
 from .parquet import spark_path
-from .session import connect
+from .session import connect, prepare_store
 
 
 def describe(remote: str) -> str:
@@ -30,7 +29,7 @@ def try_store(remote: str, path: str) -> str:
     storage.write_bytes(uris.join(folder, "question"), b"")
     try:
         with connect(remote, str(uuid.uuid4())) as spark:
-            s3a.set_endpoint(spark, path)
+            prepare_store(spark, folder)
             spark.range(1).write.parquet(spark_path(uris.join(folder, "table")))
         store, key = storage.locate(folder)
         if not any(name.endswith(".parquet") for name in store.list(key)):

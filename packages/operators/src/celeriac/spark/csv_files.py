@@ -107,7 +107,9 @@ def _has_broken_lines(spark: SparkSession, files: Sequence[str], quote: str | No
     """Whether a record may span lines, so that one task must read a whole file. Raises for what is not UTF-8."""
     line = F.col("value")
     is_open = (F.length(line) - F.length(F.replace(line, F.lit(quote or "")))) % 2 == 1
-    bad = F.when(~F.is_valid_utf8(line), F.struct("_metadata.file_name", F.substring(F.make_valid_utf8(line), 1, 200)))
+    # Spark 3.5 lacks the function, but replaces invalid bytes whenever it decodes.
+    valid = F.make_valid_utf8(line) if hasattr(F, "make_valid_utf8") else F.decode(line.cast("binary"), "UTF-8")
+    bad = F.when(valid != line, F.struct("_metadata.file_name", F.substring(valid, 1, 200)))
     lines = spark.read.text([exact_path(file) for file in files]).select(is_open.alias("open"), bad.alias("bad"))
     [(any_open, first_bad)] = lines.agg(F.max("open"), F.min("bad")).collect()
     if first_bad is not None:

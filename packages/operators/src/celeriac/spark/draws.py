@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 import pyarrow as pa
 
+from .arrow import from_arrow, to_arrow
 from .columns import unused_name
 from .lazy import F, sql
 
@@ -20,7 +21,7 @@ def by_mask(frame: DataFrame, row: Column, mask: np.ndarray) -> tuple[DataFrame,
     """The frame with working columns, and the condition for the rows whose place in `mask` is true."""
     words = np.packbits(np.pad(mask, (0, 64 - len(mask) % 64)), bitorder="little").view("<i8")
     index, bits = (unused_name(frame.columns, name) for name in ("word", "bits"))
-    sent = frame.sparkSession.createDataFrame(pa.table({index: np.arange(len(words)), bits: words}))
+    sent = from_arrow(frame.sparkSession, pa.table({index: np.arange(len(words)), bits: words}))
     joined = frame.join(F.broadcast(sent), F.shiftright(row, 6) == F.col(index), "left")
     return joined, F.bit_get(bits, (row % 64).cast("int")) == 1
 
@@ -30,7 +31,7 @@ def by_lot(frame: DataFrame, row: Column, stratum: Column, share: float, seed: i
     lot = F.xxhash64(F.lit(seed).cast("long"), row)
     key, highest = (unused_name(frame.columns, name) for name in ("stratum", "highest"))
     limits = _highest_lots(frame.select(stratum.alias("stratum"), lot.alias("lot")), share).toDF(key, highest)
-    sent = frame.sparkSession.createDataFrame(limits.toArrow(), limits.schema)
+    sent = from_arrow(frame.sparkSession, to_arrow(limits))
     return frame.join(F.broadcast(sent), stratum.eqNullSafe(F.col(key)), "left"), lot <= F.col(highest)
 
 

@@ -4,25 +4,30 @@ from __future__ import annotations
 
 import contextlib
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError, PlatformUnavailable, StoreRefused
 
 CAUSE_LIMIT = 1000
+CAUSE_DEPTH = 10
 _LIBRARIES = ("pyspark", "py4j", "grpc")
 _LOST = re.compile(
     r"StatusCode\.(UNAVAILABLE|DEADLINE_EXCEEDED)|\[RETRIES_EXCEEDED|\[NO_ACTIVE_SESSION|\[INVALID_HANDLE\."
     r"|\[RESPONSE_ALREADY_RECEIVED|incorrect server side session|stopped SparkContext"
     r"|SparkContext (was|has been) shut ?down|Master removed our application|Answer from Java side is empty"
 )
-_GONE = re.compile(r"\[(PATH_NOT_FOUND|FAILED_READ_FILE\.FILE_NOT_EXIST)\]")
+_GONE = re.compile(r"\[(PATH_NOT_FOUND|FAILED_READ_FILE\.FILE_NOT_EXIST)\]|SparkFileNotFoundException")
 _NO_S3A = re.compile(
     r"Class org\.apache\.hadoop\.fs\.s3a\.S3AFileSystem not found|No FileSystem for scheme:? \"?s3a"
     r"|NoClassDefFoundError: (com/amazonaws|software/amazon/awssdk)/"
 )
 _NO_CREDENTIALS = re.compile(r"s3a\.auth\.NoAuthWithAWSException|No AWS Credentials provided")
 # SQL's classes of states for what is not supported, for faults of the data, and for faults of the statement.
-_LASTING = re.compile(r"SQLSTATE: (0A|21|22|42)|\[USER_RAISED_EXCEPTION\]|requirement failed")
+_LASTING = re.compile(
+    r"SQLSTATE: (0A|21|22|42)|\[USER_RAISED_EXCEPTION\]|requirement failed"
+    # This is `raise_error` on Spark 3.5.
+    r"|java\.lang\.RuntimeException: .*\n\s+at org\.apache\.spark\.sql\.catalyst\.expressions\.(Generated|RaiseError)"
+)
 _WRAPPER = re.compile(
     r"^(An error occurred while calling \S+\s*: |Job aborted due to stage failure: (.*?executor \w+\): )?"
     r"|\(?([a-z]\w*\.)+\w+Exception(\) |: )|\[USER_RAISED_EXCEPTION\] )+"
@@ -39,14 +44,28 @@ def explained() -> Iterator[None]:
     except Exception as error:
         if not is_from_spark(error):
             raise
-        raise failure(str(error)) from error
+        raise failure(str(error), _find_sql_states(error)) from error
 
 
 def is_from_spark(error: BaseException) -> bool:
     return type(error).__module__.partition(".")[0] in _LIBRARIES
 
 
-def failure(text: str) -> OperatorError:
+def _find_sql_states(error: BaseException) -> list[str]:
+    """Spark 3.5 does not put the SQL state into an error's text, so it is read from the Java causes."""
+    states: list[str] = []
+    java = getattr(error, "_origin", None) or getattr(error, "java_exception", None)
+    for _ in range(CAUSE_DEPTH):
+        with contextlib.suppress(Exception):  # Only Spark's own exceptions have a state.
+            states.append(java.getSqlState() or "")  # type: ignore[union-attr]
+        try:
+            java = java.getCause()  # type: ignore[union-attr]
+        except Exception:  # The chain has ended, or the JVM has.
+            break
+    return states
+
+
+def failure(text: str, sql_states: Sequence[str] = ()) -> OperatorError:
     """The error for the text of an exception, which is all that classic and Connect sessions have in common."""
     reason = cause(text)
     if _LOST.search(text):
@@ -64,7 +83,17 @@ def failure(text: str) -> OperatorError:
         )
     if _GONE.search(text):
         return ArtifactNotFound(f"Spark: {reason} The cluster must see the files under the same paths as the workers.")
-    return (InvalidInput if _LASTING.search(text) else OperatorError)(f"Spark: {reason}")
+    is_lasting = _LASTING.search(" SQLSTATE: ".join([text, *sql_states]))
+    return (InvalidInput if is_lasting else OperatorError)(f"Spark: {reason}{_advise_on_case(reason)}")
+
+
+def _advise_on_case(reason: str) -> str:
+    """Celeriac's sessions are case-sensitive, unlike Spark's default."""
+    if not re.search(r"\[(UNRESOLVED_(COLUMN|FIELD|USING_COLUMN)|FIELD_NOT_FOUND)", reason):
+        return ""
+    wanted, *offered = re.findall(r"(?:`[^`]+`\.)*`([^`]+)`", reason) or [""]
+    twin = next((name for name in offered if name != wanted and name.casefold() == wanted.casefold()), None)
+    return f" Names are case-sensitive in Celeriac: write `{twin}`." if twin else ""
 
 
 def cause(text: str) -> str:

@@ -10,13 +10,16 @@ import contextlib
 import importlib.util
 import logging
 import os
+import stat
 import warnings
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
+from ..artifacts import uris
 from . import s3a
 from .failures import explained
 from .lazy import LazyModule, sql
+from .operator_conf import apply_conf
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession
@@ -67,6 +70,19 @@ def session_address(remote: str, session_id: str) -> str:
     return server.rstrip("/") + "/" + "".join(f";{key}={value}" for key, value in options.items())
 
 
+def prepare_store(spark: SparkSession, place: str) -> None:
+    """Lets the session write below `place` in the artifact store, so that workers can read and delete the files."""
+    s3a.set_endpoint(spark, place)
+    if not uris.is_local(place):
+        return
+    path = uris.to_path(place)
+    mode = next(folder for folder in (path, *path.parents) if folder.exists()).stat().st_mode
+    if mode & stat.S_IWGRP:
+        # Hadoop ignores the umask of its process, and a cached file system ignores the settings of a session.
+        spark.conf.set("fs.permissions.umask-mode", f"{~mode & 0o007:03o}")
+        spark.conf.set("fs.file.impl.disable.cache", "true")
+
+
 @contextlib.contextmanager
 def _attempt_session(ctx: Context) -> Iterator[SparkSession]:
     warnings.filterwarnings("ignore", category=FutureWarning, module="pyspark")
@@ -77,7 +93,8 @@ def _attempt_session(ctx: Context) -> Iterator[SparkSession]:
         _silence_loggers()
         for key, value in SETTINGS.items():
             spark.conf.set(key, value)
-        s3a.set_endpoint(spark, ctx.outputs.prefix)
+        apply_conf(spark, ctx, SETTINGS)
+        prepare_store(spark, ctx.outputs.prefix)
         yield spark
 
 
