@@ -22,6 +22,16 @@ export interface Subject {
   stop(): Promise<void>
 }
 
+export interface SparkSubject extends Subject {
+  /** Whether one JVM serves every run. */
+  readonly staysWarm: boolean
+  /** Runs a PySpark script on a file as its author would, and returns what it prints. */
+  runScript(script: string, file: string): Promise<string>
+  countApplications(): Promise<number>
+  /** Resolves when no application of an earlier run holds the cluster's cores. */
+  untilIdle(): Promise<void>
+}
+
 export const QUERY = 'spark.range(1).count()'
 const PROGRAMS = {
   empty: 'pass',
@@ -36,16 +46,34 @@ export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   return (performance.now() - began) / 1000
 }
 
+async function runOn(cluster: SparkCluster, command: string, args: readonly string[]): Promise<string> {
+  const options = { cwd: cluster.directory, env: { ...process.env, ...cluster.env }, maxBuffer: 256 << 20 }
+  return (await promisify(execFile)(command, args, options)).stdout
+}
+
+const submit = (cluster: SparkCluster, ...args: string[]): Promise<string> =>
+  runOn(cluster, join(cluster.env.SPARK_HOME, 'bin', 'spark-submit'), [
+    '--master',
+    cluster.masterUrl,
+    ...confOptions,
+    ...args,
+  ])
+
+async function countApplications(cluster: SparkCluster): Promise<number> {
+  const { activeapps, completedapps } = await cluster.state()
+  return activeapps.length + completedapps.length
+}
+
+async function requireIdle(cluster: SparkCluster): Promise<void> {
+  if ((await cluster.state()).activeapps.length > 0) throw new Error('an application is still running')
+}
+
 const sparkSubmit = (cluster: SparkCluster): Subject['peer'] => ({
   name: 'spark-submit',
   async seconds(work) {
     const program = join(cluster.directory, `${work}.py`)
     await writeFile(program, PROGRAMS[work])
-    const command = join(cluster.env.SPARK_HOME, 'bin', 'spark-submit')
-    const options = { cwd: cluster.directory, env: { ...process.env, ...cluster.env } }
-    return secondsOf(() =>
-      promisify(execFile)(command, ['--master', cluster.masterUrl, ...confOptions, program], options),
-    )
+    return secondsOf(() => submit(cluster, program))
   },
 })
 
@@ -76,11 +104,15 @@ const rayJobSubmit = ({ url, token }: RayCluster): Subject['peer'] => ({
   },
 })
 
-async function spark(): Promise<Subject> {
+async function spark(): Promise<SparkSubject> {
   const cluster = await SparkCluster.start()
   return {
     platform: { url: cluster.restUrl, web_url: cluster.webUrl, conf },
     peer: sparkSubmit(cluster),
+    staysWarm: false,
+    runScript: (script, file) => submit(cluster, script, file),
+    countApplications: () => countApplications(cluster),
+    untilIdle: () => until(() => requireIdle(cluster), { intervalMs: 1000, timeoutMs: 300_000 }),
     stop: () => cluster.destroy(),
   }
 }
@@ -105,7 +137,7 @@ async function ray(): Promise<Subject> {
 }
 
 /** The server is an application of the same standalone cluster, so that it has the executors that jobs have. */
-async function connect(): Promise<Subject> {
+async function connect(): Promise<SparkSubject> {
   const cluster = await SparkCluster.start()
   const port = await freePort()
   const server = new ServiceProcess({
@@ -125,8 +157,13 @@ async function connect(): Promise<Subject> {
     logFile: join(cluster.directory, 'connect.log'),
   })
   await server.until(() => probePort(port))
+  const url = `sc://127.0.0.1:${port}`
   return {
-    platform: { url: `sc://127.0.0.1:${port}` },
+    platform: { url },
+    staysWarm: true,
+    runScript: (script, file) => runOn(cluster, cluster.env.PYSPARK_PYTHON, [script, file, url]),
+    countApplications: () => countApplications(cluster),
+    untilIdle: () => Promise.resolve(),
     peer: sparkSubmit(cluster),
     stop: () => server.end('SIGTERM').then(() => cluster.destroy()),
   }
@@ -144,3 +181,8 @@ export const cases: readonly {
   { kind: 'livy', work: 'query', start: livy },
   { kind: 'spark-connect', work: 'query', start: connect },
 ]
+
+export const pipelineCases = [
+  { kind: 'spark', work: 'pipeline', start: spark },
+  { kind: 'spark-connect', work: 'pipeline', start: connect },
+] as const
