@@ -21,14 +21,15 @@ const createSchema = z.strictObject({
 interface Batch {
   readonly id: number
   readonly name: string | null
-  readonly child: ChildProcess
-  readonly closed: Promise<unknown>
+  /** Null for a batch that was refused. */
+  process: { readonly child: ChildProcess; readonly closed: Promise<unknown> } | null
   readonly lines: string[]
-  state: 'running' | 'success' | 'dead'
+  state: 'starting' | 'running' | 'success' | 'dead'
 }
 type Answer = [status: number, body: object]
 
-const logOf = ({ lines }: Batch): string[] => ['stdout: ', ...lines, '\nstderr: ']
+const logOf = (batch: Batch): string[] =>
+  batch.process === null ? [] : ['stdout: ', ...batch.lines, '\nstderr: ']
 const viewOf = (batch: Batch): object => ({
   id: batch.id,
   name: batch.name,
@@ -52,13 +53,26 @@ export async function startLivyStandIn(
   const find = (key: string): Batch | undefined =>
     [...batches].find(({ id, name }) => `${id}` === key || name === key)
 
-  function create({ file, name, args, conf }: z.infer<typeof createSchema>): Answer {
+  /** In the order of Livy's `SessionManager.register`: the name is checked, the batch registered, and then validated. */
+  function create(request: z.infer<typeof createSchema>): Answer {
     const id = nextId++
-    if (FORBIDDEN_PROPERTIES.some((key) => key in conf))
-      return [400, { msg: 'Blacklisted configuration values' }]
-    if (name !== undefined && find(name)) {
+    const { name = null, conf } = request
+    if (name !== null && find(name)) {
       return [400, { msg: `Rejected, Reason: Duplicate session name: Some(${name}) for session ${id}` }]
     }
+    const batch: Batch = { id, name, process: null, lines: [], state: 'starting' }
+    batches.add(batch)
+    const forbidden = FORBIDDEN_PROPERTIES.filter((key) => key in conf).join(', ')
+    if (forbidden !== '')
+      return [
+        400,
+        { msg: `Rejected, Reason: Blacklisted configuration values in session config: ${forbidden}` },
+      ]
+    launch(batch, request)
+    return [201, viewOf(batch)]
+  }
+
+  function launch(batch: Batch, { file, name, args, conf }: z.infer<typeof createSchema>): void {
     const options = Object.entries(conf).flatMap(([key, value]) => ['--conf', `${key}=${value}`])
     const child = spawn(
       join(cluster.env.SPARK_HOME, 'bin', 'spark-submit'),
@@ -72,27 +86,19 @@ export async function startLivyStandIn(
       ],
       { cwd: cluster.directory, env: { ...process.env, ...cluster.env } },
     )
-    const batch: Batch = {
-      id,
-      name: name ?? null,
-      child,
-      closed: once(child, 'close'),
-      lines: [],
-      state: 'running',
-    }
+    batch.process = { child, closed: once(child, 'close') }
+    batch.state = 'running'
     for (const stream of [child.stdout, child.stderr]) {
       createInterface(stream).on('line', (line) => {
         if (batch.lines.push(line) > KEPT_LINES) batch.lines.shift()
       })
     }
     child.on('close', (code) => (batch.state = code === 0 ? 'success' : 'dead'))
-    batches.add(batch)
-    return [201, viewOf(batch)]
   }
 
   async function remove(batch: Batch): Promise<Answer> {
-    batch.child.kill('SIGTERM')
-    await batch.closed
+    batch.process?.child.kill('SIGTERM')
+    await batch.process?.closed
     batches.delete(batch)
     return [200, { msg: 'deleted' }]
   }

@@ -6,8 +6,8 @@ import { createSparkDriver } from './spark/spark-driver.ts'
 
 /** The driver of a configured platform. Nothing is reached before its first call. */
 export function createDriver(platform: JobPlatform): ComputeDriver {
-  const { url, token, python, cores, memory_mib: memoryMib } = platform
-  const common = { url, token, python, cores, memoryMib }
+  const { url, token, python, cores, memory_mib: memoryMib, ca_file: caFile } = platform
+  const common = { url, token, python, cores, memoryMib, caFile }
   if (platform.kind === 'ray') return createRayDriver({ ...common, autoscaling: platform.autoscaling })
   const spark = {
     ...common,

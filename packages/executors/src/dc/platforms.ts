@@ -17,6 +17,8 @@ const allowConf = z
 const jobFields = {
   url: httpUrl,
   token,
+  /** A PEM file on the worker with the authorities that may sign the platform's certificate. */
+  ca_file: text.optional(),
   /** The interpreter on the machines of the cluster. */
   python: text.optional(),
   cores: z.int().min(1).optional(),

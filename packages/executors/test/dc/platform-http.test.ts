@@ -36,6 +36,16 @@ test.each([
   })
 })
 
+test.each([
+  [['Negotiate'], /asks for Kerberos.*such as Apache Knox$/],
+  [['Negotiate', 'Basic realm="livy"'], /asks for Kerberos.*so check those$/],
+  [['Basic realm="Negotiate"'], /denies access/],
+])('the challenge %s is explained', async (challenges, message) => {
+  await expect(
+    ask((_, response) => void response.writeHead(401, { 'www-authenticate': challenges }).end()),
+  ).rejects.toMatchObject({ code: 'CONFIG_INVALID', message: expect.stringMatching(message) })
+})
+
 test('an answer that never ends is given up', async () => {
   await expect(ask((_, response) => void response.write('"'), { timeoutMs: 50 })).rejects.toThrow(
     'no answer within',

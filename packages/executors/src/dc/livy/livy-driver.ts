@@ -60,6 +60,7 @@ class LivyDriver implements ComputeDriver {
       name: 'Livy',
       url: options.url,
       token: options.token,
+      caFile: options.caFile,
       headers: { 'x-requested-by': 'celeriac' },
     })
     this.#code = new CodeServer(options)
@@ -79,12 +80,12 @@ class LivyDriver implements ComputeDriver {
   async submit(job: JobRequest): Promise<string> {
     const name = batchName(job.attemptId)
     const settings = this.#settingsOf(job)
-    // A batch that never got its code must not keep the name from one that will.
+    // A batch that never got its code, or that Livy refused, must not keep the name from one that will.
     if ((await this.status(name)).state === 'lost') {
       await this.#delete(name)
       this.#windows.delete(name)
     }
-    const offer = await this.#code.offer(jobProgram(job))
+    const offer = await this.#code.offer(jobProgram(job, { opensContextOnYarn: !job.usesSpark }))
     try {
       const answer = await this.#http.call('POST', '/batches', { name, file: offer.url, ...settings })
       if (answer.status === 400 && answer.text.includes('Duplicate session name')) {
@@ -97,11 +98,14 @@ class LivyDriver implements ComputeDriver {
           `Livy at ${this.#http.url} has reached its limit of concurrent jobs`,
         )
       }
-      if (answer.status !== 201) throw answer.refusal(withoutCodeSecrets(answer.text))
+      if (answer.status !== 201) throw answer.refusal(withoutCodeSecrets(messageIn(answer.text)))
     } catch (error) {
-      // The batch may be there although the answer was lost.
-      if ((await this.#batch(name).catch(() => null)) === null) {
+      // The batch may be there although the answer was lost, or although Livy refused it.
+      const batch = await this.#batch(name).catch(() => null)
+      if (batch === null || wasNeverLaunched(batch)) {
         offer.withdraw()
+        // If this fails, the next submission deletes the batch, and Livy's reason matters more.
+        if (batch !== null) await this.#delete(name).catch(() => undefined)
         throw error
       }
     }
@@ -111,7 +115,8 @@ class LivyDriver implements ComputeDriver {
 
   async adopt(attemptId: string): Promise<string | null> {
     const name = batchName(attemptId)
-    return (await this.#batch(name)) === null ? null : name
+    const batch = await this.#batch(name)
+    return batch === null || wasNeverLaunched(batch) ? null : name
   }
 
   async status(jobId: string): Promise<JobStatus> {
@@ -125,6 +130,8 @@ class LivyDriver implements ComputeDriver {
       }
     }
     const pageUrl = batch.appInfo?.sparkUiUrl ?? `${this.#http.url}/ui/batch/${batch.id}/log`
+    if (wasNeverLaunched(batch))
+      return { state: 'lost', reason: 'Livy registered the batch but never launched it', pageUrl }
     if (batch.state === 'success') return { state: 'finished', pageUrl }
     if (batch.state === 'killed') return { state: 'stopped', pageUrl }
     return { ...(hasEnded(batch) ? failureIn(await this.#log(jobId)) : progressOf(batch)), pageUrl }
@@ -154,12 +161,21 @@ class LivyDriver implements ComputeDriver {
     const { queue, proxyUser } = this.#options
     const size = jobSize(job, this.#options)
     const { executors } = size
+    // YARN and Kubernetes count executors and ignore spark.cores.max. The cluster's defaults may give each several cores.
+    const coresEach = executors?.coresEach ?? 1
+    const counted = executors && {
+      'spark.executor.instances': `${executors.cores / coresEach}`,
+      'spark.executor.cores': `${coresEach}`,
+    }
+    const hasOwnCores = job.resources.cores !== undefined || job.conf?.['spark.cores.max'] !== undefined
     const conf = {
       // Spark's own chatter would push the program's output out of the few lines that Livy keeps.
       'spark.log.level': 'WARN',
-      // YARN and Kubernetes count executors, of one core unless told otherwise, and ignore spark.cores.max.
-      ...(executors && { 'spark.executor.instances': `${executors.cores / (executors.coresEach ?? 1)}` }),
+      // A second run by YARN would find the attempt claimed. Retries are the engine's.
+      'spark.yarn.maxAppAttempts': '1',
+      ...counted,
       ...jobProperties(size, this.#options, job.conf),
+      ...(hasOwnCores && counted),
     }
     return { queue, proxyUser, conf }
   }
@@ -182,12 +198,33 @@ class LivyDriver implements ComputeDriver {
 
 const hasEnded = ({ state }: Batch): boolean => ['success', 'killed', 'dead', 'error'].includes(state)
 
+/**
+ * Livy registers a batch before it validates it, and a refused one stays `starting` for ever. The log of a batch with a
+ * process has at least its headings.
+ */
+const wasNeverLaunched = ({ state, log }: Batch): boolean => state === 'starting' && log.length === 0
+
 function progressOf({ state, log }: Batch): JobStatus {
-  if (state !== 'running') return { state: 'waiting', reason: `Livy's batch is in the state "${state}"` }
-  if (!logParts(log).output.at(-1)?.includes(STARVING)) return { state: 'running' }
+  if (logParts(log).output.at(-1)?.includes(STARVING)) {
+    return {
+      state: 'waiting',
+      reason: 'the job has asked for executors and got none: the cluster is full, or they are too large',
+    }
+  }
+  if (state === 'running') return { state }
+  // In client mode the program runs while Livy still says `starting`, so only the job's pulse shows whether it has begun.
   return {
-    state: 'waiting',
-    reason: 'the job has asked for executors and got none: the cluster is full, or they are too large',
+    state: state === 'starting' ? 'running' : 'waiting',
+    reason: `Livy's batch is in the state "${state}"`,
+  }
+}
+
+/** Livy's own errors are `{"msg": …}`. A gateway in front of it may send any text. */
+function messageIn(text: string): string {
+  try {
+    return z.object({ msg: z.string() }).parse(JSON.parse(text)).msg
+  } catch {
+    return text
   }
 }
 

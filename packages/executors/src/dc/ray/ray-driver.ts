@@ -19,6 +19,7 @@ export interface RayDriverOptions {
   /** The dashboard of the head, usually on port 8265. */
   readonly url: string
   readonly token?: string | undefined
+  readonly caFile?: string | undefined
   /** @default `python` on the PATH of `ray start` */
   readonly python?: string | undefined
   /** @default 1 */
@@ -43,7 +44,7 @@ class RayDriver implements ComputeDriver {
 
   constructor(options: RayDriverOptions) {
     this.#options = options
-    const http = platformHttp({ name: 'Ray', url: options.url, token: options.token })
+    const http = platformHttp({ name: 'Ray', url: options.url, token: options.token, caFile: options.caFile })
     this.#http = {
       url: http.url,
       call: async (method, path, body) => {

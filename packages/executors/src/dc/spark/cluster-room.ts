@@ -21,6 +21,12 @@ export function clusterRoom(
     return { fits: 'later', reason: 'the Spark master has no worker that is alive' }
   const idle = idleMachines(state)
   if (!fits(idle, job)) return { fits: 'never', reason: tooLarge(job, idle) }
+  const gpus = Math.max(...state.workers.map(({ resources }) => resources?.gpu?.addresses.length ?? 0))
+  if ((job.gpus ?? 0) > gpus)
+    return {
+      fits: 'never',
+      reason: `the job needs ${counted(job.gpus ?? 0, 'GPU')} on one machine, but no Spark worker has more than ${gpus}`,
+    }
 
   let free = freeMachines(state)
   for (const driver of state.activedrivers) {

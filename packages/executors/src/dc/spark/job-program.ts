@@ -3,10 +3,30 @@ import type { JobRequest } from '../driver.ts'
 const base64 = (content: Uint8Array | string): string => Buffer.from(content).toString('base64')
 
 /**
+ * YARN fails an application that has no SparkContext after 100 s, and Livy one that YARN has not seen after 120 s. The
+ * starter runs in this process, so that code which asks for a session gets this context.
+ */
+const runInContextOnYarn = `
+import runpy
+from pyspark import SparkConf, SparkContext
+
+SparkContext._ensure_initialized()  # Only the JVM knows the master that Livy chose.
+if SparkConf().get("spark.master", "").startswith("yarn"):
+    smallest = {"dynamicAllocation.enabled": "false", "executor.instances": "1", "executor.cores": "1", "executor.memory": "512m"}
+    with SparkContext(conf=SparkConf().setAll([("spark." + key, value) for key, value in smallest.items()])):
+        sys.argv = [starter, archive]
+        runpy.run_path(starter, run_name="__main__")
+    sys.exit()
+`
+
+/**
  * The one file that `spark-submit` is given. It carries the starter, the archive and the environment, so a job that has
  * begun needs nothing more of the Celeriac worker, and no variable shows on Spark's pages.
  */
-export function jobProgram({ code, env }: Pick<JobRequest, 'code' | 'env'>): Uint8Array {
+export function jobProgram(
+  { code, env }: Pick<JobRequest, 'code' | 'env'>,
+  { opensContextOnYarn = false } = {},
+): Uint8Array {
   return Buffer.from(`import base64, ctypes, json, os, platform, signal, sys, tempfile
 
 # Spark stops a job by ending the JVM that started this process, which would leave Python running.
@@ -30,6 +50,7 @@ def unpack(name, content):
 starter = unpack("starter.py", "${base64(code.starter)}")
 archive = unpack("job.zip", "${base64(code.archive)}")
 os.environ.update(json.loads(base64.b64decode("${base64(JSON.stringify(env))}")))
+${opensContextOnYarn ? runInContextOnYarn : ''}
 os.execv(sys.executable, [sys.executable, "-u", starter, archive])
 `)
 }

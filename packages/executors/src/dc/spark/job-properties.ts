@@ -10,6 +10,7 @@ const MIB_PER_UNIT: Readonly<Record<string, number>> = { m: 1, g: 1024, t: 1024 
 export interface SparkJobOptions extends CodeServerOptions {
   readonly url: string
   readonly token?: string | undefined
+  readonly caFile?: string | undefined
   /** The interpreter on the cluster. */
   readonly python?: string | undefined
   /** For jobs that do not say what they need. */

@@ -11,6 +11,7 @@ const worker = z.object({
   coresfree: z.number(),
   memory: z.number(),
   memoryfree: z.number(),
+  resources: z.object({ gpu: z.object({ addresses: z.array(z.string()) }).optional() }).optional(),
 })
 const driver = z.object({
   id: z.string(),

@@ -116,7 +116,11 @@ class SparkDriver implements ComputeDriver {
   async logs(jobId: string, offset: number): Promise<JobOutput> {
     const worker = workerOf(await this.#master.state(), jobId)
     if (worker === undefined || worker.state === 'DEAD') return { text: '', offset }
-    return readWorkerLog(worker, { driverId: jobId, logType: 'stdout', offset, byteLength: OUTPUT_BYTES })
+    return readWorkerLog(
+      worker,
+      { driverId: jobId, logType: 'stdout', offset, byteLength: OUTPUT_BYTES },
+      this.#options.caFile,
+    )
   }
 
   async stop(jobId: string): Promise<void> {
@@ -160,7 +164,11 @@ class SparkDriver implements ComputeDriver {
   async #sparkLog(state: MasterState, driverId: string, from: { offset?: number } = {}): Promise<string> {
     const worker = workerOf(state, driverId)
     if (worker === undefined || worker.state === 'DEAD') return ''
-    return readWorkerLog(worker, { driverId, logType: 'stderr', ...from, byteLength: SPARK_LOG_BYTES }).then(
+    return readWorkerLog(
+      worker,
+      { driverId, logType: 'stderr', ...from, byteLength: SPARK_LOG_BYTES },
+      this.#options.caFile,
+    ).then(
       ({ text }) => text,
       () => '',
     )

@@ -20,20 +20,29 @@ export const logPageUrl = (worker: SparkWorker, driverId: string): string =>
   `${worker.webuiaddress}/logPage/?driverId=${encodeURIComponent(driverId)}&logType=stdout`
 
 /** Reads from the web UI of the Spark worker that has the job. The master's token is not sent there. */
-export async function readWorkerLog(worker: SparkWorker, range: LogRange): Promise<JobOutput> {
-  const whole = await read(worker, range)
+export async function readWorkerLog(
+  worker: SparkWorker,
+  range: LogRange,
+  caFile?: string,
+): Promise<JobOutput> {
+  const whole = await read(worker, range, caFile)
   if (range.offset === undefined || !whole.text.endsWith(REPLACEMENT_CHARACTER)) return whole
   // The worker decodes what it sends, so a range that ends within a character has to be asked for again, shorter.
   const length = whole.offset - range.offset
   for (let cut = 1; cut < Math.min(MAX_BYTES_OF_CHARACTER, length); cut++) {
-    const shorter = await read(worker, { ...range, byteLength: length - cut })
+    const shorter = await read(worker, { ...range, byteLength: length - cut }, caFile)
     if (!shorter.text.endsWith(REPLACEMENT_CHARACTER)) return shorter
   }
   return whole
 }
 
-async function read(worker: SparkWorker, range: LogRange): Promise<JobOutput> {
-  const http = platformHttp({ name: 'the Spark worker', url: worker.webuiaddress, timeoutMs: TIMEOUT_MS })
+async function read(worker: SparkWorker, range: LogRange, caFile: string | undefined): Promise<JobOutput> {
+  const http = platformHttp({
+    name: 'the Spark worker',
+    url: worker.webuiaddress,
+    caFile,
+    timeoutMs: TIMEOUT_MS,
+  })
   const query = new URLSearchParams(
     Object.entries(range).map(([key, value]): [string, string] => [key, `${value}`]),
   )

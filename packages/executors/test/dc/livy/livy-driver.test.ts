@@ -24,9 +24,30 @@ test('a batch is named after its attempt, and sized for YARN and for a standalon
     name: 'celeriac-waits',
     queue: 'ml',
     proxyUser: 'etl',
-    conf: { 'spark.cores.max': '6', 'spark.executor.instances': '6' },
+    conf: {
+      'spark.cores.max': '6',
+      'spark.executor.instances': '6',
+      'spark.executor.cores': '1',
+      'spark.yarn.maxAppAttempts': '1',
+    },
   })
   expect(await codeStatus()).toBe(200)
+})
+
+test("an operator's cores take precedence over the platform's number of executors", async () => {
+  const { url, sent } = await play(recorded('livy', 'idle'))
+  const conf = { 'spark.executor.instances': '50', 'spark.executor.cores': '4' }
+  const driver = createLivyDriver({ url: `${url}/livy`, conf })
+  onTestFinished(() => driver.close())
+  await driver.submit(pythonJob('waits', '', { usesSpark: true, resources: { cores: 16 } }))
+  expect(JSON.parse(sent(CREATE)[0]!).conf).toMatchObject({ ...conf, 'spark.executor.instances': '4' })
+})
+
+test('a batch that is launched and still `starting` does not count as waiting', async () => {
+  const { driver, answers, jobId } = await livyAt('running')
+  const body = JSON.stringify({ id: 0, state: 'starting', log: ['stdout: ', '\nstderr: '] })
+  answers[`GET /livy/batches/${jobId}`] = { status: 200, body }
+  expect(await driver.status(jobId)).toMatchObject({ state: 'running' })
 })
 
 test('a second submission finds the first batch and offers no code', async () => {
