@@ -5,6 +5,8 @@ import { objectAt, type StoredObject } from './references.ts'
  * The files of a job on a compute platform; `celeriac/job/folder.py` is the other side. Workers write `record`,
  * `job_id`, `holder` and `log_offset`. The job writes `claim`, `double`, `pulse` and `outcome`. Workers and schedulers
  * write `stop`. On an object store, a job also ends when its `record` is deleted. An attempt on Spark Connect has only its `sessions`.
+ *
+ * In a stage, workers also write `host` and the offers in `inbox`, and the job writes `door`, `output.N` and `ended`.
  */
 export type JobFile =
   | 'record'
@@ -17,6 +19,12 @@ export type JobFile =
   | 'outcome'
   | 'stop'
   | 'sessions'
+  | 'host'
+  | 'door'
+  | 'ended'
+  | `output.${number}`
+  | `inbox/${string}.zip`
+  | `stage-${string}`
 
 /** Runs a request to the store, and may repeat it while the store is unreachable. */
 export type RetryRequest = <T>(request: () => Promise<T>) => Promise<T>
@@ -71,12 +79,21 @@ export class JobFolder {
     return new JobFolder({ attempt: this.attempt, outputPrefix }, this.#retry)
   }
 
+  /** The folder of another attempt, with the same patience for the store. */
+  other(attempt: Pick<JobFolder, 'attempt' | 'outputPrefix'>): JobFolder {
+    return new JobFolder(attempt, this.#retry)
+  }
+
   read(file: JobFile): Promise<string | null> {
     return this.#readText(this.#keyOf(file))
   }
 
+  readBytes(file: JobFile): Promise<Buffer | null> {
+    return this.#retry(() => this.#outputs.store.get(this.#keyOf(file)))
+  }
+
   async has(file: JobFile): Promise<boolean> {
-    return (await this.read(file)) !== null
+    return (await this.#retry(() => this.#outputs.store.head(this.#keyOf(file)))) !== null
   }
 
   /** The marker that the commit of the outputs has left, which holds the result. */
@@ -85,13 +102,17 @@ export class JobFolder {
   }
 
   /** Readers see the old text or the new one, never a part. */
-  write(file: JobFile, text: string): Promise<void> {
-    return this.#retry(() => this.#outputs.store.put(this.#keyOf(file), text))
+  write(file: JobFile, content: string | Uint8Array): Promise<void> {
+    return this.#retry(() => this.#outputs.store.put(this.#keyOf(file), content))
   }
 
   /** Writes a file unless it exists: of several writers the first one stands. */
   async create(file: JobFile, text: string): Promise<void> {
     await this.#retry(() => this.#outputs.store.create(this.#keyOf(file), text))
+  }
+
+  delete(file: JobFile): Promise<void> {
+    return this.#retry(() => this.#outputs.store.delete(this.#keyOf(file)))
   }
 
   /** The job looks for this file and ends itself, so it needs neither a worker nor its platform to be stopped. */

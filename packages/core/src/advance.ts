@@ -208,10 +208,18 @@ function onStarted(
   if (task.isLeased && !event.isLeased) return 'duplicate'
   const isLeased = task.isLeased || event.isLeased
   if (task.state !== 'running') draft.move(task, { state: 'running', worker, startedAt, isLeased })
-  else if (task.worker !== worker)
+  else if (task.worker !== worker) {
     // A second STARTED of the same attempt is a redelivery to another worker: the latest one holds it.
-    draft.put({ ...task, worker, startedAt, isLeased, progress: null })
-  else if (isLeased !== task.isLeased) draft.put({ ...task, isLeased })
+    // That worker adopts a job on a cluster, which has been running since the first start.
+    const isAdopted = draft.plan.operators[task.ordinal]?.executor === 'dc'
+    draft.put({
+      ...task,
+      worker,
+      startedAt: isAdopted ? task.startedAt : startedAt,
+      isLeased,
+      progress: null,
+    })
+  } else if (isLeased !== task.isLeased) draft.put({ ...task, isLeased })
   else return 'duplicate'
   return null
 }

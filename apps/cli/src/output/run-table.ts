@@ -77,6 +77,9 @@ export const operatorTable = (run: RunView, now: number, io: Io): string =>
       signColumn(io),
       { title: 'operator', value: (operator) => operator.id, shrinksTo: 16 },
       algorithmColumn((operator) => operator.task ?? (operator.algo_name || (operator.kind ?? ''))),
+      ...(run.operators.some(({ stage }) => stage !== undefined)
+        ? [{ title: 'stage', value: ({ stage }: OperatorTaskView) => stage ?? '', shrinksTo: 8 }]
+        : []),
       stateColumn(io),
       { title: 'try', align: 'right', value: (operator) => String(operator.attempt) },
       {

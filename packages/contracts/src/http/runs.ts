@@ -114,6 +114,10 @@ export const operatorTaskSchema = named(
     task: z.string().nullable().describe('Name of the Celery task, when the operator is one.'),
     call_id: z.string().exactOptional().describe("For a plain task: the id of its latest attempt's call."),
     executor: z.string().describe('`celery` for a plain task.'),
+    stage: z
+      .string()
+      .exactOptional()
+      .describe('For connected Spark operators that can share an application: the id of the first of them.'),
     state: operatorStateSchema,
     attempt: z.number().int().describe('Number of the current or last attempt; 0 before the first.'),
     worker: z.string().nullable(),

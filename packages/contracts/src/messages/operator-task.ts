@@ -38,6 +38,7 @@ const kwargsSchema = z.object({
   connection_names: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
+  stage: z.object({ id: z.string().min(1), next: z.array(z.string()) }).optional(),
 })
 
 /** The Celery task of an attempt. `replyTo` is the event queue of the run's partition. */
@@ -64,6 +65,7 @@ export function operatorTaskMessage(
     ...(attempt.connectionNames && { connection_names: attempt.connectionNames }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
+    ...(attempt.stage && { stage: attempt.stage }),
   }
   return {
     id: attempt.attemptId,
@@ -109,5 +111,6 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.connection_names && { connectionNames: kwargs.connection_names }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
+    ...(kwargs.stage && { stage: kwargs.stage }),
   }
 }

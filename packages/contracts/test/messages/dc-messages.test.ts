@@ -25,6 +25,13 @@ test('platform and work key are read and written as in the golden message', () =
   expect(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }).kwargs).toEqual(message.kwargs)
 })
 
+test('the stage is read and written as in the golden message', () => {
+  const message = decodeTaskMessage(deliveryOf(golden('stages')['operator task']!))
+  const attempt = operatorAttemptOf(message)
+  expect(attempt.stage).toEqual({ id: 'read', next: ['train'] })
+  expect(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }).kwargs).toEqual(message.kwargs)
+})
+
 test('a message cannot name a Spark session', () => {
   const message = decodeTaskMessage(deliveryOf(task!))
   expect(operatorAttemptOf({ ...message, kwargs: { ...message.kwargs, spark: {} } })).not.toHaveProperty(

@@ -4,6 +4,7 @@ import type { RunContext } from '../run-context.ts'
 import type { CacheRequest } from '../reuse.ts'
 import type { Resources } from '../placement/resources.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
+import type { StagePlace } from '../stages.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
 export interface OperatorAttempt {
@@ -29,6 +30,8 @@ export interface OperatorAttempt {
   readonly timeLimitS: number | null
   /** The compute platform that the operator names. Without it the executor `dc` chooses one. */
   readonly platform?: string
+  /** Present when the operator may share a Spark application with others of its run. */
+  readonly stage?: StagePlace
   /** What the operator asks of its worker. */
   readonly resources?: Resources
   /** The size of its job on a compute platform. The worker reserves none of it. */

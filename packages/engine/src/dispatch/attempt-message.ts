@@ -1,6 +1,13 @@
 import type { ArtifactLayout, AttemptKey } from '@celeriac/artifacts'
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
-import { AppError, connectionsOf, isDagPinKey, maxMessageBytes, resolvedOperator } from '@celeriac/core'
+import {
+  AppError,
+  connectionsOf,
+  isDagPinKey,
+  maxMessageBytes,
+  resolvedOperator,
+  stageOf,
+} from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { EngineDeps } from '../engine-deps.ts'
@@ -57,6 +64,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const key = { runId, operatorId: operator.id, attempt }
   const poll = state.wait?.polls === undefined ? '' : `.${state.wait.polls}`
   const viewPorts = deps.viewPorts?.(run, operator)
+  const stage = stageOf(run.plan, operator)
   const message = operatorTaskMessage(
     {
       attemptId,
@@ -78,6 +86,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(operator.resources && { resources: operator.resources }),
       ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
+      ...(stage && { stage }),
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot. Each poll is new work.
       ...(operator.executor === 'dc' || deduplicatingAlgorithms.has(operator.algoName)

@@ -1,8 +1,6 @@
-import type { OperatorAttempt } from '@celeriac/core'
+import { usesSpark, type OperatorAttempt } from '@celeriac/core'
 import { JobFailure } from './job-failure.ts'
 import type { Platform } from './platforms.ts'
-
-export const usesSpark = (algoName: string): boolean => algoName.startsWith('algo_dc_')
 
 /** The platform that an operator names, or else the first one that can run its algorithm. */
 export function choosePlatform<P extends Pick<Platform, 'name' | 'kind'>>(

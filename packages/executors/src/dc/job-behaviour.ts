@@ -6,6 +6,7 @@ import { failureOfStatus, JobFailure } from './job-failure.ts'
 import { createRecord, findRecord, holderOf, resultOf, type JobOutcome } from './job-record.ts'
 import { JobView } from './job-view.ts'
 import { probePlatform } from './probe-platform.ts'
+import { findHostJob } from './stage.ts'
 import { SubmissionLine } from './submission-line.ts'
 import { isAway, pauses, unlessAborted, waitForStore } from './waiting.ts'
 import { awaitEnd, watchJob, type WatchedEnd } from './watch-job.ts'
@@ -40,7 +41,7 @@ async function runAttempt(parts: Omit<JobContext, 'record'>, line: SubmissionLin
   const { attempt, platform, job, clock, timing } = parts
   const retry = waitForStore(job, clock, timing)
   const found = await findRecord(attempt, retry)
-  const record = found ?? (await createRecord(attempt, platform.name, retry))
+  const record = found ?? (await createRecord(attempt, platform, retry))
   const { folder } = record
   if ((await holderOf(folder)) < attempt.attempt) await folder.write('holder', String(attempt.attempt))
   const context = { ...parts, record }
@@ -74,7 +75,7 @@ async function followJob(
 async function adoptJob(context: JobContext): Promise<WatchedEnd | null> {
   const { platform, record, job, meter } = context
   const { folder } = record
-  const jobId = (await folder.read('job_id')) ?? (await lookUpJob(context))
+  const jobId = (await folder.read('job_id')) ?? (await lookUpJob(context)) ?? (await findHostJob(record))
   if (jobId === null && !(await folder.has('claim'))) return null
   meter.adopted()
   job.note(
@@ -108,16 +109,22 @@ async function leaveJob(context: JobContext, reason: string): Promise<void> {
     return
   }
   // Either way is enough: the file works without the platform, and the platform works without the store.
-  await folder
-    .askToStop(reason)
-    .catch((error: unknown) => job.note(`the job could not be asked to stop: ${messageOf(error)}`))
+  let isShared = false
+  try {
+    await folder.askToStop(reason)
+    isShared = record.isStaged && (await folder.has('claim'))
+  } catch (error) {
+    job.note(`the job could not be asked to stop: ${messageOf(error)}`)
+  }
   const jobId = await folder.read('job_id').catch(() => driver.adopt(record.attemptId))
   if (jobId === null) return
-  await driver
-    .stop(jobId)
-    .catch((error: unknown) =>
-      job.note(`the platform could not be asked to stop the job: ${messageOf(error)}`),
-    )
+  // The job of a stage kills this attempt itself, and may be running others.
+  if (!isShared)
+    await driver
+      .stop(jobId)
+      .catch((error: unknown) =>
+        job.note(`the platform could not be asked to stop the job: ${messageOf(error)}`),
+      )
   await awaitEnd(context, jobId)
 }
 

@@ -16,6 +16,8 @@ export interface JobOrder {
   readonly folder: string
   readonly soft_time_limit_s: number | null
   readonly time_limit_s: number | null
+  /** Makes the job wait for these operators of its stage. */
+  readonly stage?: { readonly next: readonly string[] }
 }
 
 /** What operators may read and run is the worker's decision, whatever the machines of the cluster have set. */

@@ -8,6 +8,7 @@ const restFactor = 10
 const maxLineChars = 500
 /** A job may print faster than it is read, and its state has to be looked at in between. */
 const maxFinalReads = 1_000
+const chunksPerRead = 16
 /** A log in an object store has received its lines after this long. */
 const uploadMs = 10_000
 
@@ -49,8 +50,17 @@ export class JobOutputCopy {
     }
   }
 
+  /** What the job of a stage has printed outside of its attempts, which may say why it ended. */
+  async copyJobOutput(): Promise<void> {
+    try {
+      this.#write((await this.#context.driver.logs(this.#jobId, 0)).text)
+    } catch (error) {
+      this.#complain(error)
+    }
+  }
+
   async #read(): Promise<boolean> {
-    const { driver, job, record, attempt, clock } = this.#context
+    const { record, attempt, clock } = this.#context
     // A later attempt has a log of its own, which gets the output from its beginning.
     const key = `${attempt.attempt} ${this.#jobId} `
     if (this.#offset === null) {
@@ -69,12 +79,29 @@ export class JobOutputCopy {
       this.#storedOffset = copied
     }
     const from = this.#offset
-    const { text, offset } = await driver.logs(this.#jobId, from)
+    const { text, offset } = await this.#readFrom(from)
     this.#offset = offset
     if (this.#checkpoint.offset === this.#storedOffset) this.#checkpoint = { offset, at: clock.now() }
-    job.write('stdout', text)
-    this.#tail = (this.#tail + text).slice(-maxLineChars)
+    this.#write(text)
     return offset > from
+  }
+
+  /** A stage stores the output of each attempt in numbered chunks, which may end within a character. */
+  async #readFrom(offset: number): Promise<{ readonly text: string | Buffer; readonly offset: number }> {
+    const { driver, record } = this.#context
+    if (!record.isStaged) return driver.logs(this.#jobId, offset)
+    const chunks: Buffer[] = []
+    while (chunks.length < chunksPerRead) {
+      const chunk = await record.folder.readBytes(`output.${offset + chunks.length}`)
+      if (chunk === null) break
+      chunks.push(chunk)
+    }
+    return { text: Buffer.concat(chunks), offset: offset + chunks.length }
+  }
+
+  #write(text: string | Buffer): void {
+    this.#context.job.write('stdout', text)
+    this.#tail = (this.#tail + text.toString()).slice(-maxLineChars)
   }
 
   #complain(error: unknown): void {

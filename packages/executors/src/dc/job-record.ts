@@ -5,11 +5,13 @@ import { errorSchema } from '@celeriac/python'
 import { z } from 'zod'
 import { failedInPython } from '../local/outcome.ts'
 import { JobFailure } from './job-failure.ts'
+import type { JobPlatform } from './platforms.ts'
 
 const recordSchema = z.object({
   attempt_id: z.string(),
   platform: z.string(),
   work_key: z.string().nullable(),
+  is_staged: z.boolean().default(false),
 })
 const outcomeSchema = z.union([z.object({ error: errorSchema }), z.object({ result: z.unknown() })])
 const commitSchema = z.object({ attempt_id: z.string().optional() })
@@ -23,6 +25,8 @@ export interface JobRecord {
   /** The attempt by which the platform knows the job. */
   readonly attemptId: string
   readonly platform: string
+  /** Whether the job may run other attempts of the stage too. Output and end of the attempt are then in its folder. */
+  readonly isStaged: boolean
 }
 
 /** The record of this attempt, or of an earlier one that it replaces and whose job nobody has stopped. */
@@ -41,7 +45,7 @@ export async function findRecord(attempt: OperatorAttempt, retry: RetryRequest):
     if (!isOwn && (!isSameWork(stored.work_key, attempt) || (await folder.has('stop')))) return null
     // Polls share a work key, and each must look again.
     if (!isOwn && (await hasAnsweredNotYet(folder))) return null
-    return { folder, attemptId: stored.attempt_id, platform: stored.platform }
+    return { folder, attemptId: stored.attempt_id, platform: stored.platform, isStaged: stored.is_staged }
   }
   return null
 }
@@ -67,15 +71,17 @@ async function chooseFolder(attempt: OperatorAttempt, retry: RetryRequest): Prom
 /** Stores the record of a new job. Jobs of earlier attempts that are still at work have no use any more. */
 export async function createRecord(
   attempt: OperatorAttempt,
-  platform: string,
+  platform: JobPlatform,
   retry: RetryRequest,
 ): Promise<JobRecord> {
   const folder = await chooseFolder(attempt, retry)
   for (const earlier of await folder.history())
     if (earlier.attempt < attempt.attempt) await earlier.askToStop(`attempt ${attempt.attempt} replaces it`)
   const { attemptId, workKey = null } = attempt
-  await folder.create('record', JSON.stringify({ attempt_id: attemptId, platform, work_key: workKey }))
-  return { folder, attemptId, platform }
+  const isStaged = attempt.stage !== undefined && platform.kind !== 'ray' && platform.stages !== false
+  const stored = { attempt_id: attemptId, platform: platform.name, work_key: workKey, is_staged: isStaged }
+  await folder.create('record', JSON.stringify(stored))
+  return { folder, attemptId, platform: platform.name, isStaged }
 }
 
 /** The latest attempt that has taken the job over. Earlier ones, whose workers were believed lost, leave it alone. */
@@ -100,7 +106,7 @@ export function resultOf(outcome: JobOutcome): unknown {
 export const progressOf = (pulse: string | null, folder: JobFolder): TaskProgress | undefined =>
   parse(pulseSchema, pulse, folder)?.progress
 
-function parse<T>(schema: z.ZodType<T>, text: string | null, folder: JobFolder): T | null {
+export function parse<T>(schema: z.ZodType<T>, text: string | null, folder: JobFolder): T | null {
   try {
     return text === null ? null : schema.parse(JSON.parse(text))
   } catch (cause) {

@@ -1,5 +1,4 @@
-import type { Resources } from '@celeriac/core'
-import { usesSpark } from './choose-platform.ts'
+import { usesSpark, type Resources } from '@celeriac/core'
 import type { JobRequest, JobResources } from './driver.ts'
 import type { JobContext } from './job-context.ts'
 import { checkConf } from './operator-conf.ts'
@@ -27,6 +26,7 @@ export async function buildRequest({
       folder: folder.path,
       soft_time_limit_s: attempt.softTimeLimitS,
       time_limit_s: attempt.timeLimitS,
+      ...(record.isStaged && { stage: { next: attempt.stage?.next ?? [] } }),
     }),
     env: platform.env ?? {},
     resources: attempt.jobResources ? toJobResources(attempt.jobResources) : {},

@@ -32,6 +32,8 @@ const sparkFields = {
   allow_conf: allowConf,
   code_url: httpUrl.optional(),
   code_listen: text.optional(),
+  /** False gives each operator an application of its own. */
+  stages: z.boolean().optional(),
 }
 
 const platformSchema = z.discriminatedUnion(

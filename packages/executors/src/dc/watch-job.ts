@@ -11,13 +11,13 @@ export type WatchedEnd =
 
 type Sighting = JobStatus | { readonly state: 'away'; readonly reason: string; readonly pageUrl?: never }
 
-const isActive = ({ state }: Sighting): boolean => state === 'waiting' || state === 'running'
+export const isActive = ({ state }: Sighting): boolean => state === 'waiting' || state === 'running'
 
 /** Follows a job to its end. One without an id is followed by its files alone. */
 export async function watchJob(context: JobContext, jobId: string | null): Promise<WatchedEnd> {
   const { record, view, job, clock, timing } = context
   const { folder } = record
-  const output = jobId === null ? null : new JobOutputCopy(context, jobId)
+  const output = jobId === null && !record.isStaged ? null : new JobOutputCopy(context, jobId ?? '')
   const pause = pauses(clock, timing, job.stopSignal)
   let heard: { pulse: string | null; at: number } = { pulse: null, at: clock.now() }
   for (; ; await pause()) {
@@ -43,10 +43,12 @@ export async function watchJob(context: JobContext, jobId: string | null): Promi
       const mayLive = await folder.has(status.state === 'unknown' ? 'claim' : 'double')
       if (!mayLive || clock.now() - heard.at > timing.silenceMs) {
         await output?.copyRest()
+        if (record.isStaged && jobId !== null && !(await folder.has('ended'))) await output?.copyJobOutput()
         return { status, lastLine: output?.lastLine ?? '' }
       }
     }
-    if (status.state === 'waiting' || pulse === null) view.waits('pending', status.reason)
+    // Livy in client mode says `starting` until the end, so the pulse decides.
+    if (pulse === null) view.waits('pending', status.reason)
     else view.runs(progressOf(pulse, folder))
     if (isActive(status)) await output?.copySome()
   }
@@ -61,10 +63,18 @@ export async function awaitEnd(context: JobContext, jobId: string): Promise<void
 }
 
 /** A refusal, such as that of a token that has expired, says as little about the job as no answer does. */
-async function sight({ driver }: JobContext, jobId: string | null): Promise<Sighting> {
+export async function sightJob({ driver }: JobContext, jobId: string | null): Promise<Sighting> {
   try {
     return jobId === null ? { state: 'unknown' } : await driver.status(jobId)
   } catch (error) {
     return { state: 'away', reason: messageOf(error) }
   }
+}
+
+/** An attempt of a stage ends before its job does. */
+async function sight(context: JobContext, jobId: string | null): Promise<Sighting> {
+  const { isStaged, folder } = context.record
+  const status = await sightJob(context, jobId)
+  const reason = isStaged ? await folder.read('ended') : null
+  return reason === null ? status : { ...status, state: 'finished', reason }
 }

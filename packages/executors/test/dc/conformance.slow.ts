@@ -1,47 +1,12 @@
 import { fileUrlOf } from '@celeriac/artifacts'
 import { silentLogger } from '@celeriac/runtime'
 import { exerciseExecutor, operatorAttempts } from '@celeriac/testkit'
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'vitest'
-import type { ComputeDriver, JobStatus } from '../../src/dc/driver.ts'
 import { createDcExecutor } from '../../src/index.ts'
-
-const script = join(import.meta.dirname, '../../../../scripts/python-env.mjs')
-const { python } = JSON.parse(execFileSync(process.execPath, [script, '--json'], { encoding: 'utf8' })) as {
-  python: string
-}
-
-/** A platform whose jobs are processes of this machine. Starter, archive and operators are the real ones. */
-function processDriver(directory: string): ComputeDriver {
-  const jobs = new Map<string, { child: ChildProcess; output: string; state: JobStatus['state'] }>()
-  return {
-    describe: async () => 'processes',
-    room: async () => ({ fits: 'now' }),
-    submit: async ({ attemptId, code }) => {
-      const cwd = await mkdtemp(join(directory, 'job-'))
-      await writeFile(join(cwd, 'starter.py'), code.starter)
-      await writeFile(join(cwd, 'job.zip'), code.archive)
-      const child = spawn(python, ['starter.py', 'job.zip'], { cwd, env: { ...process.env, TMPDIR: cwd } })
-      const job = { child, output: '', state: 'running' as JobStatus['state'] }
-      for (const stream of [child.stdout, child.stderr])
-        stream.on('data', (chunk: Buffer) => (job.output += chunk.toString()))
-      child.on('close', (exitCode) => (job.state = exitCode === 0 ? 'finished' : 'failed'))
-      jobs.set(attemptId, job)
-      return attemptId
-    },
-    adopt: async (attemptId) => (jobs.has(attemptId) ? attemptId : null),
-    status: async (id) => ({ state: jobs.get(id)!.state }),
-    logs: async (id, offset) => {
-      const { output } = jobs.get(id)!
-      return { text: output.slice(offset), offset: output.length }
-    },
-    stop: async (id) => void jobs.get(id)!.child.kill('SIGKILL'),
-    close: async () => {},
-  }
-}
+import { processDriver, python } from './process-driver.ts'
 
 exerciseExecutor('dc', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-dc-'))

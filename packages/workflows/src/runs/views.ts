@@ -10,7 +10,7 @@ import type {
   RunSummary,
   TaskFailure,
 } from '@celeriac/core'
-import { isFinally, itemOperator, traceFields, withoutItems } from '@celeriac/core'
+import { isFinally, stageOf, itemOperator, traceFields, withoutItems } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { operatorKindOf } from '../dags/views.ts'
 import { listPinnedModels } from '../inputs/model-pins.ts'
@@ -95,12 +95,14 @@ function taskView(
   const operator = plan.operators[task.ordinal] ?? itemOperator(plan, task)
   const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? String(ordinal)
   const { result, item } = task
+  const stage = stageOf(plan, operator)
   return {
     id: operator.id,
     algo_name: operator.algoName,
     task: operator.task?.name ?? null,
     ...(operator.task && task.attemptId !== null && { call_id: task.attemptId }),
     executor: operator.executor,
+    ...(stage && { stage: stage.id }),
     kind: operatorKindOf(operator),
     ...taskStateView(operator, task, itemCounts),
     ...(item && { item: { of: idOf(item.of), index: item.index, value: item.value } }),

@@ -57,12 +57,14 @@ export function ListTab({ run, titleOf, chosen, choose }: ListTabProps) {
         columns={[
           {
             title: t('column.operator'),
-            cell: ({ id }) => (
+            cell: ({ id, stage }) => (
               <>
                 <button type="button" className={styles['link']} onClick={() => choose(id)}>
                   {titleOf(id)}
                 </button>
-                <span className={styles['sub']}>{id}</span>
+                <span className={styles['sub']}>
+                  {stage === undefined ? id : t('list.inStage', { id, stage })}
+                </span>
               </>
             ),
           },

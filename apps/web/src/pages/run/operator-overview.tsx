@@ -80,6 +80,9 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
           [t('common:column.took'), <Took key="took" from={operator.started_at} to={endOf(operator)} />],
           [t('common:column.started'), <When key="started" at={operator.started_at} />],
           ...(hasWorker ? [[t('overview.worker'), operator.worker ?? '–'] as const] : []),
+          ...(operator.stage === undefined
+            ? []
+            : [[t('overview.stage'), <StageMembers key="stage" run={run} operator={operator} />] as const]),
           [t('overview.after'), operator.upstream.length === 0 ? '–' : operator.upstream.join(', ')],
         ]}
       />
@@ -171,6 +174,24 @@ function Attempts({ operator: { attempts }, showLog }: Omit<OperatorOverviewProp
       />
     </section>
   )
+}
+
+/** Links to the other operators that share this one's Spark application. */
+function StageMembers({ run, operator }: Pick<OperatorOverviewProps, 'run' | 'operator'>) {
+  const [, choose] = useSearchState<string>('operator', '')
+  const members = run.operators.filter(({ stage }) => stage === operator.stage)
+  return members.map(({ id }, index) => (
+    <span key={id}>
+      {index > 0 && ', '}
+      {id === operator.id ? (
+        id
+      ) : (
+        <button type="button" className={styles['link']} onClick={() => choose(id)}>
+          {id}
+        </button>
+      )}
+    </span>
+  ))
 }
 
 /** The job's own page on its compute platform. The address comes from a worker, so only a web address becomes a link. */

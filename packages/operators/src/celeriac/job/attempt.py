@@ -18,7 +18,10 @@ from typing import Any
 from ..artifacts import outages, uris
 from ..errors import Cancelled, NotYet, describe
 from ..runner.limits import TaskSignals
+from ..spark import application
 from .folder import STORE_ERRORS, JobFolder, prepare_object_store
+from .launcher import Launcher
+from .stage import Stage
 from .watch import Watch
 
 # Packages that are installed under another name than they are imported by.
@@ -30,17 +33,41 @@ CLAIM_PATIENCE_S = 120
 def run(code: Path) -> int:
     """Runs the job that is unpacked in `code` and returns the exit code."""
     order = json.loads((code / "job.json").read_bytes())
+    if "stage" not in order:
+        folder = _claim(order)
+        return work(order, folder, code) if folder else 0
+    # The launcher forks, so it must exist before the client of an object store starts its threads.
+    with Launcher(_work_in_stage) as launcher:
+        if folder := _claim(order):
+            Stage(folder, launcher, code).serve()
+    return 0
+
+
+def _claim(order: dict[str, Any]) -> JobFolder | None:
     try:
         if uris.is_s3(order["folder"]):
             prepare_object_store(order["store"])
         folder = JobFolder(order["folder"])
         with outages.waiting(CLAIM_PATIENCE_S):
             is_first = folder.claim()
-        if not is_first:
-            print("celeriac: another job has this attempt, so this one ends")
-            return 0
     except STORE_ERRORS as problem:
         sys.exit(_explain_no_claim(order["folder"], problem))
+    if not is_first:
+        print("celeriac: another job has this attempt, so this one ends")
+    return folder if is_first else None
+
+
+def _work_in_stage(code: Path) -> int:
+    order = json.loads((code / "job.json").read_bytes())
+    if uris.is_s3(order["folder"]):
+        prepare_object_store(order["store"])
+    os.environ["CELERIAC_ALGORITHMS_DIR"] = str(code / "algorithms")
+    application.join(code.parent / "context.lock", order["task"])
+    return work(order, JobFolder(order["folder"]), code)
+
+
+def work(order: dict[str, Any], folder: JobFolder, code: Path) -> int:
+    """Runs an attempt that has been claimed, and returns the exit code."""
     for name, value in order["env"].items():
         if value is None:
             os.environ.pop(name, None)

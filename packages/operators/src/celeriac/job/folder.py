@@ -20,6 +20,7 @@ from ..artifacts.store import ArtifactStore
 from ..errors import StoreRefused, StoreUnavailable
 
 STORE_ERRORS = (OSError, StoreUnavailable, StoreRefused)
+_TOKEN = secrets.token_hex(8)
 
 
 def prepare_object_store(worker: Mapping[str, str]) -> None:
@@ -51,7 +52,7 @@ class JobFolder:
         """True for exactly one of all jobs of the attempt."""
         if self.is_remote and self._is_removed():
             raise StoreRefused("the job's record is not there, so this is another store or the run was deleted")
-        who = {"host": socket.gethostname(), "pid": os.getpid(), "token": secrets.token_hex(8)}
+        who = {"host": socket.gethostname(), "pid": os.getpid(), "token": _TOKEN}
         key, content = self._prefix + "claim", json.dumps(who).encode()
         # After a lost answer, the repeated request finds this job's own claim.
         if self._store.create(key, content) or self._store.get(key) == content:
@@ -69,6 +70,21 @@ class JobFolder:
     def write(self, name: str, value: Any) -> None:
         """Readers see the old content or the new one, never a part."""
         self._store.put(self._prefix + name, json.dumps(value, allow_nan=False).encode())
+
+    def write_bytes(self, name: str, content: bytes) -> None:
+        """For a file that matters only while the job lives, so it need not survive a power cut."""
+        self._store.put(self._prefix + name, content, durable=False)
+
+    def read(self, name: str) -> bytes:
+        return self._store.get(self._prefix + name)
+
+    def delete(self, name: str) -> None:
+        self._store.delete(self._prefix + name)
+
+    def list_offers(self) -> list[str]:
+        """The archives of attempts that workers want this job to run too, oldest first."""
+        names = self._store.list(self._prefix + "inbox", recursive=False)
+        return [f"inbox/{name}" for name in names if name.endswith(".zip")]
 
     def _is_removed(self) -> bool:
         """In an object store the record decides, because the job's own pulse would keep its prefix in use."""

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from ..artifacts import uris
-from . import s3a
+from . import application, s3a
 from .failures import explained
 from .lazy import LazyModule, sql
 from .operator_conf import apply_conf
@@ -119,6 +119,7 @@ def _connected(target: dict[str, str]) -> Iterator[SparkSession]:
 
 @contextlib.contextmanager
 def _classic() -> Iterator[SparkSession]:
+    application.attach()
     is_own = sql.SparkSession.getActiveSession() is None
     spark = sql.SparkSession.builder.getOrCreate()
     try:
