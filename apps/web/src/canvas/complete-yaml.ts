@@ -39,6 +39,7 @@ const detailKeys = [
   'queue',
   'executor',
   'platform',
+  'conf',
   'depends_on',
 ]
 const indentOf = (line: string): number => line.length - line.trimStart().length

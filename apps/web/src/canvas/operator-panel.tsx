@@ -52,6 +52,7 @@ const settings: ReadonlySet<string> = new Set<OperatorSetting>([
   'kwargs',
   'queue',
   'resources',
+  'conf',
 ])
 
 /** The form of the selected operator: what it does, what feeds it, when it runs. */

@@ -1,4 +1,4 @@
-/** The forms of a DAG's `notify` and of an operator's `resources`. */
+/** The forms of a DAG's `notify` and of an operator's `resources` and `conf`. */
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -27,7 +27,7 @@ export function TargetsInput({ value, ...props }: Omit<ValueInputProps, 'schema'
 }
 
 interface SectionProps extends DagFieldProps {
-  readonly section: 'notify' | 'resources'
+  readonly section: 'notify' | 'resources' | 'jobSize'
   readonly fields: readonly SectionField[]
 }
 
@@ -108,7 +108,7 @@ export function NotifyField(props: DagFieldProps) {
   return <Section {...props} section="notify" fields={fields} />
 }
 
-export function ResourcesField(props: DagFieldProps) {
+export function ResourcesField({ isJob, ...props }: DagFieldProps & { readonly isJob: boolean }) {
   const { t } = useTranslation('forms')
   const labels: JsonObject = isList(objectIn(props.value)['labels'])
     ? { type: 'array', items: { type: 'string' }, 'x-rows': true, 'x-unordered': true }
@@ -125,5 +125,17 @@ export function ResourcesField(props: DagFieldProps) {
     description: t(`resources.${key}More`),
     schema: schemas[key],
   }))
-  return <Section {...props} section="resources" fields={fields} />
+  if (!isJob) return <Section {...props} section="resources" fields={fields} />
+  return <Section {...props} section="jobSize" fields={fields.filter(({ key }) => key !== 'labels')} />
+}
+
+export function ConfField({ value, faults, onChange }: DagFieldProps) {
+  const { t } = useTranslation('forms')
+  const label = t('conf.title')
+  const schema = { type: 'object', additionalProperties: { type: ['string', 'number', 'boolean'] } }
+  return (
+    <FieldFrame label={label} description={t('conf.more')} faults={faults}>
+      {(names) => <ValueInput {...{ label, names, schema, value, onChange }} />}
+    </FieldFrame>
+  )
 }

@@ -9,7 +9,7 @@ import { FailureFields, ForEachFields, SwitchField, type SettingsFormProps } fro
 import { readScalar, showValue } from './param-kind.ts'
 import { readTyped } from './read-typed.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
-import { ResourcesField } from './section-fields.tsx'
+import { ConfField, ResourcesField } from './section-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
 
 /** When and how often an operator runs. */
@@ -25,8 +25,8 @@ function SettingsFields(props: SettingsFormProps) {
   const { t } = useTranslation('editor')
   const { retries } = details
   const canRetry = flow === 'run' || !needsNoWorker(flow)
-  const canReserve =
-    taskName === null && !needsNoWorker(flow) && (details['executor'] ?? usualExecutor) !== 'dc'
+  const canReserve = taskName === null && !needsNoWorker(flow)
+  const isJob = (details['executor'] ?? usualExecutor) === 'dc'
   const given: JsonObject = typeof retries === 'number' ? { max: retries } : objectIn(retries)
   const setRetries = (name: string, value: JsonValue | undefined): void => {
     const next = Object.fromEntries(
@@ -156,7 +156,7 @@ function SettingsFields(props: SettingsFormProps) {
           )}
         </FieldFrame>
       )}
-      {((details['executor'] ?? usualExecutor) === 'dc' || details['platform'] !== undefined) && (
+      {(isJob || details['platform'] !== undefined) && (
         <FieldFrame
           label={t('settings.platform')}
           description={t('settings.platformMore')}
@@ -189,9 +189,17 @@ function SettingsFields(props: SettingsFormProps) {
       )}
       {(canReserve || 'resources' in details) && (
         <ResourcesField
+          isJob={isJob}
           value={details['resources']}
           faults={faults.get('resources')}
           onChange={(value) => onChange('resources', value)}
+        />
+      )}
+      {(isJob || 'conf' in details) && (
+        <ConfField
+          value={details['conf']}
+          faults={faults.get('conf')}
+          onChange={(value) => onChange('conf', value)}
         />
       )}
     </div>

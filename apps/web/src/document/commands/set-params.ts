@@ -39,6 +39,7 @@ export type OperatorSetting =
   | 'executor'
   | 'platform'
   | 'resources'
+  | 'conf'
   | 'cn_name'
   | 'algo_name'
   | 'task'
