@@ -83,7 +83,11 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
       ...(viewPorts && { viewPorts }),
-      ...(operator.resources && { resources: operator.resources }),
+      ...(operator.resources &&
+        (operator.executor === 'dc'
+          ? { jobResources: operator.resources }
+          : { resources: operator.resources })),
+      ...(operator.conf && { conf: operator.conf }),
       ...(operator.connectionParams && { connectionNames: connectionsOf(operator, run.head) }),
       ...(operator.platform === undefined ? {} : { platform: operator.platform }),
       ...(stage && { stage }),

@@ -12,6 +12,7 @@ import { jobBehaviour } from './job-behaviour.ts'
 import { jobPacker } from './job-code.ts'
 import { findRecord } from './job-record.ts'
 import { dcMetricTable, platformMeter } from './metrics.ts'
+import { checkConnectSettings } from './operator-conf.ts'
 import type { JobPlatform, Platform } from './platforms.ts'
 import { defaultJobTiming, waitForStore, type JobTiming } from './waiting.ts'
 
@@ -69,6 +70,7 @@ export function createDcExecutor(options: DcExecutorOptions): Executor {
         served,
         record === null ? attempt : { ...attempt, platform: record.platform },
       )
+      if (chosen.kind === 'spark-connect') checkConnectSettings(chosen, attempt, (text) => job.note(text))
       return chosen.behaviour.execute(attempt, job, (await chosen.behaviour.adopt?.(attempt)) ?? null)
     },
   }
