@@ -1,0 +1,154 @@
+// Stages on a real Spark standalone cluster.
+import { existsSync, readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { finalStates } from '../support/api-client.ts'
+import { Platform } from '../support/platform.ts'
+import { smallJobConf, SparkCluster } from './spark-cluster.ts'
+
+const patience = { timeout: 400_000, interval: 200 }
+let cluster: SparkCluster
+let platform: Platform
+
+beforeAll(async () => {
+  platform = await Platform.create('distributed')
+  cluster = await SparkCluster.start()
+  Object.assign(platform.env, {
+    CELERIAC_AMQP_HEARTBEAT_S: '30',
+    CELERIAC_SPARK_ALLOW: 'python',
+    CELERIAC_PLATFORMS: JSON.stringify({
+      spark: { url: cluster.restUrl, web_url: cluster.webUrl, conf: smallJobConf, cores: 1 },
+    }),
+  })
+  await Promise.all([platform.startScheduler(), startWorker()])
+})
+
+afterAll(async () => {
+  await platform?.destroy()
+  await cluster?.destroy()
+})
+
+const startWorker = (): Promise<unknown> => platform.startWorker(4, ['-Q', 'dc'])
+
+/** Each execution notes its application and the driver's process, then runs `body`. */
+const prelude = `import os, time
+def run(spark, inputs, params):
+  mark = params["mark"]
+  with open(mark, "a") as file:
+    jvm = spark._jvm.java.lang.management.ManagementFactory.getRuntimeMXBean().getName().split("@")[0]
+    print(spark.sparkContext.applicationId, jvm, file=file)
+  def wait_for_gate():
+    while not os.path.exists(mark + ".open"): time.sleep(0.05)
+`
+
+async function start(
+  name: string,
+  rels: object,
+  bodies: Record<string, string>,
+  more: Record<string, object> = {},
+) {
+  const markOf = (id: string): string => join(platform.scratchDir, `${name}-${id}`)
+  const details = Object.entries(bodies).map(([id, body]) => {
+    const code = prelude + body.replaceAll(/^/gm, '  ')
+    return [id, { algo_name: 'spark_python', params: { code, params: { mark: markOf(id) } }, ...more[id] }]
+  })
+  const dag = { operator_rels: rels, operator_details: Object.fromEntries(details) as object }
+  const { id } = await platform.api.submit(JSON.stringify({ name, dag }))
+  const executions = (operator: string): string[][] =>
+    existsSync(markOf(operator))
+      ? readFileSync(markOf(operator), 'utf8')
+          .split('\n')
+          .filter(Boolean)
+          .map((line) => line.split(' '))
+      : []
+  return {
+    id,
+    markOf,
+    executions,
+    applications: (operator: string) => executions(operator).map(([application]) => application),
+    begun: (operator: string) => expect.poll(() => executions(operator), patience).toHaveLength(1),
+    open: (operator: string) => writeFile(`${markOf(operator)}.open`, ''),
+    log: async (operator: string) =>
+      (await platform.api.request('GET', `/api/v1/runs/${id}/operators/${operator}/logs`)).text(),
+    end: async () => (await platform.api.waitFor(id, finalStates, patience.timeout)).operators,
+  }
+}
+
+const isIdle = async (): Promise<boolean> => (await cluster.state()).activedrivers.length === 0
+
+test('branches share one application but no session, and a dead worker repeats nothing', async () => {
+  const run = await start(
+    'worker',
+    { a: ['b', 'c'], b: ['d'] },
+    {
+      a: 'spark.range(1).createTempView("mine")\nprint("from a")\nreturn spark.range(6)',
+      b: 'wait_for_gate()\nassert not spark.catalog.tableExists("mine")\nprint("from b")\nreturn inputs[0].where("id < 4")',
+      c: 'from pyspark.sql.functions import udf\nreturn inputs[0].where(udf(lambda n: n % 2 == 0, "boolean")("id"))',
+      d: 'return inputs[0].where("id > 2")',
+    },
+  )
+  await run.begun('b')
+  await run.begun('c')
+  await platform.workers[0]?.stop('SIGKILL')
+  await startWorker()
+  await expect.poll(() => run.log('b'), patience).toContain('adopted the job')
+  await run.open('b')
+  expect(await run.end()).toMatchObject(
+    [6, 4, 3, 1].map((rows) => ({ state: 'succeeded', stage: 'a', attempt: 1, metrics: { rows } })),
+  )
+  const [application] = run.applications('a')
+  expect(['a', 'b', 'c', 'd'].map(run.applications)).toEqual(Array.from({ length: 4 }, () => [application]))
+  expect((await run.log('b')).match(/from [ab]/g)).toEqual(['from b'])
+  await expect.poll(isIdle, patience).toBe(true)
+})
+
+test('when the driver is killed, finished operators stay finished and the others share a new application', async () => {
+  const run = await start(
+    'driver',
+    { a: ['b'], b: ['c'] },
+    {
+      a: 'return spark.range(6)',
+      b: 'wait_for_gate()\nreturn inputs[0].limit(4)',
+      c: 'return inputs[0].limit(2)',
+    },
+    { b: { retries: { max: 1 } } },
+  )
+  await run.begun('b')
+  process.kill(Number(run.executions('b')[0]![1]), 'SIGKILL')
+  await expect.poll(() => run.executions('b'), patience).toHaveLength(2)
+  await run.open('b')
+  expect(await run.end()).toMatchObject([
+    { state: 'succeeded', attempt: 1 },
+    { state: 'succeeded', attempt: 2, attempts: [{ error: { code: 'TASK_PROCESS_DIED' } }] },
+    { state: 'succeeded', attempt: 1, metrics: { rows: 2 } },
+  ])
+  const [first, second] = run.applications('b')
+  expect(second).not.toBe(first)
+  expect([run.applications('a'), run.applications('c')]).toEqual([[first], [second]])
+})
+
+test('the Spark jobs of an operator that dies are cancelled, so its neighbour gets the executor', async () => {
+  const endless = `def block(n):
+  open(mark + ".blocking", "w").write(str(driver))
+  time.sleep(3600)
+driver = os.getpid()
+spark.sparkContext.parallelize([1], 1).foreach(block)`
+  const run = await start(
+    'neighbour',
+    { a: ['b', 'c'] },
+    { a: 'return spark.range(6)', b: endless, c: 'wait_for_gate()\nreturn inputs[0].limit(2)' },
+  )
+  const blocking = `${run.markOf('b')}.blocking`
+  await run.begun('c')
+  await expect.poll(() => existsSync(blocking) && readFileSync(blocking, 'utf8'), patience).toBeTruthy()
+  process.kill(Number(readFileSync(blocking, 'utf8')), 'SIGKILL')
+  await run.open('c')
+  expect(await run.end()).toMatchObject([
+    { state: 'succeeded' },
+    { state: 'failed', error: { message: expect.stringContaining('killed by SIGKILL') } },
+    { state: 'succeeded', metrics: { rows: 2 } },
+  ])
+  expect(run.applications('c')).toEqual(run.applications('a'))
+  await expect.poll(isIdle, patience).toBe(true)
+})
