@@ -104,6 +104,9 @@ def cause(text: str) -> str:
         return raised[-1][:CAUSE_LIMIT]
     chain = text.split("\nCaused by: ")
     first, deepest = _sentence(chain[0]), _sentence(chain[-1])
+    # Spark 3.5 wraps a fault of the data in a failure to write. A fault of the storage needs the path that this names.
+    if first.startswith("[TASK_WRITE_FAILED]") and (deepest.startswith("[") or _LASTING.search(text)):
+        return deepest
     return first if deepest in first else f"{first} Caused by: {deepest}"
 
 
