@@ -31,7 +31,7 @@ export async function pythonCommand(
   const searched = [sources, inherited['PYTHONPATH']].filter((entry) => entry !== undefined && entry !== '')
   return {
     command: config.python ?? (await interpreter(inherited, log)),
-    ...(dataDir === null ? {} : { args: ['-m', 'celeriac.confined'] }),
+    ...(dataDir === null ? {} : { args: ['-P', '-m', 'celeriac.confined'] }),
     env: {
       ...inherited,
       PYTHONPATH: searched.join(path.delimiter),

@@ -6,7 +6,7 @@ const given = { python: 'python3', algorithmsDir: null }
 
 test('with a data directory the processes are started where its secrets are hidden', async () => {
   const { args, env } = await pythonCommand({ ...given, dataDir: '/srv/celeriac', artifactUrl: null })
-  expect(args).toEqual(['-m', 'celeriac.confined'])
+  expect(args).toEqual(['-P', '-m', 'celeriac.confined'])
   expect(env['CELERIAC_CONFINED_DATA_DIR']).toBe('/srv/celeriac')
 })
 

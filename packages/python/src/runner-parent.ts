@@ -10,7 +10,7 @@ import { parseExited, type ExitedFrame } from './frames.ts'
 export interface PythonCommand {
   /** The interpreter. */
   readonly command: string
-  /** What precedes `--socket`. @default ['-m', 'celeriac.runner'] */
+  /** What precedes `--socket`. @default ['-P', '-m', 'celeriac.runner'] */
   readonly args?: readonly string[]
   /** The whole environment of the Python processes: nothing is inherited besides. */
   readonly env: Readonly<Record<string, string>>
@@ -50,7 +50,12 @@ export class RunnerParent {
     this.#logger = options.logger
     this.#clock = options.clock
     this.#listener = options.listener
-    const args = [...(python.args ?? ['-m', 'celeriac.runner']), '--socket', socket.path, '--supervised']
+    const args = [
+      ...(python.args ?? ['-P', '-m', 'celeriac.runner']),
+      '--socket',
+      socket.path,
+      '--supervised',
+    ]
     this.#process = spawn(python.command, args, {
       stdio: ['pipe', 'pipe', 'pipe'],
       detached: true,

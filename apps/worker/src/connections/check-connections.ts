@@ -26,7 +26,7 @@ export async function checkConnections(
     const options = { env: python.env, timeout: limitS * 1_000, killSignal: 'SIGKILL' } as const
     const child = execFile(
       python.command,
-      ['-m', 'celeriac.connection_check'],
+      ['-P', '-m', 'celeriac.connection_check'],
       options,
       (error, stdout, stderr) => {
         const cause =

@@ -238,3 +238,26 @@ test('when Node is killed, no Python process stays behind', async () => {
   node.kill('SIGKILL')
   await expect.poll(() => pids.filter(isAlive)).toEqual([])
 })
+
+test("a file in the worker's folder can be imported, but replaces no library", async () => {
+  const cwd = mkdtempSync(path.join(directory, 'cwd-'))
+  for (const name of ['six', 'dateutil', 'random'])
+    writeFileSync(path.join(cwd, `${name}.py`), 'raise SystemExit(3)')
+  writeFileSync(path.join(cwd, 'own_numbers.py'), 'ANSWER = 42')
+  const executor = createLocalExecutor({
+    python: { ...python, cwd, env: { ...python.env, CELERIAC_ALGORITHMS_DIR: cwd } },
+    poolSize: 1,
+    logger: silentLogger(),
+  })
+  onTestFinished(() => executor.stop())
+  const manifest = readFileSync(path.join(builtinAlgorithmsDir(), 'algo_local_test_sleep.json'), 'utf8')
+  writeFileSync(path.join(cwd, 'algo_local_own.json'), manifest.replaceAll('test_sleep', 'own'))
+  writeFileSync(
+    path.join(cwd, 'algo_local_own.py'),
+    'import own_numbers, pandas\ndef run(ctx):\n  ctx.metric("answer", own_numbers.ANSWER)',
+  )
+  await executor.start()
+  expect(await run(executor, anAttempt('algo_local_own'))).toMatchObject({
+    result: { metrics: { answer: 42 } },
+  })
+})

@@ -18,6 +18,7 @@ import selectors
 import signal
 import socket
 import sys
+from pathlib import Path
 from typing import Any
 
 from ..environments import warm_parents
@@ -52,6 +53,9 @@ def main() -> int:
     token = os.environ.pop("CELERIAC_RUNNER_TOKEN", None)
     if token is None:
         parser.error("CELERIAC_RUNNER_TOKEN is not set: the shared secret that is sent in every hello")
+    # Workers start Python with -P. The user's modules come last, so that a six.py there cannot replace the library.
+    with contextlib.suppress(FileNotFoundError):
+        sys.path.append(str(Path.cwd()))
     return Parent(arguments.socket, token, arguments.supervised).serve()
 
 
