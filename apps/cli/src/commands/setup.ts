@@ -3,7 +3,7 @@ import { processEnv } from '../config.ts'
 
 interface SetupFlags {
   readonly extra?: readonly string[]
-  readonly sparkConnect?: boolean
+  readonly sparkConnect?: true | string
   readonly basePython?: string
   readonly json?: boolean
 }
@@ -19,15 +19,21 @@ export const setupCommand: AddCommands = (program, { io }) => {
       '--extra <name...>',
       'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect, tracing',
     )
-    .option('--spark-connect', 'the same as --extra spark-connect')
+    .option(
+      '--spark-connect [version]',
+      'the same as --extra spark-connect; a version such as 4.0 chooses the client for that Spark server',
+    )
     .action(async (flags: SetupFlags) => {
-      const { ensurePython } = await import('@celeriac/worker')
+      const { ensurePython, installSparkClient, sparkClientRequirement } = await import('@celeriac/worker')
+      const client =
+        typeof flags.sparkConnect === 'string' ? sparkClientRequirement(flags.sparkConnect) : null
+      const log = (line: string): void => io.err(line)
       const env = processEnv()
       const { python, source, versions } = await ensurePython({
         env,
-        log: (line) => io.err(line),
+        log,
         base: flags.basePython ?? null,
-        extras: [...(flags.extra ?? []), ...(flags.sparkConnect === true ? ['spark-connect'] : [])],
+        extras: [...(flags.extra ?? []), ...(flags.sparkConnect === undefined ? [] : ['spark-connect'])],
       })
       const named = env['CELERIAC_PYTHON'] ?? ''
       if (named !== '' && named !== python)
@@ -37,6 +43,7 @@ export const setupCommand: AddCommands = (program, { io }) => {
       const packages = Object.fromEntries(
         Object.entries(versions).filter(([name, version]) => name !== 'executable' && version !== null),
       )
+      if (client !== null) packages['pyspark_client'] = await installSparkClient(python, client, log)
       const listed = Object.entries(packages).map(
         ([name, version]) => `${name.replace('_', '-')} ${String(version)}`,
       )
