@@ -90,9 +90,9 @@ test('a failure names its line and its cause', async () => {
   expect((await run.end())?.error?.message).toMatch(/line 3: .*`年龄` cannot be resolved/)
 })
 
-test('compute check reaches the server and sees what it writes', async () => {
+test('compute check reaches the server, sees what it writes and runs operators', async () => {
   const { code, stdout } = await runCommand(['compute', 'check'], platform.env)
-  expect(stdout).toMatch(/Spark Connect 4\..*the cluster writes to/s)
+  expect(stdout).toMatch(/Spark Connect 4\..*the cluster writes to.*ok +operator/s)
   expect(code).toBe(0)
 })
 

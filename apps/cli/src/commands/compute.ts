@@ -22,10 +22,17 @@ export const computeCommands: AddCommands = (program, cli) => {
   const { platforms, artifactUrl, dataDir, python } = workerConfigSchema
   const compute = program.command('compute').description('compute platforms: Spark, Livy, Ray')
   withSettings(withJson(compute.command('check')), { platforms, artifactUrl, dataDir, python })
-    .description("test compute platforms with a small job; run this on a worker's machine, with its settings")
+    .description(
+      "test compute platforms with a small job and pipeline; run this on a worker's machine, with its settings",
+    )
     .argument('[platform]', 'name of a configured platform; default: all')
-    .option('--no-session', 'skip starting a Spark session, the slowest step')
-    .option('--timeout <seconds>', 'how long to wait for the job to report, and to stop', secondsOption, 180)
+    .option('--no-session', 'skip the Spark session and the operators, the slowest steps')
+    .option(
+      '--timeout <seconds>',
+      'how long to wait for the job to report, for it to stop, and for each operator',
+      secondsOption,
+      180,
+    )
     .action(async (name: string | undefined, flags: CheckFlags) => {
       // The configuration file is a worker's or that of `standalone`, so all their keys have to be known.
       const { config } = await readSettings({ ...workerConfigSchema, ...standaloneConfigSchema }, flags)

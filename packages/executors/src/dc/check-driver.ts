@@ -140,7 +140,7 @@ async function hearFrom(
   if (report.store.error === null)
     tell(await arrives('store', readStore, `the job reads and writes ${storePlaceOf(artifactUrl)}`))
   else tell(failed('store', `on ${report.host}: ${report.store.error}`, advice.store))
-  if (report.session !== null) tell(sessionFinding(report.session))
+  if (report.session !== null) tell(sessionFinding(report.session, report.spark))
 }
 
 async function stop({ driver, timeoutMs, signal, tell }: DriverCheck, jobId: string): Promise<void> {

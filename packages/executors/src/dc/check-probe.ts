@@ -4,7 +4,8 @@ import { z } from 'zod'
 import type { JobCode } from './driver.ts'
 import { readPackage, storeAddressOf, type Env } from './job-code.ts'
 
-const OLDEST_PYTHON = [3, 11] as const
+const OLDEST_PYTHON = [3, 9] as const
+const OLDEST_SPARK = [3, 5] as const
 const NEEDED_PACKAGES = ['numpy', 'pandas', 'pyarrow']
 /** What the built-in `algo_local_*` algorithms need on top of those. */
 const LOCAL_PACKAGES = ['scikit-learn', 'joblib', 'threadpoolctl']
@@ -15,7 +16,17 @@ export const probeFiles = { question: 'question', report: 'report' } as const
 
 export interface Finding {
   readonly step:
-    'reach' | 'room' | 'submit' | 'run' | 'log' | 'python' | 'packages' | 'store' | 'session' | 'stop'
+    | 'reach'
+    | 'room'
+    | 'submit'
+    | 'run'
+    | 'log'
+    | 'python'
+    | 'packages'
+    | 'store'
+    | 'session'
+    | 'stop'
+    | 'operator'
   readonly verdict: 'ok' | 'warning' | 'failed'
   readonly message: string
   /** What to do about it. */
@@ -43,6 +54,7 @@ const reportSchema = z.object({
   packages: z.record(z.string(), tried),
   store: tried,
   session: tried.nullable(),
+  spark: z.object({ version: z.string(), java: z.string() }).optional(),
 })
 export type ProbeReport = z.infer<typeof reportSchema>
 
@@ -101,6 +113,8 @@ def use_session():
     from pyspark.sql import SparkSession
 
     spark = SparkSession.builder.getOrCreate()
+    java = spark.sparkContext._jvm.System.getProperty("java.version")
+    report["spark"] = {"version": spark.version, "java": java}
     if report["store"]["error"]:
         spark.range(1).collect()
     elif is_remote:
@@ -153,9 +167,12 @@ export function reportIn(text: string): ProbeReport | null {
   return line === undefined ? null : reportSchema.parse(JSON.parse(line.slice(REPORT_MARK.length)))
 }
 
+const isOlder = ([major = 0, minor = 0]: readonly number[], oldest: readonly [number, number]): boolean =>
+  (major - oldest[0] || minor - oldest[1]) < 0
+
 export function pythonFinding({ version, executable, host }: ProbeReport): Finding {
   const message = `Python ${version.join('.')} at ${executable} on ${host}`
-  if ((version[0] - OLDEST_PYTHON[0] || version[1] - OLDEST_PYTHON[1]) >= 0) return passed('python', message)
+  if (!isOlder(version, OLDEST_PYTHON)) return passed('python', message)
   return failed(
     'python',
     message,
@@ -178,15 +195,24 @@ export function packagesFinding({ packages, executable }: ProbeReport): Finding 
   }
 }
 
-export function sessionFinding({ value, error }: NonNullable<ProbeReport['session']>): Finding {
+export function sessionFinding(
+  { value, error }: NonNullable<ProbeReport['session']>,
+  spark: ProbeReport['spark'],
+): Finding {
+  const versions = spark === undefined ? '' : ` (Spark ${spark.version} with Java ${spark.java})`
+  if (spark !== undefined && isOlder(spark.version.split('.').map(Number), OLDEST_SPARK))
+    return failed('session', `Spark is too old${versions}`, `Use Spark ${OLDEST_SPARK.join('.')} or newer.`)
   if (value === null) {
     return failed(
       'session',
-      `${error}`,
+      `${error}${versions}`,
       'Check `conf` of the platform, and that every Spark worker has the artifact store.',
     )
   }
-  if (!value.startsWith('local-')) return passed('session', `the application ${value} ran a query`)
+  if (!value.startsWith('local-')) return passed('session', `the application ${value} ran a query${versions}`)
   const advice = 'To use a cluster, set livy.spark.master in the configuration of Livy.'
-  return { ...failed('session', `Spark ran in local mode, as ${value}`, advice), verdict: 'warning' }
+  return {
+    ...failed('session', `Spark ran in local mode, as ${value}${versions}`, advice),
+    verdict: 'warning',
+  }
 }

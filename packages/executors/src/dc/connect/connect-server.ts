@@ -4,15 +4,17 @@ import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Platform } from '../platforms.ts'
+import { connectVersionsSchema, type ConnectVersions } from './connect-versions.ts'
 import type { Session } from './session-record.ts'
 
-/** A Spark Connect server, as a worker needs it beside its operators. Each method resolves with a sentence for people. */
+/** A Spark Connect server, as a worker needs it beside its operators. Its texts are sentences for people. */
 export interface ConnectServer {
   /** The address for a client. It may hold a token. */
   readonly remote: string
   /** Opens a connection and no more, so it is cheap enough to come before every operator. */
   reach(): Promise<string>
   describe(): Promise<string>
+  readVersions(): Promise<ConnectVersions>
   /** Rejects unless this machine sees what the cluster writes below the path or s3:// URL. */
   tryStore(path: string): Promise<string>
   interrupt(session: Session): Promise<string>
@@ -34,6 +36,8 @@ export function connectServer(
       await reach(remote)
       return ask(python, { action: 'describe', remote })
     },
+    readVersions: async () =>
+      connectVersionsSchema.parse(JSON.parse(await ask(python, { action: 'read_versions', remote }))),
     tryStore: (path) => ask(python, { action: 'try_store', remote, path }),
     interrupt: (session) => ask(python, { action: 'interrupt', remote, ...session }),
   }
@@ -72,12 +76,17 @@ function ask(
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const options = { env, cwd, timeout: requestLimitS * 1_000 }
-    const child = execFile(command, ['-m', 'celeriac.spark.control'], options, (error, stdout, stderr) => {
-      if (error === null) resolve(lastLineOf(stdout))
-      else if (error.killed === true)
-        reject(new Error(`Spark Connect did not answer within ${requestLimitS} s`))
-      else reject(new Error(lastLineOf(stdout) || lastLineOf(stderr) || error.message))
-    })
+    const child = execFile(
+      command,
+      ['-P', '-m', 'celeriac.spark.control'],
+      options,
+      (error, stdout, stderr) => {
+        if (error === null) resolve(lastLineOf(stdout))
+        else if (error.killed === true)
+          reject(new Error(`Spark Connect did not answer within ${requestLimitS} s`))
+        else reject(new Error(lastLineOf(stdout) || lastLineOf(stderr) || error.message))
+      },
+    )
     // A process that ends before it reads is reported by its exit.
     child.stdin?.on('error', () => undefined).end(JSON.stringify(request))
   })

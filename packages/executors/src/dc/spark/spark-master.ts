@@ -50,14 +50,16 @@ export class SparkMaster {
     url,
     webUrl,
     token,
+    caFile,
   }: {
     url: string
     webUrl?: string | undefined
     token?: string | undefined
+    caFile?: string | undefined
   }) {
     const sameHost = Object.assign(new URL(url), { port: DEFAULT_WEB_PORT, pathname: '' }).href
-    this.#rest = platformHttp({ name: 'the Spark master', url, token })
-    this.#web = platformHttp({ name: "the Spark master's web UI", url: webUrl ?? sameHost, token })
+    this.#rest = platformHttp({ name: 'the Spark master', url, token, caFile })
+    this.#web = platformHttp({ name: "the Spark master's web UI", url: webUrl ?? sameHost, token, caFile })
   }
 
   get webUrl(): string {

@@ -6,7 +6,10 @@ or the cause of the failure when the exit code is 1.
 
 from __future__ import annotations
 
+import contextlib
+import importlib
 import json
+import platform
 import sys
 import uuid
 from collections.abc import Callable
@@ -21,6 +24,19 @@ from .session import connect, prepare_store
 def describe(remote: str) -> str:
     with connect(remote, str(uuid.uuid4())) as spark:
         return f"Spark Connect {spark.version}"
+
+
+def read_versions(remote: str) -> str:
+    """The versions of the server and of this client, as JSON."""
+    with connect(remote, str(uuid.uuid4())) as spark:
+        server = {"spark": spark.version, "java": "unknown"}
+        with contextlib.suppress(Exception):  # A server may forbid reflection.
+            [(server["java"],)] = spark.sql(
+                "SELECT reflect('java.lang.System', 'getProperty', 'java.version')"
+            ).collect()
+    packages = {name: importlib.import_module(name).__version__ for name in ("numpy", "pandas", "pyarrow", "grpc")}
+    client = {"client": importlib.import_module("pyspark.version").__version__, "packages": packages}
+    return json.dumps(server | client | {"python": platform.python_version(), "executable": sys.executable})
 
 
 def try_store(remote: str, path: str) -> str:
@@ -50,7 +66,12 @@ def interrupt(remote: str, session_id: str, tag: str) -> str:
             return "it had ended"
 
 
-ACTIONS: dict[str, Callable[..., str]] = {"describe": describe, "try_store": try_store, "interrupt": interrupt}
+ACTIONS: dict[str, Callable[..., str]] = {
+    "describe": describe,
+    "read_versions": read_versions,
+    "try_store": try_store,
+    "interrupt": interrupt,
+}
 
 
 def main() -> int:
