@@ -11,6 +11,7 @@ const sets = {
   minio: ['minio-server=2025.01.20'],
   rabbitmq: ['rabbitmq-server=4.2.5'],
   kubernetes: ['kubernetes-server=1.34.3', 'etcd=3.4.16', 'kubernetes-helm=4.2.0'],
+  python39: ['python=3.9.23'],
   temporal: ['temporalio-cli=1.7.0'],
 }
 

@@ -9,9 +9,14 @@ import { join } from 'node:path'
 /**
  * @param {string} name
  * @param {readonly string[]} requirements paths of requirements files
+ * @param {() => string} findBase the interpreter to make it with
  * @returns {string} the interpreter; throws when pip cannot install what is required
  */
-export function ensureSideEnvironment(name, requirements) {
+export function ensureSideEnvironment(
+  name,
+  requirements,
+  findBase = () => process.env.CELERIAC_PYTHON ?? 'python3',
+) {
   const hash = createHash('sha256')
   for (const file of requirements) hash.update(readFileSync(file))
   const cache = process.env.XDG_CACHE_HOME || join(homedir(), '.cache')
@@ -22,7 +27,7 @@ export function ensureSideEnvironment(name, requirements) {
   console.error(`Making the Python environment ${venv}; this happens once …`)
   rmSync(venv, { recursive: true, force: true })
   const run = (file, args) => execFileSync(file, args, { stdio: ['ignore', 2, 2] })
-  run(process.env.CELERIAC_PYTHON ?? 'python3', ['-m', 'venv', venv])
+  run(findBase(), ['-m', 'venv', venv])
   // Python compiles the few modules that it loads; pip would compile all of Spark and Ray.
   const pip = ['-m', 'pip', 'install', '--no-compile', '--quiet', '--disable-pip-version-check']
   run(python, [...pip, ...requirements.flatMap((file) => ['--requirement', file])])

@@ -39,9 +39,7 @@ const checks = withChecks ? run('checks, beside the tests', runChecks) : null
 const python = await ensurePython({ root, log: console.error, test: true })
 const { ensureServices } = await import('./services.mjs')
 const { openTestRun } = await import('./test/leftovers.mjs')
-const services = parts.some((part) => part !== 'unit' && part !== 'spark')
-  ? await ensureServices({ withMariadb: true })
-  : null
+const services = parts.some((part) => part !== 'unit') ? await ensureServices({ withMariadb: true }) : null
 const tools = ensureTools(has)
 const testRun = services && openTestRun(services)
 const { createTemplateDatabase } = await import('./test/template-database.mjs')

@@ -1,7 +1,7 @@
 // Installs the programs that parts of the suite need. `.ci/run` starts it early, so that downloads overlap the build.
 import { pathToFileURL } from 'node:url'
 import { ensureChromium } from '../chromium.mjs'
-import { ensureComputePlatforms } from '../compute-platforms.mjs'
+import { ensureComputePlatforms, ensureJdbcDriver } from '../compute-platforms.mjs'
 import { ensureOwnServices } from '../own-services.mjs'
 import { ensureTerminal } from '../terminal.mjs'
 import { ensureOtherNodes } from './other-node.mjs'
@@ -11,6 +11,7 @@ export function ensureTools(has) {
   if (has('e2e')) ensureTerminal()
   if (has('slow')) ensureChromium()
   if (has('chaos', 'slow')) ensureOwnServices()
+  if (has('spark')) ensureJdbcDriver()
   return {
     env: has('compute', 'spark') ? ensureComputePlatforms() : {},
     otherNodes: has('other-node') ? ensureOtherNodes() : [],
