@@ -44,7 +44,7 @@ def run(spark, inputs, params):
 
 async function start(
   name: string,
-  rels: object,
+  rels: Record<string, string[]>,
   bodies: Record<string, string>,
   more: Record<string, object> = {},
 ) {
@@ -53,7 +53,14 @@ async function start(
     const code = prelude + body.replaceAll(/^/gm, '  ')
     return [id, { algo_name: 'spark_python', params: { code, params: { mark: markOf(id) } }, ...more[id] }]
   })
-  const dag = { operator_rels: rels, operator_details: Object.fromEntries(details) as object }
+  const edges = Object.entries(rels).map(([source, targets]) => [
+    source,
+    targets.map((target) => ({ target, source_index: 0, target_index: 0 })),
+  ])
+  const dag = {
+    operator_rels: Object.fromEntries(edges) as object,
+    operator_details: Object.fromEntries(details) as object,
+  }
   const { id } = await platform.api.submit(JSON.stringify({ name, dag }))
   const executions = (operator: string): string[][] =>
     existsSync(markOf(operator))

@@ -18,10 +18,7 @@ from typing import Any
 from ..artifacts import outages, uris
 from ..errors import Cancelled, NotYet, describe
 from ..runner.limits import TaskSignals
-from ..spark import application
 from .folder import STORE_ERRORS, JobFolder, prepare_object_store
-from .launcher import Launcher
-from .stage import Stage
 from .watch import Watch
 
 # Packages that are installed under another name than they are imported by.
@@ -35,7 +32,10 @@ def run(code: Path) -> int:
     order = json.loads((code / "job.json").read_bytes())
     if "stage" not in order:
         folder = _claim(order)
-        return work(order, folder, code) if folder else 0
+        return _work(order, folder, code) if folder else 0
+    from .launcher import Launcher
+    from .stage import Stage
+
     # The launcher forks, so it must exist before the client of an object store starts its threads.
     with Launcher(_work_in_stage) as launcher:
         if folder := _claim(order):
@@ -58,15 +58,17 @@ def _claim(order: dict[str, Any]) -> JobFolder | None:
 
 
 def _work_in_stage(code: Path) -> int:
+    from ..spark import application
+
     order = json.loads((code / "job.json").read_bytes())
     if uris.is_s3(order["folder"]):
         prepare_object_store(order["store"])
     os.environ["CELERIAC_ALGORITHMS_DIR"] = str(code / "algorithms")
     application.join(code.parent / "context.lock", order["task"])
-    return work(order, JobFolder(order["folder"]), code)
+    return _work(order, JobFolder(order["folder"]), code)
 
 
-def work(order: dict[str, Any], folder: JobFolder, code: Path) -> int:
+def _work(order: dict[str, Any], folder: JobFolder, code: Path) -> int:
     """Runs an attempt that has been claimed, and returns the exit code."""
     for name, value in order["env"].items():
         if value is None:
