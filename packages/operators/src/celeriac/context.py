@@ -175,8 +175,10 @@ class Context:
         model = ModelArtifact(uri)
         if "imported" not in model.sidecar:
             return model
-        if self.algo_name != "algo_local_model_predict":
-            raise InvalidInput(f"{self.algo_name} cannot use an imported model; only algo_local_model_predict can")
+        if self.algo_name not in ("algo_local_model_predict", "algo_dc_model_predict"):
+            raise InvalidInput(
+                f"{self.algo_name} cannot use an imported model; only algo_local_model_predict or spark_predict can"
+            )
         from .imported.model import ImportedModel
 
         return ImportedModel(uri, model.sidecar)

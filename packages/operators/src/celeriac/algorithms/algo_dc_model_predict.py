@@ -1,20 +1,21 @@
-"""Scores a table on Spark, with a model of spark.ml or a local one."""
+"""Scores a table on Spark, with a model of spark.ml, a local one or an imported one."""
 
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from ..artifacts.models import ModelArtifact
+from ..artifacts.models import PLAIN_FILE, ModelArtifact
+from ..compat import zip
 from ..context import Context
-from ..errors import InvalidInput
-from ..learning import estimators
 from ..model_preparation import Plan, Preparation
 from ..spark import transforms
 from ..spark.columns import column, select, shape, spark_type, unused_name
 from ..spark.lazy import F
+from ..spark.local_scoring import score_rows
 from ..spark.ml.checked_columns import number_ranges
 from ..spark.ml.scoring import answers
+from ..spark.shipping import executor_errors
 from ..spark.tables import read_table, write_table
 from ..training import FLOAT32_MAX, label_text
 from .algo_local_model_predict import CLUSTER_COLUMN, plan_output, prepared_fact, report_dropped, score, with_answers
@@ -25,10 +26,21 @@ if TYPE_CHECKING:
 
 def run(ctx: Context) -> None:
     model = ctx.model(1).portable()
-    require_portable(model)
     preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
     kept, extras = plan_output(ctx, model, preparation)
-    frame, features, passed = prepare(read_table(ctx), preparation.features, extras)
+    plan_scores = score_plain_rows if is_plain(model, [preparation.features, *extras]) else score_rows
+    scored, facts = plan_scores(ctx, model, read_table(ctx), preparation.features, extras, kept)
+    with executor_errors():
+        rows = write_table(ctx, 0, scored, facts=facts | prepared_fact(extras)).rows
+    ctx.metric("rows", rows)
+    if rows < ctx.table(0).rows:
+        report_dropped(ctx, ctx.table(0).rows - rows)
+
+
+def score_plain_rows(
+    ctx: Context, model: ModelArtifact, frame: DataFrame, plan: Plan, extras: list[Plan], kept: list[str]
+) -> tuple[DataFrame, dict[str, Any]]:
+    frame, features, passed = prepare(frame, plan, extras)
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.
     beside = shape(frame.select(*(passed[name].alias(name) for name in kept)))
     empty, facts = with_answers(ctx, model, beside, *score(ctx, model, []))
@@ -50,11 +62,7 @@ def run(ctx: Context) -> None:
         else passed[field.name].alias(field.name)
         for field in empty.schema
     ]
-    scored = frame.withColumn(working, answered).select(*out)
-    rows = write_table(ctx, 0, scored, facts=facts | prepared_fact(extras)).rows
-    ctx.metric("rows", rows)
-    if rows < ctx.table(0).rows:
-        report_dropped(ctx, ctx.table(0).rows - rows)
+    return frame.withColumn(working, answered).select(*out), facts
 
 
 def prepare(
@@ -73,10 +81,6 @@ def prepare(
     for index, plan in enumerate(plans):
         frame = frame.select(*structs, *(F.col(structs[0])[name].alias(name) for name in plan.inputs))
         for step in plan.steps:
-            if not transforms.is_supported(step.transform):
-                raise InvalidInput(
-                    f"Spark cannot apply the model's {step.transform.kind} transform; use algo_local_model_predict"
-                )
             frame = transforms.apply(step.transform, select(frame, [*structs, *step.inputs]))
         struct = unused_name(taken, f"_prepared{index}")
         frame = frame.select(*structs, F.struct(*map(column, plan.outputs)).alias(struct))
@@ -86,11 +90,14 @@ def prepare(
     return frame, made, {name: values for group in passed for name, values in group.items()}
 
 
-def require_portable(model: ModelArtifact) -> None:
-    """Executors get plain numbers and have no Celeriac, so they cannot encode categories or load our estimators."""
-    takes_raw_values = any(feature.get("nullable") for feature in model.sidecar["features"])
-    if takes_raw_values or type(model.estimator).__module__ == estimators.__name__:
-        raise InvalidInput(f"Spark cannot score a model of {model.sidecar['algorithm']}; use algo_local_model_predict")
+def is_plain(model: ModelArtifact, plans: list[Plan]) -> bool:
+    """Whether Spark's expressions can prepare the rows for a model of plain numbers, which needs no library."""
+    return (
+        "imported" not in model.sidecar
+        and model.file == PLAIN_FILE
+        and not any(feature.get("nullable") for feature in model.sidecar["features"])
+        and all(transforms.is_supported(step.transform) for plan in plans for step in plan.steps)
+    )
 
 
 def answer_columns(ctx: Context, model: ModelArtifact, answered: Column) -> dict[str, Column]:
