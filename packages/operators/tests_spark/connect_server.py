@@ -25,7 +25,11 @@ SETTINGS = {
     "spark.driver.memory": "2g",
     "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=256m",
     "spark.sql.shuffle.partitions": "2",
-    "spark.sql.catalogImplementation": "in-memory",
+    "spark.driver.extraClassPath": os.environ.get("TEST_POSTGRESQL_JAR", "/usr/share/java/postgresql.jar"),
+    "spark.sql.catalogImplementation": "hive",
+    "spark.hadoop.javax.jdo.option.ConnectionURL": "jdbc:derby:memory:metastore;create=true",
+    # A file system that, like HDFS, only the JVM can reach.
+    "spark.hadoop.fs.viewfs.mounttable.cluster.linkFallback": "file:///",
 }
 
 

@@ -15,6 +15,7 @@ export interface Effect {
 const effects: Readonly<Record<string, readonly [EffectKind, ...string[]]>> = {
   write_sql: ['table', 'connection', 'table', 'mode'],
   write_file: ['file', 'path'],
+  write: ['table', 'connection', 'table', 'path', 'mode'],
   write_dataset: ['dataset', 'id', 'name'],
   model_deploy: ['model', 'name'],
   model_import: ['model', 'name'],
@@ -24,7 +25,7 @@ const effects: Readonly<Record<string, readonly [EffectKind, ...string[]]>> = {
 }
 
 /** Built-in algorithms that are not deterministic, or have no outputs, and still only read. */
-const readers = /^(sql|join|collect|condition|values|load_model|(read|wait)_(sql|jdbc|file)|test_\w+)$/
+const readers = /^(sql|join|collect|condition|values|load_model|(read|wait)_(sql|jdbc|file|table)|test_\w+)$/
 
 export const listEffects = (document: DagDocument, ids: readonly string[]): readonly Effect[] =>
   ids.flatMap((id) => {

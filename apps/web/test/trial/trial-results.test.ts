@@ -132,6 +132,7 @@ test('of the built-in algorithms, a trial asks about exactly those that write or
   expect(effects.map(({ operator }) => operator.id.replace('algo_', '')).toSorted()).toEqual([
     'dc_model_deploy',
     'dc_python',
+    'dc_write',
     'local_command',
     'local_http',
     'local_model_deploy',

@@ -81,6 +81,7 @@ const rules = new Map<string, ColumnRule>([
   ['split_data', keepColumns],
   ['filter', keepColumns],
   ['pass_through', keepColumns],
+  ['write', keepColumns],
   ['write_file', keepColumns],
   ['write_dataset', keepColumns],
   ['fill_missing', fill],

@@ -9,12 +9,12 @@ from ..artifacts import outages, s3_client
 from ..artifacts.s3_client import RequestRefused
 from ..errors import OperatorError
 
-# Marks a folder while `write_file` replaces its files. Spark, Hive and Arrow skip the name.
+# Marks a folder while `write_file` or `spark_write` changes its files. Spark, Hive and Arrow skip the name.
 WRITING_MARKER = "_celeriac_writing"
 
 
 class FolderBeingWritten(OperatorError):
-    """`write_file` has not finished a folder."""
+    """A write operator has not finished a folder."""
 
 
 class Facts(NamedTuple):
@@ -70,10 +70,14 @@ def swap(uri: str, content: bytes, etag: str | None) -> bool:
 
 def require_complete(folder: str) -> None:
     if stat(f"{folder}/{WRITING_MARKER}") is not None:
-        raise FolderBeingWritten(
-            f"write_file is replacing {unquote(folder)}, or was interrupted there, so its files may not belong "
-            "together; read it again when that operator has succeeded"
-        )
+        raise refuse_incomplete(folder)
+
+
+def refuse_incomplete(folder: str) -> FolderBeingWritten:
+    return FolderBeingWritten(
+        f"spark_write or write_file is replacing {unquote(folder)}, or was interrupted there, so its files may not "
+        "belong together; read it again when that operator has succeeded"
+    )
 
 
 def _split(uri: str) -> tuple[str, str]:

@@ -101,6 +101,8 @@ def _walk(
     # This comes last, to notice a write that began while the subfolders were listed.
     if uris.is_s3(folder) and any(entry.name in ("_SUCCESS", buckets.WRITING_MARKER) for entry in entries):
         buckets.require_complete(folder)
+    elif any(entry.name == buckets.WRITING_MARKER for entry in entries):
+        raise buckets.refuse_incomplete(folder)
 
 
 def _is_skipped(name: str, kind: str) -> bool:

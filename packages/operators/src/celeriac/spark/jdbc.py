@@ -1,6 +1,7 @@
 """Databases that documents name, and whose addresses and passwords they never hold.
 
-CELERIAC_JDBC_FILE is the path of a JSON object: for each name, the options of Spark's JDBC source.
+CELERIAC_JDBC_FILE is the path of a JSON object: for each name, the options of Spark's JDBC source, and
+`"writable": true` if documents may write through it.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ _SECRET = "password|pwd|secret|token"
 _SECRET_IN_URL = re.compile(rf"({_SECRET})\w*\s*=|//[^/@;?]*:[^/@;?]*@|:\w+/[^/@]+@", re.IGNORECASE)
 
 
-def connection(ctx: Context, name: str) -> dict[str, Any]:
+def connection(ctx: Context, name: str, *, is_writing: bool = False) -> dict[str, Any]:
     """The options of a connection. Raises InvalidParams, never with one of their values."""
     known = _connections(ctx)
     if name not in known:
@@ -36,7 +37,11 @@ def connection(ctx: Context, name: str) -> dict[str, Any]:
             "connection",
             f'the url of "{name}" contains a secret, which drivers would log; give it as "password" instead',
         )
-    return options
+    if is_writing and options.get("writable") is not True:
+        raise ctx.invalid(
+            "connection", f'"{name}" is read-only; an administrator allows writing with "writable": true in {VARIABLE}'
+        )
+    return {key: value for key, value in options.items() if key != "writable"}
 
 
 @contextlib.contextmanager

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from ..artifacts import storage, uris
 from ..context import Context
 from ..errors import ArtifactNotFound, EmptyInputFolder, InvalidInput
+from ..files.buckets import WRITING_MARKER, refuse_incomplete
 from ..permissions import readable
 from .columns import unused_name
 from .lazy import F
@@ -22,9 +23,11 @@ def data_files(ctx: Context, uri: str) -> list[str]:
         raise ArtifactNotFound(f"the file {uri} does not exist", uri=uri)
     below = _local_names(ctx, uris.to_path(uri)) if uris.is_local(uri) else _remote_names(uri)
     if below is None:
-        if _is_hidden(uri.rpartition("/")[2]):
+        if is_hidden(uri.rpartition("/")[2]):
             raise InvalidInput(f"Spark skips files whose names begin with _ or a dot; rename {uri}")
         return [uri]
+    if storage.exists(uris.join(uri, WRITING_MARKER)):
+        raise refuse_incomplete(uri)
     if not below:
         raise EmptyInputFolder(f"the folder {uri} has no data files")
     return [uris.join(uri, name) for name in below]
@@ -43,7 +46,7 @@ def first_rows(frame: DataFrame, limit: int | None) -> DataFrame:
     return frame.withColumn(place, F.monotonically_increasing_id()).orderBy(place).limit(limit).drop(place)
 
 
-def _is_hidden(name: str) -> bool:
+def is_hidden(name: str) -> bool:
     """By Spark's rule, which leaves out markers such as `_SUCCESS` and checksums."""
     return name.startswith(".") or (name.startswith("_") and "=" not in name)
 
@@ -72,4 +75,4 @@ def _remote_names(uri: str) -> list[str] | None:
 def _visible(names: list[str]) -> list[str]:
     if any("_delta_log" in name.split("/") for name in names):
         raise InvalidInput("the folder is a Delta table, whose files hold deleted rows too; read it with algo_dc_sql")
-    return [name for name in names if not any(map(_is_hidden, name.split("/")))]
+    return [name for name in names if not any(map(is_hidden, name.split("/")))]

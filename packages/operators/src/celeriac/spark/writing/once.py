@@ -1,0 +1,93 @@
+"""Decides whether an operator of a run still has to write, by the rules of `algo_local_write_sql`."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import re
+import secrets
+from typing import NamedTuple, Protocol
+
+from ...context import Context
+from ...errors import InvalidInput
+
+
+class Receipt(NamedTuple):
+    """One write. `id` stands for the operator, its run and the target. `version` grows with each rerun."""
+
+    id: str
+    version: int
+    content: str
+    rows: int
+
+    def name_stage(self) -> str:
+        """A new name for staged rows. It is valid for a folder, and for a table of Hive or PostgreSQL."""
+        return f"{self.stage_prefix}{self.version}_{secrets.token_hex(6)}"
+
+    @property
+    def stage_prefix(self) -> str:
+        return f"celeriac_stage_{self.id[:16]}_"
+
+    def supersedes(self, stage: str) -> bool:
+        """Whether the stage is useless once this write is committed. That of a later rerun is not."""
+        found = re.fullmatch(rf"{self.stage_prefix}(\d+)_[0-9a-f]+", stage)
+        return found is not None and int(found[1]) <= self.version
+
+
+class Target(Protocol):
+    name: str
+
+    def find(self, write_id: str) -> Receipt | None:
+        """The latest committed write of this id. It is complete when this returns."""
+
+    def exists(self) -> bool: ...
+
+    def write(self, receipt: Receipt) -> None:
+        """Commits the rows, unless a receipt of this id and at least this version is committed first."""
+
+    def clean(self, receipt: Receipt) -> None:
+        """Deletes the stages that the receipt supersedes."""
+
+
+def write_once(ctx: Context, target: Target) -> None:
+    own = _create_receipt(ctx, target.name)
+    earlier = target.find(own.id)
+    if earlier is not None and earlier.version >= own.version:
+        print(f"an earlier attempt has written the {earlier.rows} rows to {target.name}; nothing is written again")
+    elif earlier is not None and ctx.params["mode"] in ("create", "append") and target.exists():
+        _explain_rerun(ctx, target.name, earlier, own)
+    else:
+        try:
+            target.write(own)
+        except Exception:
+            # The answer to the commit may be lost, or another execution won and deleted this one's stage.
+            found = target.find(own.id)
+            if found is None or found.version < own.version:
+                raise
+    try:
+        target.clean(own)
+    except Exception as problem:
+        ctx.warn("stage_left", f"the rows are written, but {own.stage_prefix}* could not be deleted: {problem}")
+
+
+def _create_receipt(ctx: Context, target: str) -> Receipt:
+    # A retry must find the receipt too, so the retries used are ignored.
+    version, _retries, created_at = (ctx.work_key or "0.0.").split(".", 2)
+    identity = json.dumps([ctx.run_id, created_at, ctx.operator_id, target])
+    source = ctx.table(0)
+    content = source.sidecar.get("data_hash") or source.uri
+    return Receipt(hashlib.sha256(identity.encode()).hexdigest(), int(version), content, source.rows)
+
+
+def _explain_rerun(ctx: Context, target: str, earlier: Receipt, own: Receipt) -> None:
+    done = f"this run has already written {earlier.rows} rows to {target}"
+    if earlier.content != own.content:
+        raise InvalidInput(
+            f"{done}, and the rerun has other rows. Start a new run to append them too; "
+            "to correct rows by a rerun, use mode replace or replace_partitions"
+        )
+    ctx.warn("already_written", f"{done}, so the rerun writes nothing")
+
+
+def refuse_existing(ctx: Context, target: str) -> Exception:
+    return ctx.invalid("mode", f"{target} exists already; use mode append, replace or replace_partitions")

@@ -1,0 +1,104 @@
+"""A folder of Parquet files, with a subfolder `column=value` for each partition."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING
+from urllib.parse import unquote
+
+from ...artifacts import uris
+from ...context import Context
+from ...errors import InvalidInput
+from ...permissions import PRIVATE_SUFFIX
+from .. import parquet, s3a
+from ..session import session
+from .checks import require_partition_values, require_staged
+from .folder_log import Change, FolderLog, plan_change
+from .once import Receipt, refuse_existing
+from .places import open_store
+
+if TYPE_CHECKING:
+    from pyspark.sql import DataFrame
+
+# These formats list their files in a log of their own, so their readers would ignore or miss ours.
+FOREIGN_LOGS = {"_delta_log": "Delta Lake", ".hoodie": "Hudi", "_spark_metadata": "Structured Streaming"}
+
+
+class ParquetFolder:
+    def __init__(self, ctx: Context, frame: DataFrame, uri: str) -> None:
+        self._ctx, self._frame, self._uri, self._spark = ctx, frame, uri, session(ctx)
+        self._keys: list[str] = ctx.params["partition_by"] or []
+        self.name = parquet.spark_path(uri).removeprefix("file://").replace("s3a://", "s3://", 1)
+        s3a.set_endpoint(self._spark, uri)
+        self._store, self._key = open_store(self._spark, uri)
+        self._log = FolderLog(self._store, self._key, _beside(self._key), is_disk=uris.is_local(uri))
+
+    def find(self, write_id: str) -> Receipt | None:
+        return self._log.find(write_id)
+
+    def exists(self) -> bool:
+        return bool(self._log.list_data())
+
+    def clean(self, receipt: Receipt) -> None:
+        self._log.clean(receipt)
+
+    def write(self, receipt: Receipt) -> None:
+        stage = receipt.name_stage()
+        place = f"{_beside(self._uri)}/stages/{stage}/new"
+
+        def plan(staged: list[str], present: list[str]) -> Change:
+            self._check(present)
+            return plan_change(self._ctx.params["mode"], stage, staged, present)
+
+        if len(self._keys) == len(self._frame.columns):
+            raise self._ctx.invalid("partition_by", "must leave at least one column for the files")
+        self._check(self._log.list_data())
+        require_partition_values(self._frame, self._keys)
+        try:
+            self._frame.write.parquet(parquet.spark_path(place), partitionBy=self._keys, compression="snappy")
+            if receipt.rows:
+                require_staged(self._spark.read.parquet(parquet.exact_path(place)).count(), receipt.rows)
+            self._log.commit(receipt, stage, plan)
+        finally:
+            with contextlib.suppress(Exception):  # The next attempt finishes the write, or deletes the stage.
+                self._log.discard(stage)
+
+    def _check(self, present: list[str]) -> None:
+        """Refuses a folder that is not a table like this one, so that a wrong path deletes or spoils nothing."""
+        ctx, mode = self._ctx, self._ctx.params["mode"]
+        if self._store.head(self._key):
+            raise ctx.invalid("path", f"{self.name} is a file; name a folder")
+        for log, owner in FOREIGN_LOGS.items():
+            if self._store.exists(f"{self._key}/{log}"):
+                raise ctx.invalid("path", f"{self.name} is managed by {owner}; choose another folder")
+        if present and mode == "create":
+            raise refuse_existing(ctx, self.name)
+        for name in present:
+            *folders, file = name.split("/")
+            if not file.endswith(".parquet") or not all("=" in folder for folder in folders):
+                raise ctx.invalid(
+                    "path", f"{self.name} holds {name}, so it is not a Parquet table; choose another folder"
+                )
+            keys = [unquote(folder.partition("=")[0]) for folder in folders]
+            if mode != "replace" and keys != self._keys:
+                raise ctx.invalid("partition_by", f"{self.name} is partitioned by {', '.join(keys) or 'no column'}")
+        if present and mode != "replace":
+            self._require_same_columns(present[-1])
+
+    def _require_same_columns(self, file: str) -> None:
+        stored = self._spark.read.parquet(parquet.exact_path(uris.join(self._uri, file))).dtypes
+        theirs, ours = (
+            {name: kind for name, kind in types if name not in self._keys} for types in (stored, self._frame.dtypes)
+        )
+        for name in {**theirs, **ours}:
+            if theirs.get(name) != ours.get(name):
+                raise InvalidInput(
+                    f'column "{name}" is {theirs.get(name, "absent")} in {self.name} and {ours.get(name, "absent")} '
+                    "in the input; cast or select the columns first, or use mode replace",
+                    column=name,
+                )
+
+
+def _beside(folder: str) -> str:
+    parent, slash, name = folder.rpartition("/")
+    return f"{parent}{slash}.{name}{PRIVATE_SUFFIX}/spark"

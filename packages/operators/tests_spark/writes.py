@@ -1,0 +1,49 @@
+"""Runs `algo_dc_write` as the attempts, retries and reruns of a run would."""
+
+from __future__ import annotations
+
+import contextlib
+import uuid
+
+import pytest
+
+from celeriac.context import Context
+from celeriac.spark.session import session
+
+FIRST = {"n": [1, 2], "day": ["a", "b"]}
+SECOND = {"n": [3, 4], "day": ["b", "c"]}
+
+
+class Killed(BaseException):
+    pass
+
+
+def write(workspace, rows, *, run=None, key="1.0", **params):
+    """`key` is the run's version and the retries used. Without `run`, each call is a new run."""
+    source = rows if isinstance(rows, dict) and "uri" in rows else workspace.table(rows)
+    more = {"run_id": run or uuid.uuid4().hex, "operator_id": "write", "work_key": f"{key}.1700000000000"}
+    return workspace.run("algo_dc_write", params, source, **more)
+
+
+def run_sql(workspace, *statements):
+    """The rows of the last statement."""
+    with Context(workspace.task("sql", {}), {"algo_name": "sql"}, {}) as ctx:
+        return [[tuple(row) for row in session(ctx).sql(statement).collect()] for statement in statements][-1]
+
+
+@contextlib.contextmanager
+def killed_after(owner, name, when=lambda *_: True):
+    """Once the method has run, every call of it fails, as nothing of a dead process could clean up."""
+    original, calls = getattr(owner, name), []
+
+    def die(*arguments):
+        if not calls:
+            result = original(*arguments)
+            if not when(*arguments):
+                return result
+        calls.append(arguments)
+        raise Killed
+
+    with pytest.MonkeyPatch.context() as patch, pytest.raises(Killed):
+        patch.setattr(owner, name, die)
+        yield
