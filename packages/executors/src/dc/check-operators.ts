@@ -83,7 +83,7 @@ async function runPipeline(check: OperatorCheck, runId: string): Promise<void> {
       softTimeLimitS: null,
       timeLimitS: null,
       workKey: runId,
-      ...{ stage: { id: 'read_file', next } },
+      stage: { id: 'read_file', next },
     })
     for (const [metric, value] of Object.entries(metrics))
       if (result.metrics[metric] !== value)
