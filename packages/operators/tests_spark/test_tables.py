@@ -11,8 +11,9 @@ import pyarrow as pa
 import pytest
 
 from celeriac.artifacts import uris
-from celeriac.spark import statistics
+from celeriac.spark import data_hash, port_statistics, statistics
 from spark_workspace import SparkWorkspace
+from workspace import Reference
 
 
 def every_kind(rows: int) -> pa.Table:
@@ -88,12 +89,51 @@ def test_describe_agrees_with_pandas_and_estimates_many_distinct_values(
     assert result.metrics == {"rows": 102, "columns": 3, "missing": 1}
 
 
-def test_the_data_hash_follows_the_rows_and_not_the_parts(workspace: SparkWorkspace) -> None:
-    rows = {"a": list(range(60)), "b": list(range(60))}
-    tables = (
-        workspace.table(rows),
-        workspace.table_in_parts(rows, 1, 3, 6, 10),
-        workspace.table(rows | {"b": rows["b"][::-1]}),
-    )
-    whole, parts, other = (workspace.run("algo_dc_select_columns", {}, table).sidecar() for table in tables)
-    assert whole["data_hash"] == parts["data_hash"] != other["data_hash"]
+def test_the_data_hash_follows_the_rows_and_not_the_parts(
+    workspace: SparkWorkspace, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hash_of(table: Reference) -> str:
+        return workspace.run("algo_dc_select_columns", {}, table).sidecar()["data_hash"]
+
+    rows = {"a": [*range(59), None], "b": list(range(60))}
+    whole = hash_of(workspace.table(rows))
+    assert hash_of(workspace.table_in_parts(rows, 1, 3, 6, 10)) == whole
+    assert hash_of(workspace.table({"a": rows["b"], "b": rows["a"]})) != whole
+    monkeypatch.setattr(data_hash.DataHash, "_await_sums", lambda _: {})
+    assert hash_of(workspace.table(rows)) == whole
+
+
+def test_a_large_table_has_exact_nulls_and_ranges_and_names_its_estimates(
+    workspace: SparkWorkspace, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(port_statistics, "READ_CELLS", 2000)
+    table = every_kind(2000).append_column("long", pa.array([None, "y" * 5000] * 1000))
+    ours, local = workspace.twins("select_columns", {}, workspace.table_in_parts(table, 700))
+    for column, twin in zip(ours.sidecar()["columns"], local.sidecar()["columns"]):
+        exact = {
+            key: value for key, value in column.items() if key not in [*column.get("approximate", []), "approximate"]
+        }
+        assert exact == {key: twin[key] for key in exact}
+        assert ("min" in exact) == ("min" in twin and column["name"] != "A.B"), column["name"]
+    assert "mean" in ours.sidecar()["columns"][0]["approximate"]
+
+
+def test_the_bounds_of_decimals_are_not_rounded(workspace: SparkWorkspace) -> None:
+    ids = [Decimal(2**53 + 1), Decimal(-(2**53) - 3)]
+    columns = {"id": pa.array(ids, pa.decimal128(18, 0)), "sum": pa.array(ids, pa.decimal128(30, 2))}
+    table = workspace.table(pa.table(columns))
+    expected = [("-9007199254740995", "9007199254740993"), ("-9007199254740995.00", "9007199254740993.00")]
+    written = workspace.run("algo_dc_select_columns", {}, table).sidecar()["columns"]
+    assert [(column["min"], column["max"]) for column in written] == expected
+    summary = workspace.run("algo_dc_describe", {}, table).chart("summary")
+    described = [dict(zip(summary["columns"], row)) for row in summary["rows"]]
+    assert [(column["min"], column["max"]) for column in described] == expected
+
+
+def test_many_parts_are_read_in_order_and_numbered(workspace: SparkWorkspace) -> None:
+    rows = {"place": list(range(500)), "_metadata": [i % 50 * 0.5 for i in range(500)]}
+    table = workspace.table_in_parts(rows, *(i * i for i in range(1, 22)))
+    ours, local = workspace.twins("split_data", {"ext1": 0.7, "seed": 3}, table)
+    assert (ours.columns(0), ours.columns(1)) == (local.columns(0), local.columns(1))
+    ours, local = workspace.twins("label_encode", {"columns": ["_metadata"]}, table)
+    assert ours.columns() == local.columns()

@@ -24,7 +24,7 @@ def run(ctx: Context) -> None:
         frame = select(frame, ctx.params["columns"])
     schema = shape(frame).schema
     ctx.progress(0, 2, "counts and moments", at_once=True)
-    columns = describe(frame, schema, rows)["columns"]
+    columns = describe(frame, schema, rows)
     ctx.progress(1, 2, "quartiles", at_once=True)
     found = quartiles(frame, [field.name for field in schema if is_numeric(field.type)])
     write_description(ctx, rows, [each | found.get(each["name"], {}) for each in columns], [])

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import datetime
 from typing import TYPE_CHECKING
 
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, require
+from ..compat import parse_datetime
 from ..context import Context
 from ..spark import draws
 from ..spark.columns import column, literal, select, shape, unused_name
@@ -54,7 +54,7 @@ def by_threshold(ctx: Context, empty: pa.Table) -> Column:
     kind = empty.column(name).type
     if is_numeric(kind):
         return column(name).cast("double") < float(threshold)
-    return column(name) < literal(pa.scalar(datetime.datetime.fromisoformat(str(threshold)), kind))
+    return column(name) < literal(pa.scalar(parse_datetime(str(threshold)), kind))
 
 
 def by_modulo(ctx: Context, empty: pa.Table) -> Column:

@@ -59,7 +59,10 @@ class Contents:
         return self._numbers[uri]
 
     def _describe(self, uri: str) -> str:
-        facts = {key: value for key, value in read_sidecar(uri).items() if key not in _INCIDENTAL}
+        sidecar = read_sidecar(uri)
+        facts = {key: value for key, value in sidecar.items() if key not in _INCIDENTAL}
+        if str(facts.get("data_hash")).startswith("spark:"):  # That hash ignores the order of rows.
+            facts["preview"] = sidecar.get("preview")
         if isinstance(facts.get("metrics"), dict):
             facts["metrics"].pop("train_seconds", None)
         # A local table was hashed while it was written, and a report is whole in its sidecar.

@@ -14,13 +14,18 @@ import pyarrow.parquet as pq
 
 from ..artifacts import storage, uris
 from ..errors import ArtifactNotFound, InvalidInput
-from .columns import quoted, spark_type
+from .arrow import from_arrow
+from .columns import quoted, spark_type, unused_name
 from .lazy import F, T
 
 if TYPE_CHECKING:
-    from pyspark.sql import DataFrame, SparkSession
+    from pyspark.sql import Column, DataFrame, SparkSession
     from pyspark.sql.types import StructField, StructType
 
+FEW_PARTS = 8
+# Planning a scan costs about as much as sorting this many bytes.
+SMALL_PART_BYTES = 8 << 20
+LISTING_TASKS = 16
 _WIDER = {
     pa.uint8(): pa.int16(),
     pa.uint16(): pa.int32(),
@@ -54,27 +59,74 @@ def opened(uri: str) -> Iterator[pq.ParquetFile]:
 
 
 def row_count(uri: str) -> int:
+    return _read_footer(uri).num_rows
+
+
+def _read_footer(uri: str) -> pq.FileMetaData:
     with opened(uri) as file:
-        return file.metadata.num_rows
+        return file.metadata
 
 
 def read_parts(spark: SparkSession, parts: Sequence[str], row_number: str | None = None) -> DataFrame:
-    """Files of one schema, read without a Spark job. `row_number` names a further column that counts rows from 0."""
+    """Files of one schema, with their rows in order. `row_number` names a further column that counts rows from 0.
+
+    One scan of several files takes the largest first. So each file has a scan of its own, unless the files are so many
+    and so small that sorting their rows costs less than planning those scans.
+    """
     schema, stored = _schemas(parts[0])
-    # Each file has a scan of its own, because one scan of several takes the largest first.
+    footers = [_read_footer(part) for part in parts] if row_number or len(parts) > FEW_PARTS else []
+    starts = [0, *itertools.accumulate(footer.num_rows for footer in footers[:-1])]
+    if len(parts) > FEW_PARTS and _suits_one_scan(parts, footers):
+        return with_microseconds(_scan_and_sort(spark, parts, stored, starts, row_number), schema)
     frames = [spark.read.schema(stored).parquet(exact_path(part)) for part in parts]
     if row_number is not None:
-        starts = itertools.accumulate(map(row_count, parts[:-1]), initial=0)
-        frames = [
-            frame.withColumn(row_number, F.col("_metadata.row_index") + start) for frame, start in zip(frames, starts)
-        ]
+        index = _file_fact(stored, "row_index")
+        frames = [frame.withColumn(row_number, index + start) for frame, start in zip(frames, starts)]
     return with_microseconds(union(frames), schema)
 
 
 def read_in_any_order(spark: SparkSession, parts: Sequence[str]) -> DataFrame:
-    """As `read_parts`, with a plan that does not grow with the number of files."""
+    """As `read_parts`, but many files are read in one scan, which does not keep their order."""
+    if len(parts) <= FEW_PARTS:
+        return read_parts(spark, parts)
     schema, stored = _schemas(parts[0])
-    return with_microseconds(spark.read.schema(stored).parquet(*map(exact_path, parts)), schema)
+    return with_microseconds(_scan(spark, parts, stored), schema)
+
+
+def _scan(spark: SparkSession, parts: Sequence[str], stored: StructType) -> DataFrame:
+    # Spark would otherwise start a task for each file, only to look up its size.
+    spark.conf.set("spark.sql.sources.parallelPartitionDiscovery.parallelism", str(LISTING_TASKS))
+    return spark.read.schema(stored).parquet(*map(exact_path, parts))
+
+
+def _suits_one_scan(parts: Sequence[str], footers: Sequence[pq.FileMetaData]) -> bool:
+    """Rows are matched to their files by name, so the names must be distinct and need no escaping."""
+    names = {part.rpartition("/")[2] for part in parts}
+    size = sum(footer.row_group(i).total_byte_size for footer in footers for i in range(footer.num_row_groups))
+    are_plain = all(re.fullmatch(r"[\w.-]+", name, re.ASCII) for name in names)
+    return size <= SMALL_PART_BYTES * len(parts) and len(names) == len(parts) and are_plain
+
+
+def _scan_and_sort(
+    spark: SparkSession, parts: Sequence[str], stored: StructType, starts: Sequence[int], row_number: str | None
+) -> DataFrame:
+    taken = [*stored.names, row_number or ""]
+    file, start, index, place = (unused_name(taken, name) for name in ("file", "start", "index", "place"))
+    offsets = from_arrow(spark, pa.table({file: [part.rpartition("/")[2] for part in parts], start: starts}))
+    facts = {file: _file_fact(stored, "file_name"), index: _file_fact(stored, "row_index")}
+    rows = _scan(spark, parts, stored).withColumns(facts).join(F.broadcast(offsets), file, "left")
+    numbered = rows.select(*map(quoted, stored.names), (F.col(start) + F.col(index)).alias(place))
+    # The optimizer removes a sort below a join, unless a nondeterministic step comes between them.
+    ordered = numbered.orderBy(place).where("spark_partition_id() >= 0")
+    return ordered.drop(place) if row_number is None else ordered.withColumnRenamed(place, row_number)
+
+
+def _file_fact(stored: StructType, name: str) -> Column:
+    """A field of the hidden column `_metadata`, which Spark renames if the table has a column of that name."""
+    hidden = "_metadata"
+    while hidden in stored.names:
+        hidden = "_" + hidden
+    return F.col(f"{hidden}.{name}")
 
 
 def union(frames: Sequence[DataFrame]) -> DataFrame:

@@ -1,4 +1,4 @@
-"""The statistics of a table's sidecar, in two Spark queries however many columns there are.
+"""The statistics of every row of a table, in two Spark queries however many columns there are.
 
 Both read the table as one row per cell and group by the column's position, so that the code which Spark generates for
 the aggregates does not grow with the table's width.
@@ -6,7 +6,7 @@ the aggregates does not grow with the table's width.
 
 from __future__ import annotations
 
-import hashlib
+import sys
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any
 
@@ -17,6 +17,7 @@ from ..artifacts.columns import is_numeric, is_text, logical_type
 from ..artifacts.statistics import HISTOGRAM_BINS, TOP_UP_TO, TOP_VALUES
 from .columns import quoted
 from .lazy import F
+from .port_statistics import describe_range
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame, Row
@@ -32,18 +33,11 @@ _SUMMARY = (
     "min(whole) AS earliest",
     "max(whole) AS latest",
     "max(length(text)) AS longest",
-    "sum(shiftright(xxhash64(row_hash, position), 40)) AS checksum",
 )
 
 
-def describe_small(table: pa.Table) -> dict[str, Any]:
-    """`columns` and `data_hash` of a table that is no longer than its preview and needs no query."""
-    content = [batch.serialize().to_pybytes() for batch in table.combine_chunks().to_batches()]
-    return {"columns": statistics.describe(table), "data_hash": _hash(table.schema, content)}
-
-
-def describe(frame: DataFrame, schema: pa.Schema, rows: int) -> dict[str, Any]:
-    """`columns` as `artifacts.statistics.describe` gives them, and a `data_hash` that ignores the order of rows."""
+def describe(frame: DataFrame, schema: pa.Schema, rows: int) -> list[dict[str, Any]]:
+    """The columns as `artifacts.statistics.describe` gives them."""
     cells = _cells(frame, schema)
     estimate = "count(*)" if rows <= COUNTED_UP_TO else "approx_count_distinct(xxhash64(number, whole, text))"
     summary = cells.groupBy("position").agg(*map(F.expr, [*_SUMMARY, f"{estimate} AS estimate"]))
@@ -52,22 +46,26 @@ def describe(frame: DataFrame, schema: pa.Schema, rows: int) -> dict[str, Any]:
     for row in sorted(_counts(cells, [summaries.get(i) for i in range(len(schema))]), key=lambda row: row.rank):
         counts[row.position].append(row)
     columns = [_column(field, rows, summaries.get(i), counts[i]) for i, field in enumerate(schema)]
-    checksums = sorted((row.position, row.checksum) for row in summaries.values())
-    return {"columns": columns, "data_hash": _hash(schema, [rows, checksums])}
+    return [column | _describe_decimals(frame, field, column) for field, column in zip(schema, columns)]
 
 
-def _hash(schema: pa.Schema, content: list[Any]) -> str:
-    return "spark:" + hashlib.sha256(repr([schema.names, content]).encode()).hexdigest()
+def _describe_decimals(frame: DataFrame, field: pa.Field, column: dict[str, Any]) -> dict[str, Any]:
+    """The exact bounds of a decimal column, if floats may have rounded them."""
+    if not pa.types.is_decimal(field.type) or column["min"] is None:
+        return {}
+    if max(-column["min"], column["max"]) * 10**field.type.scale < 10**sys.float_info.dig:
+        return {}
+    [(low, high)] = frame.selectExpr(f"min({quoted(field.name)})", f"max({quoted(field.name)})").collect()
+    return describe_range(field.type, low, high)
 
 
 def _cells(frame: DataFrame, schema: pa.Schema) -> DataFrame:
     """A row for each value that is not missing."""
-    names = ", ".join(map(quoted, schema.names))
     renamed = [f"{quoted(name)} AS c{i}" for i, name in enumerate(schema.names)]
     slots = ", ".join(f"{i}, {_slots(f'c{i}', field.type)}" for i, field in enumerate(schema))
     return (
-        frame.selectExpr(*renamed, f"xxhash64({names}) AS row_hash", "monotonically_increasing_id() AS place")
-        .selectExpr("row_hash", "place", f"stack({len(schema)}, {slots}) AS (position, number, whole, text)")
+        frame.selectExpr(*renamed, "monotonically_increasing_id() AS place")
+        .selectExpr("place", f"stack({len(schema)}, {slots}) AS (position, number, whole, text)")
         .where("number IS NOT NULL OR whole IS NOT NULL OR text IS NOT NULL")
         .selectExpr("*", "if(abs(number) < double('inf'), number, NULL) AS finite")
     )

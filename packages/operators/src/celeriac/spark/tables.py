@@ -1,4 +1,4 @@
-"""Table artifacts as DataFrames. Spark reads and writes the rows; this process sees footers and the preview only."""
+"""Table artifacts as DataFrames. Spark reads and writes the rows; this process reads only a bounded sample."""
 
 from __future__ import annotations
 
@@ -10,13 +10,15 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import pyarrow as pa
 
 from ..artifacts import commit, statistics, storage, uris
-from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE
+from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE, TableArtifact
 from ..errors import InvalidInput, OperatorError
 from . import parquet
 from .columns import quoted
+from .data_hash import DataHash
+from .footers import Footers
 from .lazy import T
+from .port_statistics import describe_parts
 from .session import session
-from .statistics import describe, describe_small
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame
@@ -24,8 +26,6 @@ if TYPE_CHECKING:
 
     from ..context import Context
 
-# In the statistics, the order of rows only ranks values that are equally frequent. That is not worth a large plan.
-FEW_PARTS = 4
 _PART = re.compile(r"part-(\d+)-.*c(\d+)\.(\w+\.)?parquet")
 
 
@@ -40,6 +40,11 @@ class Written(NamedTuple):
 def read_table(ctx: Context, port: int = 0, *, row_number: str | None = None) -> DataFrame:
     """The table at a port. `row_number` names a further column that counts its rows from 0."""
     return parquet.read_parts(session(ctx), ctx.table(port).parts, row_number)
+
+
+def read_unordered(ctx: Context, table: TableArtifact | None = None) -> DataFrame:
+    """Input 0 or `table`, for results that do not depend on the order of rows. Many parts are cheaper to read so."""
+    return parquet.read_in_any_order(session(ctx), (table or ctx.table(0)).parts)
 
 
 def read_wired(ctx: Context) -> dict[int, DataFrame]:
@@ -61,23 +66,23 @@ def write_table(
 
     def write(place: str, merged: dict[str, Any]) -> dict[str, Any]:
         ctx.progress(0, 2, f"computing output {port}", at_once=True)
-        storable.write.parquet(
-            parquet.spark_path(place), compression="snappy"
-        )  # The scheduler cannot read every codec.
+        hashed = DataHash(storable)
+        # The scheduler cannot read every codec.
+        hashed.observed.write.parquet(parquet.spark_path(place), compression="snappy")
         files = _tidied(place)
         parts.update({uris.join(place, name): rows for name, rows in files.items()})
-        rows, head = sum(files.values()), _head(list(parts))
+        rows, head, footers = sum(files.values()), _head(list(parts)), Footers(list(parts))
         ctx.progress(1, 2, f"describing the {rows} rows of output {port}", at_once=True)
-        if rows == head.num_rows:
-            described = describe_small(head)
-        else:
-            read = parquet.read_parts if len(parts) <= FEW_PARTS else parquet.read_in_any_order
-            described = describe(read(session(ctx), list(parts)), head.schema, rows)
+
+        def read_written() -> DataFrame:
+            return parquet.read_in_any_order(session(ctx), list(parts))
+
         sidecar = {
             "format": 1,
             "type": "Table",
             "rows": rows,
-            **described,
+            "columns": describe_parts(footers, lambda names: count_nulls(read_written(), names)),
+            "data_hash": hashed.finish(footers.schema, rows, read_written),
             "preview": statistics.preview(head),
             "files": list(files),
             "bytes": sum(storage.list_files(place).values()),
@@ -90,6 +95,10 @@ def write_table(
 
     uri = ctx.write_table_by(port, write, frame.columns, transforms_added=transforms_added, facts=facts)
     return Written(uri, sum(parts.values()), list(parts))
+
+
+def count_nulls(frame: DataFrame, names: Sequence[str]) -> list[int]:
+    return list(frame.selectExpr(*(f"count(1) - count({quoted(name)})" for name in names)).collect()[0])
 
 
 def _normalised(frame: DataFrame) -> DataFrame:
