@@ -63,7 +63,9 @@ def try_cast(value: Column, kind: DataType) -> Column:
 
 def trimmed(text: Column) -> Column:
     """Without surrounding white space of any kind; Spark's `trim` knows only the blank."""
-    return F.regexp_replace(text, r"(?U)^\s+|(?<!\s)\s++\z", "")
+    # The pattern is slow, and most text begins and ends with a visible ASCII character.
+    is_bare = F.ascii(text).between(33, 126) & F.ascii(F.substring(text, -1, 1)).between(33, 126)
+    return F.when(is_bare, text).otherwise(F.regexp_replace(text, r"(?U)^\s+|(?<!\s)\s++\z", ""))
 
 
 def unused_name(taken: Iterable[str], wanted: str) -> str:

@@ -117,32 +117,44 @@ def _has_broken_lines(spark: SparkSession, files: Sequence[str], quote: str | No
     return bool(any_open)
 
 
-def _forms(cells: DataFrame, width: int, options: CsvOptions) -> dict[int, set[str]]:
-    """The forms of the cells in each column, by one query. Raises InvalidInput for a malformed record."""
+class Survey(NamedTuple):
+    """What the cells of each column look like, by position."""
+
+    forms: dict[int, set[str]]
+    unclean: set[int]  # These have null tokens, or cells with white space around them.
+
+
+def _survey(cells: DataFrame, width: int, options: CsvOptions) -> Survey:
+    """Takes one query. Raises InvalidInput for a malformed record."""
     found = (
-        cells.select(
-            F.col("fault").isNotNull().alias("faulty"), F.posexplode(F.array(*(f"f{i}" for i in range(width))))
+        cells.selectExpr(
+            "fault IS NOT NULL AS faulty", f"posexplode(array({', '.join(f'f{i}' for i in range(width))}))"
         )
-        .select("faulty", "pos", cell_types.bare(F.col("col"), options.null_tokens).alias("cell"))
-        .select("faulty", "pos", cell_types.form_of(F.col("cell")))
+        .select("*", cell_types.bare(F.col("col"), options.null_tokens).alias("cell"))
+        .select("faulty", "pos", cell_types.form_of(F.col("cell")), F.expr("col <=> cell"))
         .distinct()
     )
-    forms = defaultdict(set)
-    for is_faulty, position, form in found.collect():
+    survey = Survey(defaultdict(set), set())
+    for is_faulty, position, form, is_clean in found.collect():
         if is_faulty:
             raise InvalidInput(cells.where("fault IS NOT NULL").first().fault)
         if form is not None:
-            forms[position].add(form)
-    return forms
+            survey.forms[position].add(form)
+        if not is_clean:
+            survey.unclean.add(position)
+    return survey
 
 
 def _typed(cells: DataFrame, names: list[str], options: CsvOptions) -> DataFrame:
-    forms = _forms(cells, len(names), options)
-    deciding = _forms(first_rows(cells, options.infer_rows), len(names), options) if options.infer_rows else forms
+    forms, unclean = _survey(cells, len(names), options)
+    deciding = (
+        _survey(first_rows(cells, options.infer_rows), len(names), options).forms if options.infer_rows else forms
+    )
     columns = []
     for position, name in enumerate(names):
         text, declared = F.col(f"f{position}"), options.type_of(name, position)
-        cell, wanted = cell_types.bare(text, options.null_tokens), declared or cell_types.narrowest(deciding[position])
+        cell = cell_types.bare(text, options.null_tokens) if position in unclean else text
+        wanted = declared or cell_types.narrowest(deciding[position])
         if wrong := cell_types.misfits(forms[position], wanted):
             [value] = cells.where(cell_types.form_of(cell).isin(*wrong)).select(text).first()
             advice = "" if declared else "; raise infer_rows or declare the type"
