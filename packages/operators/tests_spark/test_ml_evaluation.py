@@ -8,6 +8,7 @@ import numpy as np
 import pytest
 
 from celeriac.errors import InvalidInput
+from celeriac.spark.ml import ranking
 from model_tables import close_to, iris
 from spark_workspace import SparkWorkspace
 from workspace import Reference, Result
@@ -34,7 +35,11 @@ def points(result: Result, chart: str) -> np.ndarray:
     return np.array(result.chart(chart)["series"][0]["points"]).T
 
 
-def test_two_classes_with_weights_and_groups(workspace: SparkWorkspace) -> None:
+@pytest.mark.parametrize("one_task_rows", [0, ROWS])
+def test_two_classes_with_weights_and_groups(
+    workspace: SparkWorkspace, monkeypatch: pytest.MonkeyPatch, one_task_rows: int
+) -> None:
+    monkeypatch.setattr(ranking, "ONE_TASK_ROWS", one_task_rows)
     random = np.random.default_rng(2)
     score = np.r_[0, 1, 1e-300, random.random(ROWS - 3) ** 2]
     columns = {"真.值": (random.random(ROWS) < score) * 1, "predict_result": np.where(score > 0.4, "1", "0")}

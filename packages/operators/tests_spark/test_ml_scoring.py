@@ -28,6 +28,14 @@ def test_a_model_of_spark_answers_alike_wherever_it_is_scored_or_deployed(worksp
         assert [answer["predict_probability"] for answer in served] == close_to(dc.columns()["p.q"])
 
 
+@pytest.mark.parametrize("params", [{}, {"threshold": 0.2}])
+def test_a_logistic_regression_gives_the_local_answers(workspace: SparkWorkspace, params: dict) -> None:
+    table = workspace.table(TABLE)
+    model = workspace.run("algo_dc_model_2c_l", {"x_cols": FEATURES, "y_col": "label", "pre_value": "bad"}, table).out()
+    dc, local = workspace.twins("model_predict", params, table, model)
+    assert dc.columns() == close_to(local.columns())
+
+
 @pytest.mark.parametrize(("name", "params"), [("model_forest", {"y_col": "kind", "n_estimators": 5}), ("kmeans", {})])
 def test_a_local_model_scores_on_spark(workspace: SparkWorkspace, name: str, params: dict) -> None:
     table = workspace.table(TABLE)

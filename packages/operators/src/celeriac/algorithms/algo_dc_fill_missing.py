@@ -22,4 +22,6 @@ def run(ctx: Context) -> None:
 
 
 def fit(ctx: Context, frame: DataFrame) -> FillMissing:
-    return local.fit(ctx, shape(frame), partial(measure, frame, ctx.params["match"], ctx.params["tokens"]))
+    return local.fit(
+        ctx, shape(frame), partial(measure, ctx.table(0), frame, ctx.params["match"], ctx.params["tokens"])
+    )

@@ -45,7 +45,7 @@ def run(ctx: Context) -> None:
     names = ctx.params["x_cols"] or numeric_names(shape(frame))
     if not names:
         raise InvalidInput("the table has no numeric columns to cluster by")
-    number_ranges(frame, names, limit=SQUARE_MAX)
+    number_ranges(frame, names, limit=SQUARE_MAX, source=ctx.table(0))
     [variances] = frame.select(*(F.var_pop(number(name)) for name in names)).collect()
     mapped = map_kmeans(ctx.params, float(np.mean(variances)))
     ctx.compat(mapped.records)

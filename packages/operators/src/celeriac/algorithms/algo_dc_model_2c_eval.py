@@ -28,16 +28,16 @@ if TYPE_CHECKING:
 
 def run(ctx: Context) -> None:
     params, source, frame = ctx.params, ctx.table(0), read_evaluated(ctx)
-    labels = distinct_labels(frame, params["y_col"])
+    labels = distinct_labels(frame, params["y_col"], source=source)
     positive = positive_label(ctx, np.array(labels, dtype=object), source.sidecar)
     scores = params["score_col"] or score_column(shape(frame), source.sidecar, positive)
     has_scores = scores is not None
     if has_scores:
-        require_scores(frame, [scores])
+        require_scores(frame, [scores], source=source)
     score = number(scores) if has_scores else F.lit(0.0)
     threshold = used_threshold(ctx, shape(frame), has_scores=has_scores)
     if threshold is None:
-        predictions = distinct_labels(frame, params["pre_col"], "prediction column")
+        predictions = distinct_labels(frame, params["pre_col"], "prediction column", source=source)
         predicted = is_positive(params["pre_col"], predictions, positive)
     else:
         predicted = score >= threshold

@@ -12,8 +12,7 @@ from ..spaced_rows import require_raw_columns
 from ..spark.columns import column, select
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import sample
-from ..spark.parquet import read_parts
-from ..spark.session import session
+from ..spark.tables import read_unordered
 from .algo_local_model_deploy import deploy
 
 
@@ -22,7 +21,7 @@ def run(ctx: Context) -> None:
 
 
 def drawn_rows(ctx: Context, source: TableArtifact, names: list[str], required: list[str], most: int) -> pa.Table:
-    frame = read_parts(session(ctx), source.parts)
+    frame = read_unordered(ctx, source)
     require_raw_columns(source.uri, frame.columns, names)
     if required:
         frame = frame.where(~F.array_contains(F.array(*(column(name).isNull() for name in required)), True))

@@ -6,7 +6,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..spark.ml.checked_columns import label_counts
-from ..spark.tables import read_table
+from ..spark.tables import read_unordered
 from . import algo_dc_model_2c_eval, algo_dc_model_mc_eval, algo_dc_regression_eval
 from .algo_local_model_eval import task_of
 
@@ -19,6 +19,8 @@ EVALUATIONS = {
 
 def run(ctx: Context) -> None:
     target = ctx.params["y_col"]
-    task = task_of(ctx, lambda: pa.table({target: label_counts(read_table(ctx), target)["label"]}))
+    task = task_of(
+        ctx, lambda: pa.table({target: label_counts(read_unordered(ctx), target, source=ctx.table(0))["label"]})
+    )
     print(f"evaluating a {task.replace('_', ' ')}")
     EVALUATIONS[task](ctx)

@@ -10,9 +10,9 @@ from ..artifacts.plain_model import PlainModel, Tree, packed_trees
 from ..context import Context
 from ..importances import importance_chart, importances
 from ..spark.lazy import LazyModule
-from ..spark.ml.conversion import read_trees, verify
+from ..spark.ml.conversion import read_trees, verify_and_measure
 from ..spark.ml.parameters import map_forest
-from ..spark.ml.training_rows import label_facts, model_facts, training_measures, training_rows
+from ..spark.ml.training_rows import label_facts, model_facts, training_rows
 
 STAGES = 3
 
@@ -38,10 +38,10 @@ def run(ctx: Context) -> None:
     trees = read_trees(ctx, fitted, class_shares=data.classes is not None)
     numbers = {"kind": "averaged", "outputs": trees[0].values.shape[1], "trees": packed_trees(trees)}
     model, transformed = PlainModel(numbers, data.classes), fitted.transform(frame)
-    verify(model, transformed)
+    measures = verify_and_measure(model, data, transformed)
     leaves = sum(int((tree.left < 0).sum()) for tree in trees)
     metrics = {"trees": len(trees), "leaves": leaves, "depth": max(map(depth, trees))}
-    metrics |= training_measures(data, transformed) | {"train_seconds": seconds}
+    metrics |= measures | {"train_seconds": seconds}
     listed = importances(fitted.featureImportances.toArray(), data.names)
     facts = label_facts(data) | {"metrics": metrics, "summary": {"importances": listed}}
     uri = ctx.write_model(0, model, model_facts(ctx, data.features, mapped.records, **facts))

@@ -10,9 +10,9 @@ from ..context import Context
 from ..errors import InvalidInput
 from ..importances import importances, loss_by_tree
 from ..spark.lazy import LazyModule
-from ..spark.ml.conversion import read_trees, verify
+from ..spark.ml.conversion import read_trees, verify_and_measure
 from ..spark.ml.parameters import map_gbdt
-from ..spark.ml.training_rows import TrainingRows, label_facts, model_facts, training_measures, training_rows
+from ..spark.ml.training_rows import TrainingRows, label_facts, model_facts, training_rows
 
 STAGES = 3
 
@@ -38,10 +38,10 @@ def run(ctx: Context) -> None:
     seconds = round(time.monotonic() - started, 6)
     ctx.progress(2, STAGES, "converting", at_once=True)
     model, transformed = converted(ctx, fitted, data), fitted.transform(data.frame)
-    verify(model, transformed)
+    measures = verify_and_measure(model, data, transformed)
     losses = fitted.evaluateEachIteration(data.frame, *(["squared"] if is_regression else []))
     metrics = {"trees": len(losses), "train_loss": losses[-1], "train_seconds": seconds, "converged": 1}
-    metrics |= training_measures(data, transformed)
+    metrics |= measures
     listed = importances(fitted.featureImportances.toArray(), data.names)
     facts = {"metrics": metrics, "summary": {"importances": listed, "train_loss": loss_by_tree(losses)}}
     ctx.write_model(0, model, model_facts(ctx, data.features, mapped.records, **label_facts(data), **facts))

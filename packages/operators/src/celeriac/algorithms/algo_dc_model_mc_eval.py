@@ -24,7 +24,8 @@ if TYPE_CHECKING:
 def run(ctx: Context) -> None:
     frame, sidecar, target = read_evaluated(ctx), ctx.table(0).sidecar, ctx.params["y_col"]
     answer = ctx.params["pre_col"] or sidecar.get("prediction_column") or "predict_result"
-    labels, predictions = distinct_labels(frame, target), distinct_labels(frame, answer, "prediction column")
+    labels = distinct_labels(frame, target, source=ctx.table(0))
+    predictions = distinct_labels(frame, answer, "prediction column", source=ctx.table(0))
     names = class_names(target, sidecar, [label_text(label) for label in (*labels, *predictions)])
     chances = probabilities(frame, ctx.params["score_col"] or sidecar.get("score_column"), names)
     columns = {"truth": class_index(target, labels, names), "predicted": class_index(answer, predictions, names)}

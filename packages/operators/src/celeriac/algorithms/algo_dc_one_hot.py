@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 from ..context import Context
 from ..spark.columns import column, shape
 from ..spark.fitting import fit_or_apply
+from ..spark.port_statistics import find_exact_counts
 from ..transforms import OneHot
 from .algo_local_one_hot import fit_values
 
@@ -20,6 +21,8 @@ def run(ctx: Context) -> None:
 
 def fit(ctx: Context, frame: DataFrame) -> OneHot:
     def distinct(name: str, most: int) -> list[Any]:
+        if (known := find_exact_counts(ctx.table(0), name)) is not None:
+            return list(known)[:most]
         return [value for [value] in frame.select(column(name).alias("value")).dropna().distinct().take(most)]
 
     return fit_values(ctx, shape(frame), distinct)

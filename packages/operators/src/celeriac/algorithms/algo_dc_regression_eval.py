@@ -19,8 +19,8 @@ def run(ctx: Context) -> None:
     answer = ctx.params["pre_col"] or ctx.table(0).sidecar.get("prediction_column") or "predict_result"
     require(shape(frame), [target], "label column")
     target_values(shape(frame), target)
-    number_ranges(frame, [target], "label column", SQUARE_MAX)
-    number_ranges(frame, [answer], "prediction column")
+    number_ranges(frame, [target], "label column", SQUARE_MAX, source=ctx.table(0))
+    number_ranges(frame, [answer], "prediction column", source=ctx.table(0))
     scored, groups = keyed_rows(ctx, frame, truth=number(target), prediction=number(answer))
     measured, whole = error_measures(scored), scored.where(F.col("key") == WHOLE)
     median = weighted_median(whole.selectExpr("abs(truth - prediction) AS value", "weight"))

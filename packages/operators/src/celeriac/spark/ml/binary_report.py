@@ -41,7 +41,7 @@ def binary_report(
     by_bin = scored.groupBy("key", F.expr(f"least(floor(score * {bins}), {bins - 1}) AS bin")).agg(*sums)
     cells = to_arrow(by_bin).to_pandas().sort_values("bin")
     ends = _bin_ends(rows, bins)
-    ranks = rank_measures(scored, _is_drawn(ends)) if has_scores else {}
+    ranks = rank_measures(scored, _is_drawn(ends), rows) if has_scores else {}
     measured = {}
     for key, total in cells.groupby("key").sum().iterrows():
         measured[key] = binary_metrics.count_measures(total[list(_COUNTS)].to_dict(), whole=not has_weights)

@@ -9,11 +9,14 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ...artifacts.columns import labels, matrix, require
+from ...artifacts.tables import TableArtifact
 from ...errors import InvalidInput
 from ...training import MAX_CLASSES, row_weights
 from ..arrow import to_arrow
 from ..columns import column, quoted, shape
+from ..footers import Footers
 from ..lazy import F
+from ..port_statistics import find_exact_counts
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -24,10 +27,20 @@ def number(name: str) -> Column:
 
 
 def number_ranges(
-    frame: DataFrame, names: Sequence[str], what: str = "feature", limit: float = math.inf
+    frame: DataFrame,
+    names: Sequence[str],
+    what: str = "feature",
+    limit: float = math.inf,
+    *,
+    source: TableArtifact | None = None,
 ) -> list[tuple[float, float]]:
-    """The least and greatest value of each column. Raises InvalidInput unless all are finite and within ±limit."""
+    """The least and greatest value of each column. Raises InvalidInput unless all are finite and within ±limit.
+
+    `source` is the table, if the frame has these columns of it unchanged. Its footers then usually save the pass.
+    """
     matrix(shape(frame), names, what)
+    if source is not None and (stored := _find_stored_ranges(source, names, limit)) is not None:
+        return stored
     values = [f"double({quoted(name)})" for name in names]
     sums = [f"struct(min({x}), max({x}), count(*) - count_if(abs({x}) < double('inf')))" for x in values]
     [found] = frame.selectExpr(*sums).collect()
@@ -42,24 +55,52 @@ def number_ranges(
     return [(low, high) for low, high, _ in found]
 
 
-def require_scores(frame: DataFrame, names: Sequence[str]) -> None:
-    for name, (low, high) in zip(names, number_ranges(frame, names, "score column")):
+def _find_stored_ranges(source: TableArtifact, names: Sequence[str], limit: float) -> list[tuple[float, float]] | None:
+    """None unless the footers show that every value is present and allowed. A table holds no NaN."""
+    if source.is_view:
+        return None
+    footers, ranges = Footers(source.parts), []
+    for name in names:
+        if footers.count_nulls(name) != 0 or (ends := footers.find_range(name)) is None:
+            return None
+        low, high = map(float, ends)
+        if not (math.isfinite(low) and math.isfinite(high) and max(-low, high) <= limit):
+            return None
+        ranges.append((low, high))
+    return ranges
+
+
+def require_scores(frame: DataFrame, names: Sequence[str], *, source: TableArtifact | None = None) -> None:
+    for name, (low, high) in zip(names, number_ranges(frame, names, "score column", source=source)):
         if low < 0 or high > 1:
             raise InvalidInput(f'score column "{name}" must be in [0, 1]; it spans {low:g} to {high:g}', column=name)
 
 
-def weight_column(frame: DataFrame, name: str | None) -> Column:
+def weight_column(frame: DataFrame, name: str | None, *, source: TableArtifact | None = None) -> Column:
     """What each row weighs. Raises InvalidInput."""
     if name is None:
         return F.lit(1.0)
-    [ends] = number_ranges(frame, [name], "weight column")
+    [ends] = number_ranges(frame, [name], "weight column", source=source)
     row_weights(pa.table({name: list(ends)}), name)
     return number(name)
 
 
-def label_counts(frame: DataFrame, name: str, what: str = "label column", weight: Column | None = None) -> pa.Table:
+def label_counts(
+    frame: DataFrame,
+    name: str,
+    what: str = "label column",
+    weight: Column | None = None,
+    *,
+    source: TableArtifact | None = None,
+) -> pa.Table:
     """`label`, `rows` and `weight` of each value, ascending; one more than MAX_CLASSES at most. Raises InvalidInput."""
-    require(shape(frame), [name], what)
+    empty = shape(frame)
+    require(empty, [name], what)
+    known = find_exact_counts(source, name) if source is not None and weight is None else None
+    if source is not None and known and sum(known.values()) == source.rows:
+        values, rows = zip(*sorted(known.items()))
+        label = pa.array(values, empty.field(name).type)
+        return pa.table({"label": label, "rows": pa.array(rows), "weight": pa.array(rows, pa.float64())})
     sums = F.count("*").alias("rows"), F.sum(F.lit(1.0) if weight is None else weight).alias("weight")
     found = to_arrow(frame.groupBy(column(name).alias("label")).agg(*sums).orderBy("label").limit(MAX_CLASSES + 1))
     if found["label"].null_count:
@@ -76,9 +117,11 @@ def require_few(counts: pa.Table, name: str, what: str = "label column") -> None
         raise InvalidInput(f'{what} "{name}" has more than {MAX_CLASSES} values: not a class label', column=name)
 
 
-def distinct_labels(frame: DataFrame, name: str, what: str = "label column") -> list[Any]:
+def distinct_labels(
+    frame: DataFrame, name: str, what: str = "label column", *, source: TableArtifact | None = None
+) -> list[Any]:
     """The labels of a column, ascending. Raises InvalidInput."""
-    counts = label_counts(frame, name, what)
+    counts = label_counts(frame, name, what, source=source)
     require_few(counts, name, what)
     return labels(pa.table({name: counts["label"]}), name, what).tolist()
 

@@ -17,10 +17,10 @@ from ..lazy import F
 from ..parquet import exact_path, spark_path
 from ..session import session
 from .checked_columns import sample
-from .training_rows import ml_functions
+from .training_rows import ACCURACY, TrainingRows, ml_functions, training_measures
 
 if TYPE_CHECKING:
-    from pyspark.sql import DataFrame
+    from pyspark.sql import Column, DataFrame
 
 CHECKED_ROWS = 1000
 TOLERANCE = 1e-9
@@ -62,11 +62,30 @@ def read_trees(ctx: Context, model: Any, *, class_shares: bool) -> list[Tree]:
 
 def verify(converted: PlainModel, transformed: DataFrame) -> None:
     """Raises NotConverted unless a sample of the rows that Spark's model has answered gets the same answers."""
-    is_classifier = len(converted.classes_) > 0
-    answer = ml_functions.vector_to_array(F.col("probability")) if is_classifier else F.array("prediction")
-    rows = sample(transformed.select("x", answer.alias("answer")), CHECKED_ROWS)
-    require_same_answers(converted, as_matrix(rows["x"]), as_matrix(rows["answer"]))
-    print(f"the converted model gives Spark's answers for {rows.num_rows} sampled rows")
+    rows = sample(transformed.select("x", _answer(converted).alias("answer")), CHECKED_ROWS)
+    _verify_rows(converted, rows["x"], rows["answer"])
+
+
+def verify_and_measure(converted: PlainModel, data: TrainingRows, transformed: DataFrame) -> dict[str, float | None]:
+    """`verify` and `training_measures`. For a classifier, they share one pass."""
+    if data.classes is None:
+        verify(converted, transformed)
+        return training_measures(data, transformed)
+    is_drawn = F.rand(0) < CHECKED_ROWS / data.shape.rows
+    rows = transformed.withColumn("drawn", F.when(is_drawn, F.struct("x", _answer(converted).alias("answer"))))
+    found = to_arrow(rows.selectExpr(f"{ACCURACY} AS accuracy", "collect_list(drawn) AS drawn"))
+    drawn = pa.Table.from_struct_array(found["drawn"].combine_chunks().flatten())
+    _verify_rows(converted, drawn["x"], drawn["answer"])
+    return {"train_accuracy": found["accuracy"][0].as_py()}
+
+
+def _answer(converted: PlainModel) -> Column:
+    return ml_functions.vector_to_array(F.col("probability")) if len(converted.classes_) else F.array("prediction")
+
+
+def _verify_rows(converted: PlainModel, x: pa.ChunkedArray, answers: pa.ChunkedArray) -> None:
+    require_same_answers(converted, as_matrix(x), as_matrix(answers))
+    print(f"the converted model gives Spark's answers for {len(x)} sampled rows")
 
 
 def require_same_answers(converted: PlainModel, x: np.ndarray, theirs: np.ndarray) -> None:

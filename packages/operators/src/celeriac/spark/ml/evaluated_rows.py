@@ -13,7 +13,7 @@ from ...group_metrics import MAX_GROUPS, group_label
 from ..arrow import to_arrow
 from ..columns import column, shape
 from ..lazy import F
-from ..tables import read_table
+from ..tables import read_unordered
 from .checked_columns import index_in, weight_column
 
 if TYPE_CHECKING:
@@ -26,7 +26,7 @@ def read_evaluated(ctx: Context) -> DataFrame:
     if ctx.table(0).rows == 0:
         raise InvalidInput("the table has no rows to evaluate")
     ctx.progress(0, 1, f"measuring {ctx.table(0).rows} rows")
-    return read_table(ctx)
+    return read_unordered(ctx)
 
 
 def keyed_rows(ctx: Context, frame: DataFrame, **columns: Column) -> tuple[DataFrame, list[str]]:
@@ -42,7 +42,7 @@ def keyed_rows(ctx: Context, frame: DataFrame, **columns: Column) -> tuple[DataF
         found = to_arrow(counted.orderBy(F.desc("n"), "value").limit(MAX_GROUPS)).to_pydict()
         labels = [group_label(value) for value in found["value"]]
         key = F.explode(F.array_distinct(F.array(key, index_in(found["text"], text))))
-    columns |= {"key": key, "weight": weight_column(frame, ctx.params["weight_col"])}
+    columns |= {"key": key, "weight": weight_column(frame, ctx.params["weight_col"], source=ctx.table(0))}
     return frame.select(*(value.alias(alias) for alias, value in columns.items())), labels
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -12,13 +12,10 @@ from ...artifacts.plain_model import PlainModel, linear_numbers
 from ...context import Context
 from ...training import require_finite
 from ..lazy import F, LazyModule
-from .conversion import verify
+from .conversion import verify_and_measure
 from .parameters import map_logistic
 from .scoring import answers
 from .training_rows import TrainingRows, label_facts, model_facts, training_measures, vector
-
-if TYPE_CHECKING:
-    from pyspark.sql import DataFrame
 
 STAGES = 3  # Reading, fitting and writing: Spark tells nothing while it fits.
 
@@ -32,7 +29,7 @@ class _Fit(NamedTuple):
     intercepts: np.ndarray
     iterations: int
     seconds: float
-    transformed: DataFrame
+    measures: dict[str, float | None]
 
 
 def train_logistic(ctx: Context, data: TrainingRows, summary: Summary) -> None:
@@ -47,15 +44,16 @@ def train_logistic(ctx: Context, data: TrainingRows, summary: Summary) -> None:
     link = "one_vs_rest" if is_against_rest else _link(data)
     model = PlainModel(linear_numbers(weights, intercepts, link), data.classes)
     ctx.progress(2, STAGES, "writing", at_once=True)
-    predicted = fits[0].transformed
+    measures = fits[0].measures
     if is_against_rest:
         x = [F.col("x")[index] for index in range(data.shape.features)]
         predicted = data.frame.withColumn("prediction", answers(model, x, classes)["answer"])
+        measures = training_measures(data, predicted)
     iterations = max(fit.iterations for fit in fits)
     converged = iterations < ctx.params["max_iter"]
     if not converged:
         print(f"the solver stopped after max_iter = {iterations} iterations without reaching tol")
-    metrics = {"iterations": iterations, **training_measures(data, predicted)}
+    metrics = {"iterations": iterations, **measures}
     metrics |= {"train_seconds": round(sum(fit.seconds for fit in fits), 6), "converged": int(converged)}
     facts = label_facts(data) | {"metrics": metrics, "summary": summary(weights, intercepts)}
     ctx.write_model(0, model, model_facts(ctx, data.features, mapped.records, **facts))
@@ -82,9 +80,9 @@ def _fit(params: dict[str, Any], data: TrainingRows, arguments: dict[str, Any]) 
     if constant is not None:
         weights, intercepts = weights[:, :-1], weights[:, -1] * constant
     require_finite(np.append(weights, intercepts))
-    transformed = model.transform(frame)
-    verify(PlainModel(linear_numbers(weights, intercepts, _link(data)), data.classes), transformed)
-    return _Fit(weights, intercepts, model.summary.totalIterations, seconds, transformed)
+    converted = PlainModel(linear_numbers(weights, intercepts, _link(data)), data.classes)
+    measures = verify_and_measure(converted, data, model.transform(frame))
+    return _Fit(weights, intercepts, model.summary.totalIterations, seconds, measures)
 
 
 def _constant_feature(params: dict[str, Any]) -> float | None:

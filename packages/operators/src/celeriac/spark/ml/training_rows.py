@@ -13,13 +13,15 @@ from ...context import Context
 from ..columns import column, shape
 from ..lazy import F, LazyModule
 from ..session import session
-from ..tables import read_table
+from ..tables import read_unordered
 from .checked_columns import index_in, label_counts, number, number_ranges, require_few, weight_column
 from .parameters import Shape
 from .regression_report import error_measures
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
+
+ACCURACY = "sum(if(prediction = label, weight, 0)) / sum(weight)"
 
 ml_functions = LazyModule("pyspark.ml.functions")
 
@@ -42,11 +44,13 @@ class TrainingRows(NamedTuple):
 
 def training_rows(ctx: Context, task: str = "classification", *, for_trees: bool = False) -> TrainingRows:
     """Reads input 0 by x_cols, y_col, weight_col and class_weight. Raises InvalidInput and InvalidParams."""
-    frame, target, rows = read_table(ctx), ctx.params["y_col"], ctx.table(0).rows
+    source, frame, target = ctx.table(0), read_unordered(ctx), ctx.params["y_col"]
+    rows, weight_name = source.rows, ctx.params["weight_col"]
     names = training.feature_names(ctx, shape(frame), rows)
-    number_ranges(frame, names, limit=training.FLOAT32_MAX if for_trees else training.SQUARE_MAX)
-    weight = weight_column(frame, ctx.params["weight_col"])
-    counts = None if task == "regression" else label_counts(frame, target, weight=weight)
+    number_ranges(frame, names, limit=training.FLOAT32_MAX if for_trees else training.SQUARE_MAX, source=source)
+    weight = weight_column(frame, weight_name, source=source)
+    given = None if weight_name is None else weight
+    counts = None if task == "regression" else label_counts(frame, target, weight=given, source=source)
     if task == "auto":
         task = training.guessed_task(pa.table({target: counts["label"]}), target)
         print(f"{task}, inferred from the label column")
@@ -72,7 +76,7 @@ def vector(array: Column) -> Column:
 def training_measures(data: TrainingRows, predicted: DataFrame) -> dict[str, float | None]:
     """How the model does on its training rows; `predicted` is their frame with a `prediction`."""
     if data.classes is not None:
-        [[accuracy]] = predicted.selectExpr("sum(if(prediction = label, weight, 0)) / sum(weight)").collect()
+        [[accuracy]] = predicted.selectExpr(ACCURACY).collect()
         return {"train_accuracy": accuracy}
     measured = error_measures(predicted.selectExpr("0 AS key", "label AS truth", "prediction", "weight"))[0]
     return {f"train_{name}": measured[name] for name in ("r2", "mae", "rmse")}
@@ -94,7 +98,7 @@ def _check_regression(ctx: Context, frame: DataFrame) -> None:
         if ctx.params.get(name) is not None:
             raise ctx.invalid(name, "a regression has no classes")
     training.target_values(shape(frame), ctx.params["y_col"])
-    number_ranges(frame, [ctx.params["y_col"]], "label column", training.SQUARE_MAX)
+    number_ranges(frame, [ctx.params["y_col"]], "label column", training.SQUARE_MAX, source=ctx.table(0))
 
 
 def _classes(ctx: Context, counts: pa.Table) -> tuple[list[Any], Any, np.ndarray]:

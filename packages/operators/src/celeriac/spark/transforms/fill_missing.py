@@ -8,29 +8,34 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ...artifacts.columns import is_numeric, is_text
+from ...artifacts.tables import TableArtifact
 from ...transforms.fill_missing import INDICATOR_SUFFIX, FillMissing, known_tokens, scalar
 from ..arrow import to_arrow
 from ..columns import column, literal, select, shape, trimmed, unused_name
 from ..lazy import F, sql
+from ..port_statistics import find_exact_counts
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
 
 # The approximate quantiles are ten times more accurate than their distance from the middle, so they enclose it.
 AROUND_MEDIAN, ACCURACY = [0.499, 0.501], 10_000
+HELD_VALUES = 200_000  # One task may hold so many, which gives their medians in one pass.
 BLOCK_BITS = 17
 
 
 def measure(
-    frame: DataFrame, match: Sequence[str], tokens: Sequence[Any], strategies: dict[str, str]
+    source: TableArtifact, frame: DataFrame, match: Sequence[str], tokens: Sequence[Any], strategies: dict[str, str]
 ) -> dict[str, pa.ChunkedArray]:
-    """Exact statistics: one query for all columns, a second for all medians, and one for each mode."""
+    """Exact statistics: one query for all columns, a second for the medians of a large table, and one for each mode
+    that the sidecar does not give."""
     schema, place = shape(frame).schema, unused_name(frame.columns, "place")
     frame = _as_null(frame, list(strategies), match, tokens).withColumn(place, F.monotonically_increasing_id())
+    is_small = source.rows * list(strategies.values()).count("median") <= HELD_VALUES
     found = _aggregated(
         frame,
         {
-            name: _aggregate(column(name), schema.field(name).type, strategy, F.col(place))
+            name: _aggregate(column(name), schema.field(name).type, strategy, F.col(place), is_small=is_small)
             for name, strategy in strategies.items()
             if strategy not in ("constant", "drop", "mode")
         },
@@ -40,7 +45,15 @@ def measure(
         for name, bounds in found.items()
         if pa.types.is_nested(bounds.type) and bounds[0].is_valid
     }
-    modes = {name: _mode(frame, name) for name, strategy in strategies.items() if strategy == "mode"}
+    modes = {}
+    for name in (name for name, strategy in strategies.items() if strategy == "mode"):
+        kind = schema.field(name).type
+        is_unchanged = not known_tokens(kind, tokens) and not (is_text(kind) and "empty" in match)
+        if counts := find_exact_counts(source, name) if is_unchanged else None:
+            most = max(counts.values())
+            modes[name] = pa.chunked_array([[value for value, times in counts.items() if times == most]], kind)
+        else:
+            modes[name] = _mode(frame, name)
     return found | _aggregated(frame, medians) | modes
 
 
@@ -81,13 +94,14 @@ def _aggregated(frame: DataFrame, wanted: dict[str, Column]) -> dict[str, pa.Chu
     return dict(zip(wanted, row.columns))
 
 
-def _aggregate(value: Column, kind: pa.DataType, strategy: str, place: Column) -> Column:
+def _aggregate(value: Column, kind: pa.DataType, strategy: str, place: Column, *, is_small: bool) -> Column:
     if strategy == "ffill":
         return F.min_by(value, F.when(value.isNotNull(), place))
     if strategy == "mean" and is_numeric(kind):
         return F.avg(value.cast("double"))
     if strategy == "median" and is_numeric(kind):
-        return F.percentile_approx(value.cast("double"), AROUND_MEDIAN, ACCURACY)
+        number = value.cast("double")
+        return F.median(number) if is_small else F.percentile_approx(number, AROUND_MEDIAN, ACCURACY)
     # The mean or median of text ends here too: `FillMissing.fit` refuses it by the type of the value.
     return F.max(value) if strategy == "max" else F.min(value)
 

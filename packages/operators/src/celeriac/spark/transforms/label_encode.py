@@ -1,7 +1,7 @@
 """Values to indexes of an ordered template.
 
 The dictionary of a column is built once, here, and broadcast. Each executor holds one hash table of it, the rows stay
-where they are, and no Python runs for them.
+where they are, and no Python runs for them. A short dictionary is part of the query instead, which saves a job.
 """
 
 from __future__ import annotations
@@ -11,17 +11,18 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ...artifacts.columns import logical_type
+from ...artifacts.columns import is_text, logical_type
 from ...errors import InvalidInput
 from ...transforms.label_encode import LabelEncode, comparable
 from ..arrow import from_arrow, to_arrow
-from ..columns import column, shape, unused_name
-from ..lazy import F
+from ..columns import column, shape, spark_type, unused_name
+from ..lazy import F, T
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
 
 MOST_VALUES = 1_000_000
+LISTED_UP_TO = 32
 _ORDERS = {
     "lexical": [("value", "ascending")],
     "frequency": [("times", "descending"), ("value", "ascending")],
@@ -59,11 +60,24 @@ def apply(transform: LabelEncode, frame: DataFrame) -> DataFrame:
             made[target] = F.col(found)
         else:
             keys, answers = _codes(empty.column(name), spec["values"])
-            made[target] = F.coalesce(F.col(found), _unknown(state, name))
+            is_listed = 0 < len(keys) <= LISTED_UP_TO and not keys.null_count and _has_exact_text(keys.type)
+            code = _look_up(column(name), keys, answers) if is_listed else F.col(found)
+            made[target] = F.coalesce(code, _unknown(state, name))
+            if is_listed:
+                continue
         sent = from_arrow(frame.sparkSession, pa.table({key: keys, found: answers}))
         frame = frame.join(F.broadcast(sent), column(name) == F.col(key), "left")
         working += [key, found]
     return frame.withColumns(made).drop(*working)
+
+
+def _has_exact_text(kind: pa.DataType) -> bool:
+    return bool(is_text(kind) or pa.types.is_integer(kind) or pa.types.is_boolean(kind))
+
+
+def _look_up(value: Column, keys: pa.Array, codes: pa.Array) -> Column:
+    listed = F.lit(keys.cast(pa.string()).to_pylist()).cast(T.ArrayType(spark_type(keys.type)))
+    return F.get(F.lit(codes.to_pylist()), (F.array_position(listed, value) - 1).cast("int")).cast("long")
 
 
 def _codes(empty: pa.ChunkedArray, values: list[Any]) -> tuple[pa.Array, pa.Array]:
