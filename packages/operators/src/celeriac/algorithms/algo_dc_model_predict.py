@@ -45,7 +45,8 @@ def score_plain_rows(
     beside = shape(frame.select(*(passed[name].alias(name) for name in kept)))
     empty, facts = with_answers(ctx, model, beside, *score(ctx, model, []))
     named = frame.select(*(values.alias(name) for name, values in features.items()))
-    number_ranges(named, model.features, limit=FLOAT32_MAX if model.takes_float32 else math.inf)
+    limit = FLOAT32_MAX if model.takes_float32 else math.inf
+    number_ranges(named, model.features, limit=limit, source=None if plan.steps else ctx.table(0))
     answered = answers(
         model.estimator,
         [features[name].cast("double") for name in model.features],
