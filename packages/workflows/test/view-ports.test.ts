@@ -79,3 +79,28 @@ test('a document that uses `materialize` for something else stays valid', () => 
   expect(plan.operators[1]).not.toHaveProperty('materialize')
   expect(warnings).toMatchObject([{ code: 'ignored_key', path: 'dag.operator_details.o1.materialize' }])
 })
+
+const sparkScale = { algo_name: 'algo_dc_standardize' }
+
+test('a Spark step may commit a view for the next row-wise Spark step', () => {
+  expect(portsOf([step('algo_dc_one_hot')], { scale: sparkScale })).toEqual([0])
+})
+
+test.each([
+  ['nobody reads it', [], {}],
+  ['a local operator reads it', [step('describe')], {}],
+  ['a trainer reads it', [{ ...train, algo_name: 'algo_dc_model_2c_l' }], {}],
+  ['the items of a for_each read it', [step('algo_dc_one_hot', { for_each: [1, 2] })], {}],
+  ['it says materialize', [step('algo_dc_one_hot')], { scale: { ...sparkScale, materialize: true } }],
+  ['a worker cannot read views', [step('algo_dc_one_hot')], { readViews: false }],
+  ['views are off', [step('algo_dc_one_hot')], { mode: 'never' }],
+])('a Spark step writes its table if %s', (_, chain, options) => {
+  expect(portsOf(chain, { scale: sparkScale, ...options })).toBeUndefined()
+})
+
+test('a Spark step with two readers writes its table', () => {
+  const { plan } = parse([step('algo_dc_one_hot')], sparkScale)
+  const operators = [...plan.operators, { ...plan.operators[2], ordinal: 3 }]
+  const run = { head: {}, plan: { ...plan, operators } }
+  expect(createViewPorts(algorithms, 'always', { readViews: true })(run, operators[1])).toBeUndefined()
+})

@@ -172,9 +172,11 @@ export class WorkerRegistry {
 
   /** Celery's workers do not report their queues, so any of them may take operators. */
   #noteViewSupport({ queues, reads_views: readsViews }: WorkerEvent): void {
-    if (queues?.includes(this.#deps.topology.executorQueue('local')) === false) return
-    if (readsViews === true) this.#hasHeardViewReader = true
-    else this.#forbidViews(forgetAfterMs)
+    const serves = (executor: string): boolean =>
+      queues?.includes(this.#deps.topology.executorQueue(executor)) !== false
+    // Only a local worker can write a view's file for a download.
+    if (readsViews === true) this.#hasHeardViewReader ||= serves('local')
+    else if (serves('local') || serves('dc')) this.#forbidViews(forgetAfterMs)
   }
 
   #alive(): KnownWorker[] {

@@ -58,6 +58,7 @@ test('a scheduler that begins to listen asks the workers for a heartbeat', async
 
 test.each([
   ['an older worker', { queues: ['celeriac.local'] }],
+  ['an older worker for Spark', { queues: ['celeriac.dc'] }],
   ['a stock Celery worker', {}],
 ])('views are allowed only ten minutes after the last event of %s', async (_, other) => {
   const { clock, registry, tell } = await setup()

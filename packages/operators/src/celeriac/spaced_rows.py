@@ -36,7 +36,7 @@ class SpacedRows:
         key = source.content[0] if source.content else source.uri
         chosen = _choose(source, required, most)
         later = _choose(source, [], ROWS if most < ROWS and len(names) <= MAX_INPUTS else 0)
-        if not source.is_view:
+        if not source.is_view or source.is_spark_view:
             return self._draw(key, source, names, chosen, later)
         # The steps of a view work row by row, so the rows are taken from its base and only they are transformed.
         view, schema = source.sidecar["view"], pa.schema(map(source.schema.field, names))
@@ -53,7 +53,7 @@ class SpacedRows:
         )
 
     def _draw(self, key: str, stored: TableArtifact, names: list[str], chosen: Rows, later: Rows) -> pa.Table:
-        """The `chosen` rows of a table that is no view. If it must be read, the `later` rows are kept too."""
+        """The `chosen` rows of a table. If it must be read, the `later` rows are kept too."""
         rows, taken = self._kept.get(key, (None, None))
         if (
             rows is None

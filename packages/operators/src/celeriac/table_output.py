@@ -120,7 +120,7 @@ def write_transformed(ctx: Context, transform: Transform, uri: str) -> Json:
     try:
         # A view stores the state as JSON, which has no decimals and no infinity.
         if transform.is_repeatable and json.loads(strict_json.dumps(transform.state)) == transform.state:
-            return _write_step(ctx, 0, Apply(_omit_idle_columns(source, transform)), [uri], None)
+            return _write_step(ctx, 0, Apply(omit_idle_columns(source, transform)), [uri], None)
         batches = transform.apply_batches(_with_progress(ctx, source.batches(), source.rows))
         typed = (pa.Table.from_arrays(batch.columns, schema=schema) for batch in batches)
         return write_batches(ctx, 0, schema, typed, transforms_added=[uri])
@@ -131,7 +131,7 @@ def write_transformed(ctx: Context, transform: Transform, uri: str) -> Json:
         raise
 
 
-def _omit_idle_columns(source: TableArtifact, transform: Transform) -> Transform:
+def omit_idle_columns(source: TableArtifact, transform: Transform) -> Transform:
     nulls = {column["name"]: column["nulls"] for column in source.sidecar["columns"]}
     return transform.narrow(
         [

@@ -12,6 +12,26 @@ const isOurCode = ({ algo_name: name, executor }: AlgorithmManifest): boolean =>
 const isPreparation = ({ category }: AlgorithmManifest): boolean =>
   category === 'preprocess' || category === 'feature'
 
+const sparkViewWriters = new Set(
+  ['select_columns', 'filter', 'cast', 'fill_missing', 'label_encode', 'one_hot', 'standardize'].map(
+    (name) => `algo_dc_${name}`,
+  ),
+)
+/** These scan their input once or twice. Training scans it again and again, and a split needs its row numbers. */
+const sparkViewReaders = new Set([...sparkViewWriters, 'algo_dc_join', 'algo_dc_model_predict'])
+
+const runsOnSpark = ({ algoName, executor, forEach }: PlanOperator, names: ReadonlySet<string>): boolean =>
+  executor === 'dc' && forEach === undefined && names.has(algoName)
+
+/** A Spark operator may commit a view for a single reader on Spark. Several readers would each repeat its work. */
+function isFusedOnSpark(source: PlanOperator, readers: readonly PlanOperator[]): boolean {
+  return (
+    !source.materialize &&
+    readers.length === 1 &&
+    readers.every((each) => runsOnSpark(each, sparkViewReaders))
+  )
+}
+
 /** A Model stands for the table that it was fitted on, and writers and test operators pass their input on. */
 const forwardsInput = ({ outputs, category }: AlgorithmManifest, port: number): boolean =>
   outputs[port]?.type === 'Model' ||
@@ -42,7 +62,22 @@ export function findWrittenPorts({ operators }: DagPlan, algorithms: AlgorithmCa
       seen.add(source)
       waiting.push(source)
     }
+  for (const [source, readers] of listSparkReaders(operators))
+    if (isFusedOnSpark(source, readers)) written[source.ordinal]?.delete(0)
+    else if (readers.length > 0) written[source.ordinal]?.add(0)
   return written
+}
+
+/** The readers of the table, at port 0, of each Spark operator that can commit a view. */
+function listSparkReaders(operators: readonly PlanOperator[]): Map<PlanOperator, PlanOperator[]> {
+  const writers = operators.filter((operator) => runsOnSpark(operator, sparkViewWriters))
+  const readers = new Map<PlanOperator, PlanOperator[]>(writers.map((writer) => [writer, []]))
+  for (const reader of operators)
+    for (const { from, fromPort } of reader.inputs) {
+      const source = operators[from]
+      if (source !== undefined && fromPort === 0) readers.get(source)?.push(reader)
+    }
+  return readers
 }
 
 /** Lists, by ordinal, the Table ports that some operator reads and that need not be files. */
@@ -66,11 +101,14 @@ export function createViewPorts(
   mode: TableViewMode,
   workers: { readonly readViews: boolean },
 ): (run: Pick<Run, 'head' | 'plan'>, operator: PlanOperator) => readonly number[] | undefined {
-  const manifests = mode === 'never' ? [] : algorithms.all().filter(isPreparation).filter(isOurCode)
+  const manifests = algorithms.all().filter(isPreparation).filter(isOurCode)
   const writers = new Set(manifests.map(({ algo_name: name }) => name))
   const known = new WeakMap<DagPlan, readonly (readonly number[])[]>()
-  return ({ head, plan }, { algoName, executor, ordinal, forEach }) => {
-    if (!writers.has(algoName) || executor !== 'local' || forEach || head.parent) return undefined
+  return ({ head, plan }, operator) => {
+    const { algoName, executor, ordinal, forEach } = operator
+    const isLocalWriter = writers.has(algoName) && executor === 'local' && !forEach
+    if (mode === 'never' || head.parent || !(isLocalWriter || runsOnSpark(operator, sparkViewWriters)))
+      return undefined
     if (mode === 'auto' && !workers.readViews) return undefined
     if (!known.has(plan)) known.set(plan, findViewPorts(plan, algorithms))
     const ports = known.get(plan)?.[ordinal]

@@ -7,12 +7,15 @@ from typing import TYPE_CHECKING
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, is_text, logical_type, require
+from ..artifacts.views import Apply, Step
 from ..context import Context
 from ..reading import ARROW_TYPES, DATE_PATTERN
 from ..spark.cell_types import bare, parsed
 from ..spark.columns import column, shape, spark_type, try_cast
 from ..spark.lazy import F
-from ..spark.tables import read_table, write_table
+from ..spark.tables import read_table
+from ..spark.view_writer import write_step
+from ..transforms.cast import Cast
 
 if TYPE_CHECKING:
     from pyspark.sql import Column
@@ -23,7 +26,16 @@ def run(ctx: Context) -> None:
     empty = shape(frame)
     require(empty, types)
     made = {name: cast(ctx, empty.field(name), wanted) for name, wanted in types.items()}
-    ctx.metric("rows", write_table(ctx, 0, frame.withColumns(made)).rows)
+    ctx.metric("rows", write_step(ctx, frame.withColumns(made), view_step(empty, types)))
+
+
+def view_step(empty: pa.Table, types: dict[str, str]) -> Step | None:
+    """Numbers become floats without fail, and alike in Spark and Arrow. Other casts are written."""
+    fields = [empty.field(name) for name in types]
+    if set(types.values()) != {"float"} or not all(is_numeric(field.type) for field in fields):
+        return None
+    specs = [{"name": field.name, "dtype": logical_type(field.type), "to": "float"} for field in fields]
+    return Apply(Cast({"columns": specs}))
 
 
 def cast(ctx: Context, field: pa.Field, wanted: str) -> Column:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from ..artifacts.views import Select
 from ..context import Context
 from ..spark.columns import select, shape
-from ..spark.tables import read_table, write_table
+from ..spark.tables import read_table
+from ..spark.view_writer import write_step
 from .algo_local_select_columns import selected
 
 
@@ -12,8 +14,6 @@ def run(ctx: Context) -> None:
     frame = read_table(ctx)
     wanted, added = selected(ctx, shape(frame))
     original = {new: old for old, new in (ctx.params["rename"] or {}).items()}
-    names = wanted.column_names
-    write_table(
-        ctx, 0, select(frame, (original.get(name, name) for name in names)).toDF(*names), transforms_added=added
-    )
-    ctx.metric("columns", len(names))
+    step = Select({name: original.get(name, name) for name in wanted.column_names})
+    write_step(ctx, select(frame, step.sources.values()).toDF(*step.sources), step, added)
+    ctx.metric("columns", len(step.sources))

@@ -68,6 +68,11 @@ class TableArtifact:
         return "view" in self.sidecar
 
     @property
+    def is_spark_view(self) -> bool:
+        """Whether Spark can evaluate it too. Its base may have several files, and its steps have no masks."""
+        return self.is_view and "files" in self.sidecar["view"]["base"]
+
+    @property
     def parts(self) -> list[str]:
         """URIs of the Parquet files, in the order of the rows. This materializes a view, which `batches` does not."""
         if not self.is_view:
@@ -80,7 +85,8 @@ class TableArtifact:
     def stored_files(self) -> list[str]:
         """URIs of the files that `read` opens: the table's own, or the base of a view."""
         if self.is_view:
-            return [uris.join(self.uri, VIEW_FOLDER, self.sidecar["view"]["base"]["file"])]
+            base = self.sidecar["view"]["base"]
+            return [uris.join(self.uri, VIEW_FOLDER, name) for name in base.get("files") or [base["file"]]]
         names = self.sidecar.get("files", [TABLE_FILE])
         return [uris.join(self.uri, name) for name in names if name.endswith(".parquet")]
 
@@ -95,7 +101,7 @@ class TableArtifact:
     def schema(self) -> pa.Schema:
         """Names and types, without reading any row."""
         schema = self._read_stored_schema()
-        for step in self._steps:
+        for step in self.steps:
             schema = step.derive_schema(schema)
         return schema
 
@@ -126,7 +132,7 @@ class TableArtifact:
         def read_base(names: list[str]) -> Iterator[pa.Table]:
             return self._iterate_stored(names, self._categories)
 
-        return evaluate([*self._steps, *steps], read_base, schema, keeps_codes=keeps_codes)
+        return evaluate([*self.steps, *steps], read_base, schema, keeps_codes=keeps_codes)
 
     @contextmanager
     def open_part(self, part: str, as_codes: Sequence[str] = ()) -> Iterator[pq.ParquetFile]:
@@ -155,7 +161,8 @@ class TableArtifact:
             raise DamagedCopy(f"the copy of {part} in {copies.directory} cannot be read: {problem}") from problem
 
     @cached_property
-    def _steps(self) -> list[Step]:
+    def steps(self) -> list[Step]:
+        """The steps that lead from `stored_files` to the table."""
         if not self.is_view:
             return []
         from .views import load_step, read_definition

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import os
+import shutil
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -49,15 +50,22 @@ def suits_view(source: TableArtifact, step: Step) -> bool:
 
 
 def try_link_base(place: str, source: TableArtifact) -> bool:
-    """False where there are no hard links, as on object stores: a copy of the base would save no space."""
+    return try_link_files(place, {BASE_FILE: source.stored_files[0]})
+
+
+def try_link_files(place: str, files: dict[str, str]) -> bool:
+    """`files` maps names in the view to URIs. False where there are no hard links: a copy would save no space."""
     if not uris.is_local(place):
         return False
     folder = uris.to_path(place) / VIEW_FOLDER
     folder.mkdir(parents=True, exist_ok=True)
     try:
-        os.link(uris.to_path(source.stored_files[0]), folder / BASE_FILE)
+        for name, uri in files.items():
+            os.link(uris.to_path(uri), folder / name)
     except OSError:
-        folder.rmdir()
+        shutil.rmtree(folder)
+        if not any(folder.parent.iterdir()):  # Spark refuses to write into a folder that exists.
+            folder.parent.rmdir()
         return False
     return True
 
@@ -76,20 +84,29 @@ def write_view(place: str, source: TableArtifact, step: Step, columns: list[Json
     storage.write_bytes(uris.join(folder, STEPS_FILE), strict_json.dumps(steps))
     own = {key: source.sidecar.get(key) for key in ("rows", "bytes", "data_hash")}
     base = source.sidecar["view"]["base"] if source.is_view else {"file": BASE_FILE, **own}
+    head = next(rebatch(source.batches_after([step], schema), statistics.PREVIEW_ROWS))
+    data_hash = "sha256:" + hashlib.sha256(strict_json.dumps([base["data_hash"], steps])).hexdigest()
     sidecar = {
-        "format": 1,
-        "type": "Table",
-        "rows": step.count_rows(source.rows),
-        "columns": columns,
+        **describe_sidecar(step.count_rows(source.rows), columns, head, base, data_hash),
         **({"reduced": True} if source.sidecar.get("reduced") and not isinstance(step, Mask) else {}),
-        "preview": statistics.preview(next(rebatch(source.batches_after([step], schema), statistics.PREVIEW_ROWS))),
-        "view": {"version": VERSION, "base": base},
-        "data_hash": "sha256:" + hashlib.sha256(strict_json.dumps([base["data_hash"], steps])).hexdigest(),
-        "created_at": commit.utc_now(),
         **facts,
     }
     storage.write_bytes(uris.join(place, SIDECAR_FILE), statistics.fit(sidecar))
     return sidecar
+
+
+def describe_sidecar(rows: int, columns: list[Json], head: pa.Table, base: Json, data_hash: str) -> Json:
+    """The fields that the sidecar of every view has."""
+    return {
+        "format": 1,
+        "type": "Table",
+        "rows": rows,
+        "columns": columns,
+        "preview": statistics.preview(head),
+        "view": {"version": VERSION, "base": base},
+        "data_hash": data_hash,
+        "created_at": commit.utc_now(),
+    }
 
 
 def _read_steps(source: TableArtifact) -> list[Json]:

@@ -2,6 +2,7 @@
 
     sidecar.json           has `view`, and neither `files` nor `bytes`
     _view/base.parquet     a hard link, so the view outlives the table that it was made of
+    _view/base-N.parquet   in its place, if Spark made the view: a link to each part
     _view/steps.json       the steps, in order
     _view/mask-N.parquet   for step N, one boolean for each row that reaches it
     table.parquet          only once the view is materialized
@@ -16,11 +17,12 @@ import json
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, reduce
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
+import pyarrow.compute as pc
 
 from ..errors import ArtifactNotFound, OperatorError
 from ..transforms import Transform, load
@@ -31,6 +33,17 @@ from .tables import VIEW_FOLDER, read_parquet
 
 VERSION = 1
 STEPS_FILE = "steps.json"
+_TESTS = {
+    "=": pc.equal,
+    "!=": pc.not_equal,
+    "<": pc.less,
+    "<=": pc.less_equal,
+    ">": pc.greater,
+    ">=": pc.greater_equal,
+    "contains": pc.match_substring,
+    "starts_with": pc.starts_with,
+    "ends_with": pc.ends_with,
+}
 
 Statistics = dict[str, dict[str, Any]]  # The `columns` of a sidecar, by name.
 ReadBase = Callable[[list[str]], Iterable[pa.Table]]
@@ -91,6 +104,45 @@ class Mask(Step):
 
     def count_rows(self, rows: int) -> int:
         return sum(chunk.true_count for chunk in self.keep.chunks)
+
+
+class Filter(Step):
+    """Keeps the rows that meet `all` or `any` of the conditions. Spark stores it, since it cannot apply a mask cheaply.
+
+    The conditions are those of the filter operators, each with a value of its column's own kind.
+    """
+
+    def __init__(self, conditions: list[dict[str, Any]], match: str) -> None:
+        self.conditions, self.match = conditions, match
+
+    def needs(self, names: list[str]) -> list[str]:
+        return list(dict.fromkeys([*names, *(each["column"] for each in self.conditions)]))
+
+    def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
+        combine = pc.and_kleene if self.match == "all" else pc.or_kleene
+        for batch in batches:
+            met = (_meet(batch.column(each["column"]), each["op"], each.get("value")) for each in self.conditions)
+            if (kept := batch.select(names).filter(reduce(combine, met))).num_rows:
+                yield kept
+
+    def derive_schema(self, schema: pa.Schema) -> pa.Schema:
+        return schema
+
+    def derive_statistics(self, before: Statistics, names: list[str]) -> Statistics:
+        return {}
+
+    def describe(self) -> dict[str, Any]:
+        return {"step": "filter", "conditions": self.conditions, "match": self.match}
+
+
+def _meet(column: pa.ChunkedArray, op: str, value: Any) -> pa.ChunkedArray:
+    column = _decode(column) if pa.types.is_dictionary(column.type) else column
+    if op in ("missing", "present"):
+        return column.is_null() if op == "missing" else column.is_valid()
+    if op in ("in", "not_in"):
+        is_listed = reduce(pc.or_, (pc.equal(column, each) for each in value))
+        return is_listed if op == "in" else pc.invert(is_listed)
+    return _TESTS[op](column, value)
 
 
 class Select(Step):
@@ -222,6 +274,8 @@ def read_definition(uri: str, view: dict[str, Any]) -> list[dict[str, Any]]:
 def load_step(uri: str, stored: dict[str, Any]) -> Step:
     if stored["step"] == "mask":
         return Mask(lambda: read_parquet(uris.join(uri, VIEW_FOLDER, stored["file"])).column(0))
+    if stored["step"] == "filter":
+        return Filter(stored["conditions"], stored["match"])
     if stored["step"] == "select":
         return Select(dict(stored["columns"]))
     return Apply(load(stored["kind"], stored["state"]))

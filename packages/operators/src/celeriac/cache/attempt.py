@@ -90,6 +90,8 @@ class CachedAttempt:
             # The earlier run may have had other consumers at a port, or other workers.
             for port, output in result["outputs"].items():
                 if output.get("view") and int(port) not in self._ctx.view_ports:
+                    if self._algorithm.manifest.get("executor") == "dc":
+                        raise ValueError("Spark writes the table sooner than this process could")
                     materialize_staged(self._ctx.outputs.place(port))
             return result
         except (OSError, ValueError, ArtifactNotFound, DamagedObject):

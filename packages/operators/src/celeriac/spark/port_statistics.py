@@ -18,7 +18,7 @@ import pyarrow as pa
 from ..artifacts import port_statistics, statistics
 from ..artifacts.column_summary import Figures
 from ..artifacts.columns import is_numeric, logical_type
-from ..artifacts.port_statistics import SAMPLE_BYTES, SAMPLE_ROWS, PortStatistics
+from ..artifacts.port_statistics import EXACT_ROWS, SAMPLE_BYTES, SAMPLE_ROWS, PortStatistics
 from ..artifacts.tables import TableArtifact
 from . import parquet
 from .footers import Footers
@@ -33,9 +33,8 @@ def describe_parts(footers: Footers, count_nulls: Callable[[list[str]], list[int
     """`count_nulls(names)` is asked for the columns whose footers lack that count."""
     if is_read_whole(footers):
         summary = PortStatistics(footers.schema)
-        for part, index, _ in footers.groups:
-            for batch in _read_group(part, index):
-                summary.add(batch)
+        for batch in read_batches(footers):
+            summary.add(batch)
         columns = summary.describe()
     else:
         nulls = {name: found for name in footers.schema.names if (found := footers.count_nulls(name)) is not None}
@@ -49,8 +48,16 @@ def is_read_whole(footers: Footers) -> bool:
     return footers.rows * len(footers.schema) <= READ_CELLS and footers.uncompressed_bytes <= READ_BYTES
 
 
+def read_batches(footers: Footers) -> Iterator[pa.Table]:
+    for part, index, _ in footers.groups:
+        for batch in _read_group(part, index):
+            yield pa.Table.from_batches([batch]).replace_schema_metadata(None)
+
+
 def draw_sample(footers: Footers) -> pa.Table:
-    """Rows of a few row groups that are spread over the table. A group can only be decoded from its start."""
+    """All rows of a small table; of another, rows from a few row groups. A group can only be decoded from its start."""
+    if footers.rows <= EXACT_ROWS and is_read_whole(footers) and footers.uncompressed_bytes <= SAMPLE_BYTES:
+        return pa.concat_tables(read_batches(footers))
     ends = list(itertools.accumulate(group.num_rows for _, _, group in footers.groups))
     middles = ((2 * draw + 1) * footers.rows // (2 * SAMPLED_GROUPS) for draw in range(SAMPLED_GROUPS))
     row_bytes = max(1, footers.uncompressed_bytes // footers.rows)

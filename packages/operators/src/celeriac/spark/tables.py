@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import pyarrow as pa
@@ -19,6 +20,7 @@ from .footers import Footers
 from .lazy import T
 from .port_statistics import describe_parts
 from .session import session
+from .views import read_artifact
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame
@@ -39,12 +41,15 @@ class Written(NamedTuple):
 
 def read_table(ctx: Context, port: int = 0, *, row_number: str | None = None) -> DataFrame:
     """The table at a port. `row_number` names a further column that counts its rows from 0."""
-    return parquet.read_parts(session(ctx), ctx.table(port).parts, row_number)
+    table = ctx.table(port)
+    if row_number is not None:
+        return parquet.read_parts(session(ctx), table.parts, row_number)
+    return read_artifact(table, partial(parquet.read_parts, session(ctx)))
 
 
 def read_unordered(ctx: Context, table: TableArtifact | None = None) -> DataFrame:
     """Input 0 or `table`, for results that do not depend on the order of rows. Many parts are cheaper to read so."""
-    return parquet.read_in_any_order(session(ctx), (table or ctx.table(0)).parts)
+    return read_artifact(table or ctx.table(0), partial(parquet.read_in_any_order, session(ctx)))
 
 
 def read_wired(ctx: Context) -> dict[int, DataFrame]:
