@@ -213,9 +213,10 @@ def _fill(name: str, column: pa.ChunkedArray, spec: dict[str, Any], serving: boo
     if _needs_floats(column.type, value):
         column = pc.cast(column, pa.float64())
     if spec["strategy"] == "ffill" and not serving:
-        if pa.types.is_boolean(column.type):  # pyarrow 21, the last for Python 3.9, corrupts chunked booleans.
-            column = pa.chunked_array([column.combine_chunks()])
-        column = pc.fill_null_forward(column)
+        if pa.types.is_boolean(column.type):  # pyarrow 21, the last for Python 3.9, corrupts booleans here.
+            column = pc.fill_null_forward(column.cast(pa.int8())).cast(pa.bool_())
+        else:
+            column = pc.fill_null_forward(column)
     if column.null_count == 0:
         return column
     return pc.fill_null(column, scalar(name, value, column.type))
