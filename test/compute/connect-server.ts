@@ -1,30 +1,36 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ServiceProcess } from '../support/own-service.ts'
+import { probePort, ServiceProcess } from '../support/own-service.ts'
 import { freePort } from '../support/processes.ts'
-import { smallJobConf, sparkEnvironment } from './spark-cluster.ts'
+import { createSparkFolder, smallJobConf, sparkEnvironment, type SparkHost } from './spark-cluster.ts'
 
 /** A real Spark Connect server on loopback. Nothing waits for it to listen: operators do so by themselves. */
 export class SparkConnectServer {
   readonly url: string
   readonly #directory: string
   readonly #ports: { readonly grpc: number; readonly web: number }
+  readonly #host: SparkHost
   #process: ServiceProcess
 
-  private constructor(directory: string, grpc: number, web: number) {
+  private constructor(directory: string, grpc: number, web: number, host: SparkHost) {
+    this.#host = host
     this.url = `sc://127.0.0.1:${grpc}`
     this.#directory = directory
     this.#ports = { grpc, web }
     this.#process = this.#spawn()
   }
 
-  static async start(): Promise<SparkConnectServer> {
+  static async start(host: SparkHost = {}): Promise<SparkConnectServer> {
     return new SparkConnectServer(
-      await mkdtemp(join(tmpdir(), 'celeriac-connect-')),
+      await createSparkFolder('celeriac-connect-', host),
       await freePort(),
       await freePort(),
+      host,
     )
+  }
+
+  untilListening(): Promise<void> {
+    return this.#process.until(() => probePort(this.#ports.grpc))
   }
 
   /** The ids of the jobs that Spark itself says are running. */
@@ -50,7 +56,8 @@ export class SparkConnectServer {
   }
 
   #spawn(): ServiceProcess {
-    const env = sparkEnvironment()
+    const { python, account } = this.#host
+    const env = { ...this.#host.env, ...sparkEnvironment(python) }
     const conf = {
       ...smallJobConf,
       'spark.master': 'local[2]',
@@ -71,6 +78,8 @@ export class SparkConnectServer {
       ],
       env,
       logFile: join(this.#directory, 'server.log'),
+      cwd: this.#directory,
+      ...(account && { account }),
     })
   }
 }

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { chown, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ServiceProcess } from '../support/own-service.ts'
@@ -19,8 +19,9 @@ export const smallJobConf: Readonly<Record<string, string>> = {
 }
 
 /** The environment in which the Spark of the package `pyspark` runs, on loopback. */
-export function sparkEnvironment(): Record<string, string> & { SPARK_HOME: string; PYSPARK_PYTHON: string } {
-  const python = process.env['TEST_COMPUTE_PYTHON']
+export function sparkEnvironment(
+  python = process.env['TEST_COMPUTE_PYTHON'],
+): Record<string, string> & { SPARK_HOME: string; PYSPARK_PYTHON: string } {
   if (python === undefined)
     throw new Error('TEST_COMPUTE_PYTHON names no Python with pyspark: use npm run test:slow')
   const where = 'import importlib.util as u; print(u.find_spec("pyspark").submodule_search_locations[0])'
@@ -33,6 +34,20 @@ export function sparkEnvironment(): Record<string, string> & { SPARK_HOME: strin
     // Java 17 decodes logs by the locale.
     LC_ALL: 'C.UTF-8',
   }
+}
+
+/** Which Spark runs, and as whom. By default it is that of TEST_COMPUTE_PYTHON, as the user of the tests. */
+export interface SparkHost {
+  readonly python?: string
+  readonly env?: Readonly<Record<string, string>>
+  readonly account?: { readonly uid: number; readonly gid: number }
+}
+
+/** A temporary folder that belongs to Spark's user. */
+export async function createSparkFolder(prefix: string, { account }: SparkHost): Promise<string> {
+  const folder = await mkdtemp(join(tmpdir(), prefix))
+  if (account !== undefined) await chown(folder, account.uid, account.gid)
+  return folder
 }
 
 interface Ports {
@@ -48,11 +63,18 @@ export class SparkCluster {
   readonly restUrl: string
   readonly webUrl: string
   readonly directory: string
+  readonly #account: SparkHost['account']
   readonly #master: ServiceProcess
   #worker: ServiceProcess | null = null
 
-  private constructor(directory: string, ports: Ports, env: Readonly<Record<string, string>>) {
-    this.env = { ...env, ...sparkEnvironment() }
+  private constructor(
+    directory: string,
+    ports: Ports,
+    env: Readonly<Record<string, string>>,
+    host: SparkHost,
+  ) {
+    this.env = { ...env, ...host.env, ...sparkEnvironment(host.python) }
+    this.#account = host.account
     this.directory = directory
     this.masterUrl = `spark://127.0.0.1:${ports.master}`
     this.restUrl = `http://127.0.0.1:${ports.rest}`
@@ -65,9 +87,12 @@ export class SparkCluster {
   }
 
   /** `env`: further variables of every machine. */
-  static async start(env: Readonly<Record<string, string>> = {}): Promise<SparkCluster> {
+  static async start(
+    env: Readonly<Record<string, string>> = {},
+    host: SparkHost = {},
+  ): Promise<SparkCluster> {
     const ports = { master: await freePort(), rest: await freePort(), web: await freePort() }
-    const cluster = new SparkCluster(await mkdtemp(join(tmpdir(), 'celeriac-spark-')), ports, env)
+    const cluster = new SparkCluster(await createSparkFolder('celeriac-spark-', host), ports, env, host)
     try {
       // A worker that finds no master waits up to 15 seconds before it tries again.
       await cluster.#master.until(async () => void (await cluster.state()))
@@ -116,6 +141,8 @@ export class SparkCluster {
         SPARK_DAEMON_JAVA_OPTS: `${QUICK_JVM} -Dspark.worker.timeout=600 ${javaOptions}`,
       },
       logFile: join(this.directory, `${name}.log`),
+      cwd: this.directory,
+      ...(this.#account && { account: this.#account }),
     })
   }
 }

@@ -47,6 +47,7 @@ export interface ServiceCommand {
   readonly env: Readonly<Record<string, string>>
   /** What it prints goes here, appended. */
   readonly logFile: string
+  readonly cwd?: string
   readonly account?: { readonly uid: number; readonly gid: number }
 }
 
@@ -60,12 +61,13 @@ export class ServiceProcess {
   readonly exited: Promise<void>
   readonly #logFile: string
 
-  constructor({ file, args, env, logFile, account }: ServiceCommand) {
+  constructor({ file, args, env, logFile, cwd, account }: ServiceCommand) {
     this.#logFile = logFile
     const log = openSync(logFile, 'a')
     this.child = spawn(file, args, {
       env: { ...process.env, ...env },
       stdio: ['ignore', log, log],
+      cwd,
       ...account,
     })
     closeSync(log)
