@@ -19,6 +19,8 @@ export interface RayCluster {
 
 export interface RayOptions {
   readonly cpus?: number
+  /** Ray only counts them, so the machine needs none. */
+  readonly gpus?: number
   /** Further variables of the cluster. */
   readonly env?: Readonly<Record<string, string>>
   /** A loopback port of the test that jobs reach under the same address. */
@@ -28,7 +30,12 @@ export interface RayOptions {
 const namespaces = ['--net', '--pid', '--fork', '--kill-child', '--mount-proc']
 
 /** A real Ray head from the Python of TEST_COMPUTE_PYTHON, cut off from every network; see `ray_head.py`. */
-export async function startRay({ cpus = 4, env = {}, storePort }: RayOptions = {}): Promise<RayCluster> {
+export async function startRay({
+  cpus = 4,
+  gpus = 0,
+  env = {},
+  storePort,
+}: RayOptions = {}): Promise<RayCluster> {
   const python = process.env['TEST_COMPUTE_PYTHON']
   if (python === undefined) throw new Error('TEST_COMPUTE_PYTHON is not set: run this by scripts/test.mjs')
   // Ray makes Unix sockets far below this directory, and their paths may have 107 bytes.
@@ -44,6 +51,7 @@ export async function startRay({ cpus = 4, env = {}, storePort }: RayOptions = {
       join(import.meta.dirname, 'ray_head.py'),
       directory,
       String(cpus),
+      String(gpus),
       String(storePort ?? ''),
     ],
     {

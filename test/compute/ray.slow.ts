@@ -1,9 +1,10 @@
 /** The executor dc with a real Ray head, RabbitMQ, PostgreSQL, and processes that are killed. */
-import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { TaskProgress } from '@celeriac/core'
 import { creditDocument, dataSet } from '@celeriac/testkit'
+import { zipSync } from 'fflate'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { platformHttp } from '../../packages/executors/src/dc/platform-http.ts'
 import { finalStates, type OperatorView, type RunView } from '../support/api-client.ts'
@@ -18,7 +19,13 @@ let worker: PlatformProcess
 
 async function startWorker(env: Readonly<Record<string, string>> = {}): Promise<void> {
   const head = { kind: 'ray', url: ray.url, token: ray.token }
-  const platforms = { ray: head, huge: { ...head, cores: 99 }, locked: { ...head, token: 'expired' } }
+  const offline = { ...head, env: { PIP_NO_INDEX: '1', PIP_FIND_LINKS: join(platform.scratchDir, 'wheels') } }
+  const platforms = {
+    ray: head,
+    huge: { ...head, cores: 99 },
+    locked: { ...head, token: 'expired' },
+    offline,
+  }
   worker = await platform.startWorker(4, ['-Q', 'dc'], {
     CELERIAC_PLATFORMS: JSON.stringify(platforms),
     CELERIAC_DRAIN_TIMEOUT_S: '0',
@@ -32,7 +39,7 @@ beforeAll(async () => {
   platform.env['CELERIAC_ALGORITHMS_DIR'] = join(import.meta.dirname, 'algorithms')
   // Heartbeats of one second are not what is tested, and Ray takes the processors for longer than that.
   platform.env['CELERIAC_AMQP_HEARTBEAT_S'] = '30'
-  await Promise.all([platform.start(), startRay().then((started) => (ray = started))])
+  await Promise.all([platform.start(), startRay({ gpus: 1 }).then((started) => (ray = started))])
   await startWorker()
 })
 afterAll(() => Promise.all([platform?.destroy(), ray?.stop()]))
@@ -107,6 +114,57 @@ test('a job knows its run and may skip itself, and a false condition submits non
     { state: 'skipped', attempt: 0 },
   ])
   expect(await jobsOf(run)).toHaveLength(1)
+})
+
+const pythonStep = (code: string, params: object = {}) => ({
+  algo_name: 'python',
+  params: { code, inputs: [], outputs: [{ name: 'found', type: 'Report' }], ...params },
+})
+
+test('an operator gets the GPUs and cores that it asks for, and fails at once if no machine has them', async () => {
+  const step = pythonStep(
+    'import os\ndef run(inputs, params):\n    return {"gpu": int(os.environ["CUDA_VISIBLE_DEVICES"])}',
+  )
+  const [one, two] = await Promise.all(
+    [1, 2].map((gpu) => submit({ step: { ...step, resources: { gpu, cpu: 1.5 } } }).then(ended)),
+  )
+  expect(one!.operators).toMatchObject([{ state: 'succeeded', metrics: { gpu: 0 } }])
+  expect(two!.operators[0]!.error?.message).toMatch(/needs 2 cores and 2 GPUs, and .* has 4 cores and 1 GPU/)
+  expect(await jobsOf(two!)).toEqual([])
+})
+
+test("Ray installs a step's requirements, and the step imports the files of its bundle", async () => {
+  const wheels = join(platform.scratchDir, 'wheels')
+  const info = 'tax_rates-1.2.dist-info'
+  const wheel = {
+    'tax_rates.py': 'PERCENT = 19',
+    [`${info}/METADATA`]: 'Metadata-Version: 2.1\nName: tax-rates\nVersion: 1.2\n',
+    [`${info}/WHEEL`]: 'Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n',
+    [`${info}/RECORD`]: '',
+  }
+  await mkdir(wheels)
+  await writeFile(
+    join(wheels, 'tax_rates-1.2-py3-none-any.whl'),
+    zipSync(Object.fromEntries(Object.entries(wheel).map(([name, text]) => [name, Buffer.from(text)]))),
+  )
+  const files = { 'prices.py': 'import tax_rates\nGROSS = 100 + tax_rates.PERCENT' }
+  const { id: bundle } = await platform.api.json<{ id: string }>(
+    'POST',
+    '/api/v1/bundles',
+    JSON.stringify({ files }),
+    'application/json',
+  )
+  const code = 'import prices\ndef run(inputs, params):\n    return {"gross": prices.GROSS}'
+  const asking = (requirement: string) =>
+    submit({
+      step: { ...pythonStep(code, { bundle, requirements: [requirement] }), platform: 'offline' },
+    }).then(ended)
+  const found = await asking('tax-rates==1.2')
+  expect(found.operators).toMatchObject([{ state: 'succeeded', metrics: { gross: 119 } }])
+  expect(await logOf(found, 'step')).not.toContain('building the environment')
+  expect((await asking('tax-rates==9')).operators[0]!.error?.message).toContain(
+    'could not install the requirements: No matching distribution found for tax-rates==9',
+  )
 })
 
 test('the canonical document gives on Ray what it gives locally, and the model deployed there is served', async () => {

@@ -1,4 +1,4 @@
-"""A Ray head inside namespaces that have nothing but loopback: `python ray_head.py DIRECTORY CPUS STORE_PORT`.
+"""A Ray head inside namespaces that have nothing but loopback: `python ray_head.py DIRECTORY CPUS GPUS STORE_PORT`.
 
 Its dashboard is reached through DIRECTORY/dashboard.sock, and STORE_PORT, unless empty, leads to DIRECTORY/store.sock.
 This program is process 1 of its namespace, so all of Ray ends with it, and it ends when its standard input is closed.
@@ -51,7 +51,7 @@ def end_with_input() -> None:
     os._exit(0)
 
 
-def main(directory: Path, cpus: str, store_port: str) -> None:
+def main(directory: Path, cpus: str, gpus: str, store_port: str) -> None:
     if os.getpid() != 1 or subprocess.check_output(["ip", "-o", "address"]).strip():
         sys.exit(
             f"Ray listens on every interface, so it needs namespaces of its own; found {socket.if_nameindex()}"
@@ -78,6 +78,7 @@ def main(directory: Path, cpus: str, store_port: str) -> None:
     )
     options = [
         f"--num-cpus={cpus}",
+        f"--num-gpus={gpus}",
         f"--temp-dir={directory}",
         f"--dashboard-port={DASHBOARD_PORT}",
     ]

@@ -22,6 +22,8 @@ export interface JobRequest {
   readonly resources: JobResources
   /** The operator's Spark properties, which the platform allows. They take precedence over the platform's own. */
   readonly conf?: Readonly<Record<string, string>>
+  /** The packages that a Python step asks for, as it writes them. A job builds its own environment unless its driver does. */
+  readonly requirements?: readonly string[]
   /** A job with a Spark session needs executors beside its own process. */
   readonly usesSpark: boolean
 }

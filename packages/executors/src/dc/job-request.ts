@@ -1,4 +1,4 @@
-import { usesSpark, type Resources } from '@celeriac/core'
+import { usesSpark, type OperatorAttempt, type Resources } from '@celeriac/core'
 import type { JobRequest, JobResources } from './driver.ts'
 import type { JobContext } from './job-context.ts'
 import { checkConf } from './operator-conf.ts'
@@ -31,8 +31,14 @@ export async function buildRequest({
     env: platform.env ?? {},
     resources: attempt.jobResources ? toJobResources(attempt.jobResources) : {},
     conf,
+    requirements: listRequirements(attempt),
     usesSpark: usesSpark(attempt.algoName),
   }
+}
+
+function listRequirements({ algoName, params: { requirements } }: OperatorAttempt): readonly string[] {
+  if (algoName !== 'algo_local_python' || !Array.isArray(requirements)) return []
+  return requirements.filter((each) => typeof each === 'string')
 }
 
 const toJobResources = ({ milliCpu, memoryMib, gpu }: Resources): JobResources => ({

@@ -12,7 +12,8 @@ import type {
   Room,
 } from '../driver.ts'
 import { platformHttp, type PlatformHttp } from '../platform-http.ts'
-import { inWords, placesFor, readMachines, type RayResources } from './ray-room.ts'
+import { toPipPackages } from './ray-requirements.ts'
+import { fits, inWords, readMachines, type RayResources } from './ray-room.ts'
 import { rayJobSchema, statusOfRayJob } from './ray-status.ts'
 
 export interface RayDriverOptions {
@@ -40,7 +41,7 @@ class RayDriver implements ComputeDriver {
   readonly #options: RayDriverOptions
   readonly #http: PlatformHttp
   /** Jobs of this driver that were not seen to end. Ray's report of free cores does not know the newest of them. */
-  readonly #active = new Set<string>()
+  readonly #active = new Map<string, RayResources>()
 
   constructor(options: RayDriverOptions) {
     this.#options = options
@@ -66,36 +67,43 @@ class RayDriver implements ComputeDriver {
     if (this.#options.autoscaling === true) return { fits: 'now' }
     const job = this.#demand(resources)
     const machines = await readMachines(this.#http)
-    const [largest] = machines.map(({ total }) => total).toSorted((a, b) => b.CPU - a.CPU)
+    const totals = machines.map(({ total }) => total)
+    const [largest] = totals.toSorted((a, b) => (job.GPU > 0 ? b.GPU - a.GPU : 0) || b.CPU - a.CPU)
     // A head without cores of its own is there before its machines are.
-    if (largest === undefined || largest.CPU === 0)
+    if (largest === undefined || totals.every(({ CPU }) => CPU === 0))
       return { fits: 'later', reason: 'no machine with cores has joined the cluster' }
-    const places = placesFor(job, machines, 'total')
-    if (places === 0)
-      return {
-        fits: 'never',
-        reason: `it needs ${inWords(job)}, and the largest machine has ${inWords(largest)}`,
-      }
-    if (this.#active.size >= places) for (const jobId of this.#active) await this.status(jobId)
-    if (this.#active.size < places && placesFor(job, machines, 'free') > 0) return { fits: 'now' }
+    if (!fits(job, totals)) {
+      const has = `${inWords(largest)}${job.GPU > 0 && largest.GPU === 0 ? ', but no GPU' : ''}`
+      return { fits: 'never', reason: `it needs ${inWords(job)}, and the largest machine has ${has}` }
+    }
+    const fitsBesideOwn = (): boolean => fits(job, totals, this.#active.values())
+    if (!fitsBesideOwn()) for (const jobId of this.#active.keys()) await this.status(jobId)
+    const free = machines.map((machine) => machine.free)
+    if (fitsBesideOwn() && fits(job, free)) return { fits: 'now' }
     return { fits: 'later', reason: `no machine has ${inWords(job)} free` }
   }
 
-  async submit({ attemptId, title, code, env, resources }: JobRequest): Promise<string> {
+  async submit({ attemptId, title, code, env, resources, requirements = [] }: JobRequest): Promise<string> {
     const jobId = jobIdOf(attemptId)
-    const { CPU, memory } = this.#demand(resources)
+    const demand = this.#demand(resources)
+    const { CPU, GPU, memory } = demand
+    // Ray installs into a copy of its own Python's environment, which another interpreter would not see.
+    const pip =
+      requirements.length > 0 && this.#options.python === undefined ? toPipPackages(requirements) : null
+    const variables = { ...env, ...(pip && { CELERIAC_JOB_REQUIREMENTS: JSON.stringify(requirements) }) }
     const answer = await this.#http.call('POST', '/api/jobs/', {
       submission_id: jobId,
       entrypoint: `${shellWord(this.#options.python ?? 'python')} -u starter.py job.zip`,
       entrypoint_num_cpus: CPU,
+      ...(GPU === 0 ? {} : { entrypoint_num_gpus: GPU }),
       ...(memory === 0 ? {} : { entrypoint_memory: memory }),
-      runtime_env: { working_dir: await this.#upload(code), env_vars: env },
+      runtime_env: { working_dir: await this.#upload(code), env_vars: variables, ...(pip && { pip }) },
       metadata: { title },
     })
     // A double is refused with a traceback like any other fault, and a traceback has its cause in the last line.
     if (answer.status !== 200 && (await this.adopt(attemptId)) === null)
       throw answer.refusal(answer.text.split('\n').findLast((line) => /\w/.test(line)))
-    this.#active.add(jobId)
+    this.#active.set(jobId, demand)
     return jobId
   }
 
@@ -131,8 +139,13 @@ class RayDriver implements ComputeDriver {
     return Promise.resolve()
   }
 
-  #demand({ cores = this.#options.cores, memoryMib = this.#options.memoryMib }: JobResources): RayResources {
-    return { CPU: cores ?? 1, memory: (memoryMib ?? 0) * 2 ** 20 }
+  #demand({
+    cores = this.#options.cores ?? 1,
+    memoryMib = this.#options.memoryMib,
+    gpus = 0,
+  }: JobResources): RayResources {
+    // Ray takes fractions only below one core.
+    return { CPU: cores > 1 ? Math.ceil(cores) : cores, GPU: gpus, memory: (memoryMib ?? 0) * 2 ** 20 }
   }
 
   /** Resolves with the address of a working directory that holds the code. */

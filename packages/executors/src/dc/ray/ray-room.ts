@@ -1,9 +1,11 @@
 import { z } from 'zod'
 import type { PlatformHttp } from '../platform-http.ts'
+import { counted } from '../spark/cluster-room.ts'
 
-/** Cores and bytes of memory, under Ray's names. */
+/** Cores, GPUs and bytes of memory, under Ray's names. */
 export interface RayResources {
   readonly CPU: number
+  readonly GPU: number
   readonly memory: number
 }
 
@@ -15,12 +17,14 @@ export interface RayMachine {
 const amount = z.number().default(0)
 const nodeSchema = z.object({
   node_id: z.string(),
-  resources_total: z.object({ CPU: amount, memory: amount }),
+  resources_total: z.object({ CPU: amount, GPU: amount, memory: amount }),
 })
 const nodesSchema = z.object({ data: z.object({ result: z.object({ result: z.array(nodeSchema) }) }) })
 
 const usedAndTotal = z.tuple([z.number(), z.number()]).default([0, 0])
-const usageByNode = z.record(z.string(), z.object({ CPU: usedAndTotal, memory: usedAndTotal })).nullish()
+const usageByNode = z
+  .record(z.string(), z.object({ CPU: usedAndTotal, GPU: usedAndTotal, memory: usedAndTotal }))
+  .nullish()
 /** The second version of Ray's autoscaler writes no such report. Machines then count as idle. */
 const usageSchema = z.object({
   data: z.object({
@@ -36,24 +40,38 @@ export async function readMachines(http: Pick<PlatformHttp, 'call'>): Promise<re
   const { clusterStatus } = (await http.call('GET', '/api/cluster_status')).json(usageSchema).data
   return nodes.map(({ node_id: id, resources_total: total }) => {
     const used = clusterStatus?.loadMetricsReport?.usageByNode?.[id]
-    return {
-      total,
-      free: { CPU: total.CPU - (used?.CPU[0] ?? 0), memory: total.memory - (used?.memory[0] ?? 0) },
-    }
+    const taken = { CPU: used?.CPU[0] ?? 0, GPU: used?.GPU[0] ?? 0, memory: used?.memory[0] ?? 0 }
+    return { total, free: subtract(total, taken) }
   })
 }
 
-/** How many such jobs fit. A job is one process, so it cannot add up what several machines have left. */
-export const placesFor = (
-  job: RayResources,
-  machines: readonly RayMachine[],
-  which: keyof RayMachine,
-): number =>
-  machines
-    .map(({ [which]: has }) =>
-      Math.min(has.CPU / job.CPU, job.memory === 0 ? Infinity : has.memory / job.memory),
-    )
-    .reduce((sum, places) => sum + Math.floor(places), 0)
+const subtract = (has: RayResources, job: RayResources): RayResources => ({
+  CPU: has.CPU - job.CPU,
+  GPU: has.GPU - job.GPU,
+  memory: has.memory - job.memory,
+})
 
-export const inWords = ({ CPU, memory }: RayResources): string =>
-  `${CPU} ${CPU === 1 ? 'core' : 'cores'}${memory === 0 ? '' : ` and ${Math.floor(memory / 2 ** 20)} MiB`}`
+/** Ray counts in ten-thousandths, so ten tenths of a core fit into one. */
+const holds = (has: RayResources, job: RayResources): boolean =>
+  Object.values(subtract(has, job)).every((left) => left > -0.00005)
+
+/** Whether a job fits beside others. It is one process, so it cannot add up what several machines have left. */
+export function fits(
+  job: RayResources,
+  machines: readonly RayResources[],
+  others: Iterable<RayResources> = [],
+): boolean {
+  // Ray does not say where the others run. It keeps jobs without GPUs off machines with them where it can.
+  const left = machines.toSorted((a, b) => a.GPU - b.GPU)
+  for (const other of others) {
+    const index = left.findIndex((has) => holds(has, other))
+    const has = left[index]
+    if (has !== undefined) left[index] = subtract(has, other)
+  }
+  return left.some((has) => holds(has, job))
+}
+
+export const inWords = ({ CPU, GPU, memory }: RayResources): string =>
+  [counted(CPU, 'core'), GPU > 0 && counted(GPU, 'GPU'), memory > 0 && `${Math.floor(memory / 2 ** 20)} MiB`]
+    .filter(Boolean)
+    .join(' and ')

@@ -24,7 +24,20 @@ export function statusOfRayJob(job: z.output<typeof rayJobSchema>): JobStatus {
   // Ray's own message for an exit repeats the end of the log.
   if (typeof code === 'number')
     return { state: 'failed', reason: `Python ${exitMeanings[code] ?? `exited with code ${code}`}` }
-  const reason = (job.message ?? 'Ray gives no reason').replace(/\s+/g, ' ').slice(0, maxReasonChars)
+  const reason = (findPipErrors(job.message ?? '') ?? job.message ?? 'Ray gives no reason')
+    .replace(/\s+/g, ' ')
+    .slice(0, maxReasonChars)
   if (job.error_type === 'JOB_SUPERVISOR_ACTOR_UNSCHEDULABLE') return { state: 'unschedulable', reason }
   return { state: job.error_type?.startsWith('JOB_SUPERVISOR_') === true ? 'lost' : 'failed', reason }
+}
+
+/** Ray reports a failed installation as a long traceback, with pip's own words near its end. */
+function findPipErrors(message: string): string | null {
+  const errors = [...message.matchAll(/^\s*ERROR: (.+)$/gm)].map(([, text]) => text).slice(-2)
+  if (errors.length === 0 || !/\bpip\b/.test(message)) return null
+  const cause = errors
+    .toReversed()
+    .join('; ')
+    .replaceAll(/(?<=:\/\/)[^/\s]*@/g, '***@')
+  return `Ray could not install the requirements: ${cause}`
 }

@@ -9,10 +9,10 @@ from .. import params as schemas
 from ..artifacts import reports, storage
 from ..compat import zip
 from ..context import Context
-from ..environments import Callback, prepare
+from ..environments import Callback
 from ..errors import did_you_mean
 from ..steps.model_input import open_predictor
-from ..steps.placement import AnyProgram, open_program
+from ..steps.placement import AnyProgram, open_program, prepare_step
 from ..steps.served import apply_wired, fit_and_apply, is_transform_wired
 from ..steps.source import Source, read_bundle
 
@@ -22,7 +22,7 @@ def run(ctx: Context) -> None:
         apply_wired(ctx)
         return
     source, requirements = read_source(ctx), ctx.params["requirements"]
-    environment = prepare(requirements) if requirements else None
+    environment = prepare_step(requirements) if requirements else None
     with contextlib.closing(open_program(environment, source)) as program:
         if program.call("has_fit") or ctx.params["row_wise"]:
             fit_and_apply(ctx, program, source, environment.versions if environment else {})

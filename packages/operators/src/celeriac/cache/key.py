@@ -8,7 +8,7 @@ from typing import Any
 from .. import registry
 from ..artifacts import references
 from ..context import Context
-from ..environments import prepare
+from ..steps.placement import prepare_step
 from ..steps.ports import PYTHON_STEP
 from . import code
 from .contents import Contents, digest
@@ -83,7 +83,7 @@ def fields_of(task: dict[str, Any], algorithm: registry.Algorithm, params: dict[
             name = f"inputs.{port['name']}"
             fields[f"{name}.{port['index']}" if name in fields else name] = inputs.digest_of(given)
     if algorithm.name == PYTHON_STEP and params["requirements"]:
-        fields |= {f"requirements.{name}": each for name, each in prepare(params["requirements"]).versions.items()}
+        fields |= {f"requirements.{name}": each for name, each in prepare_step(params["requirements"]).versions.items()}
     return fields | code.installed()
 
 

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any, Union
+import json
+import os
+import sys
+from collections.abc import Mapping
+from typing import Any, NamedTuple, Union
 
-from ..environments import Environment, Remote
+from ..environments import Environment, Remote, UnusableRequirements, prepare
+from ..environments.requirements import ALWAYS, find_versions, parse_requirements
 from .source import Source
 
 
@@ -26,7 +31,30 @@ class LocalProgram:
 AnyProgram = Union[LocalProgram, Remote]
 
 
-def open_program(environment: Environment | None, source: Source, state: bytes | None = None) -> AnyProgram:
-    if environment is None:
+class OwnEnvironment(NamedTuple):
+    """The environment of this process, in which a compute platform has installed the requirements."""
+
+    versions: dict[str, str]
+
+
+def prepare_step(requirements: list[str], versions: Mapping[str, str] | None = None) -> Environment | OwnEnvironment:
+    """As `environments.prepare`, but builds nothing in a job that was started with these requirements."""
+    wanted, installed = parse_requirements(requirements), os.environ.get("CELERIAC_JOB_REQUIREMENTS")
+    if installed and wanted == parse_requirements(json.loads(installed)):
+        found = find_versions([*wanted, *ALWAYS], sys.path)
+        if not versions or found == versions:
+            return OwnEnvironment(found)
+    if sys.version_info < (3, 11):
+        raise UnusableRequirements(
+            f"requirements need Python 3.11 or newer, and {sys.executable} is older; "
+            "install the packages on the cluster and remove requirements"
+        )
+    return prepare(requirements, versions)
+
+
+def open_program(
+    environment: Environment | OwnEnvironment | None, source: Source, state: bytes | None = None
+) -> AnyProgram:
+    if environment is None or isinstance(environment, OwnEnvironment):
         return LocalProgram(source, state)
     return environment.start(f"{__package__}.program:Program", source, state)

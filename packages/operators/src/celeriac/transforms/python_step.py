@@ -9,9 +9,8 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, logical_type, normalised, require, with_columns
-from ..environments import prepare
 from ..errors import InvalidInput, OperatorError
-from ..steps.placement import AnyProgram, open_program
+from ..steps.placement import AnyProgram, open_program, prepare_step
 from .base import Need, Transform, merged
 
 
@@ -97,7 +96,7 @@ class PythonStep(Transform):
     @functools.cached_property
     def _program(self) -> AnyProgram:
         state = self.state
-        environment = prepare(state["requirements"], state["versions"]) if state["requirements"] else None
+        environment = prepare_step(state["requirements"], state["versions"]) if state["requirements"] else None
         return open_program(environment, state["source"], state["fitted"] and base64.b64decode(state["fitted"]))
 
     @functools.cached_property
