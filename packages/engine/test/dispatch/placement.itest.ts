@@ -31,13 +31,14 @@ async function setup(kind: 'memory' | 'rabbit' = 'memory') {
     site: Partial<TaskWorkerOptions['placement']>,
     script: Script = succeeded,
     concurrency = 4,
+    executorName = 'local',
   ) => {
     const executor = new ScriptedExecutor(script)
     const broker = await harness.connect()
     const worker = createTaskWorker({
       broker,
       topology,
-      executors: new Map([[topology.executorQueue('local'), executor]]),
+      executors: new Map([[topology.executorQueue(executorName), executor]]),
       concurrency,
       nodeName: name,
       logger: silentLogger(),
@@ -73,6 +74,19 @@ test('each GPU is given to one attempt at a time, and other operators pass those
   await expect.poll(given, patience).toEqual(['0', '3', '3'])
   for (const end of ends) end()
   await harness.waitFor(runId, 'succeeded')
+})
+
+test("the size of a dc operator's job asks nothing of its worker", async () => {
+  const { harness, start } = await setup()
+  const { attempts } = await start('small', has([]), succeeded, 4, 'dc')
+  const resources = { ...noResources, milliCpu: 64_000, gpu: 8 }
+  const conf = { 'spark.task.cpus': '2' }
+  await harness.waitFor(
+    await harness.submit(planOf({ a: [] }, () => ({ executor: 'dc', resources, conf }))),
+    'succeeded',
+  )
+  expect(attempts).toMatchObject([{ jobResources: resources, conf }])
+  expect(attempts[0]).not.toHaveProperty('resources')
 })
 
 test('an operator that fits nowhere says what is missing, and runs when such a worker comes', async () => {
