@@ -39,6 +39,19 @@ function pack(document: string) {
   return { id, files, paths: Object.keys(files).toSorted(), said }
 }
 
+test("Spark's Python brings its files if its path is relative, and not if it names a file on the cluster", async () => {
+  const document = await createProject({ 'steps/clean.py': 'import rates', 'steps/rates.py': '' })
+  const onSpark = source.replace('algo_name: python', 'algo_name: spark_python')
+  const { text, bundles } = packDocument(onSpark, document)
+  const [[id, { files }] = ['', { files: {} }]] = bundles
+  expect(Object.keys(files).toSorted()).toEqual(['steps/clean.py', 'steps/rates.py'])
+  expect(text).toContain(`bundle: "${id}"`)
+  for (const file of ['/srv/clean.py', 's3://code/clean.py']) {
+    const unpacked = onSpark.replace('steps/clean.py', file)
+    expect(packDocument(unpacked, document)).toMatchObject({ text: unpacked, problems: [] })
+  }
+})
+
 test('a step brings the modules that it imports and the files that it names, and nothing else', async () => {
   const needed = {
     'steps/clean.py': [

@@ -97,6 +97,7 @@ export type { BundleUse } from './steps/bundle-uses.ts'
 export {
   codeParams,
   isPythonStep,
+  isSparkPython,
   listStepCode,
   manifestForOperator,
   pythonStepAlgorithm,

@@ -3,6 +3,7 @@ import type { ProblemView } from '@celeriac/contracts'
 import {
   defaultDagLimits,
   isPythonStep,
+  isSparkPython,
   ProblemList,
   readYaml,
   type YamlEntry,
@@ -38,11 +39,12 @@ export function findSteps(text: string): WrittenStep[] {
   problems.locateIn(root)
   return [...details.entries].flatMap(([id, { node }]) => {
     const params = below(node, 'params')
-    if (!isPythonStep(textOf(below(node, 'algo_name'))) || params?.kind !== 'mapping') return []
+    const [algoName, file] = [textOf(below(node, 'algo_name')), textOf(below(params, 'file'))]
+    // An absolute path or a URI names a file on the cluster.
+    const isPacked = isPythonStep(algoName) || (isSparkPython(algoName) && !/^\/|:/.test(file ?? ''))
+    if (!isPacked || params?.kind !== 'mapping') return []
     const fileAt = problems.locate(['dag', 'operator_details', id, 'params', 'file'])
-    return [
-      { id, params, file: textOf(below(params, 'file')), bundle: textOf(below(params, 'bundle')), fileAt },
-    ]
+    return [{ id, params, file, bundle: textOf(below(params, 'bundle')), fileAt }]
   })
 }
 

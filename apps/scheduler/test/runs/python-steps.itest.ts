@@ -69,6 +69,20 @@ test.each([{ '../a.py': '' }, { 'a.py': '', 'A.py': '' }, { a: { base64: '!' } }
   async (files) => expect((await post('bundles', { files })).status).toBe(400),
 )
 
+test("a bundle of Spark's Python is code, which must exist and which no run can choose", async () => {
+  const bundle = await upload({ 'a.py': '# on Spark' })
+  const register = async (step: Record<string, unknown>, token = admin) => {
+    const document = documentOf('on-spark', step).replace('algo_name: python', 'algo_name: spark_python')
+    return (await post('dags', `parameters: {which: x}\n${document}`, token)).status
+  }
+  expect(await register({ file: '/srv/a.py' }, editor)).toBe(201)
+  expect(await register({ file: 'a.py', bundle }, editor)).toBe(403)
+  const which = '${{ parameters.which }}'
+  for (const step of [{ file: 'b.py' }, { bundle: 'f'.repeat(64) }, { file: which }, { bundle: which }])
+    expect(await register({ file: 'a.py', bundle, ...step }), JSON.stringify(step)).toBe(422)
+  expect(await register({ file: 'a.py', bundle })).toBe(201)
+})
+
 test('a missing bundle or file is a problem at its line', async () => {
   const bundle = await upload({ 'a.py': '' })
   for (const [step, line] of [

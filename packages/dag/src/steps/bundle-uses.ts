@@ -1,6 +1,6 @@
 import type { CheckedOperator } from '../document/checks/operator.ts'
 import type { ProblemList, ProblemPlace } from '../document/problems/problem-list.ts'
-import { pythonStepAlgorithm } from './python-step.ts'
+import { submitsCode } from './python-step.ts'
 
 /** A bundle that a step names. Only the scheduler knows whether it exists, so the places for its problems come along. */
 export interface BundleUse {
@@ -13,7 +13,7 @@ export interface BundleUse {
 export function listBundleUses(operators: Iterable<CheckedOperator>, problems: ProblemList): BundleUse[] {
   const uses: BundleUse[] = []
   for (const { manifest, params, path } of operators) {
-    if (manifest?.algo_name !== pythonStepAlgorithm) continue
+    if (!submitsCode(manifest?.algo_name, params)) continue
     const { bundle, file } = params
     if (typeof bundle !== 'string') continue
     uses.push({

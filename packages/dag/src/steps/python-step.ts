@@ -9,6 +9,17 @@ export const pythonStepAlgorithm = 'algo_local_python'
 export const isPythonStep = (algoName: string | null): boolean =>
   algoName === 'python' || algoName === pythonStepAlgorithm
 
+export const sparkPythonAlgorithm = 'algo_dc_python'
+
+/** Takes the name as a document writes it. */
+export const isSparkPython = (algoName: string | null): boolean =>
+  algoName === 'spark_python' || algoName === sparkPythonAlgorithm
+
+/** Whether an operator falls under the rules for submitted code. Without a bundle, only the workers' settings govern Spark's Python. */
+export const submitsCode = (algoName: string | undefined, params: JsonObject): boolean =>
+  algoName === pythonStepAlgorithm ||
+  (algoName === sparkPythonAlgorithm && (params['bundle'] ?? null) !== null)
+
 /** These parameters decide which code runs. Changing one of them submits code. */
 export const codeParams = ['code', 'file', 'bundle', 'function', 'requirements'] as const
 
@@ -42,6 +53,6 @@ export function manifestForOperator(manifest: AlgorithmManifest, params: JsonObj
 export const listStepCode = ({ operators }: Pick<DagPlan, 'operators'>): ReadonlyMap<string, string> =>
   new Map(
     operators
-      .filter(({ algoName }) => algoName === pythonStepAlgorithm)
+      .filter(({ algoName, params }) => submitsCode(algoName, params))
       .map(({ id, params }) => [id, JSON.stringify(codeParams.map((name) => params[name] ?? null))]),
   )

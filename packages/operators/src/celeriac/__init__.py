@@ -1,5 +1,6 @@
 """Celeriac's Python SDK and its operators: algorithms, artifact I/O and the process-pool runner."""
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
@@ -70,6 +71,10 @@ _MODULES = {
 if not TYPE_CHECKING:
 
     def __getattr__(name: str) -> object:
+        if name in __all__ and sys.version_info < (3, 11):
+            if name not in (stand_ins := import_module(".steps.sdk_names", __name__)).__all__:
+                raise ImportError(f"celeriac.{name} needs Python 3.11; keep it out of the modules that a step imports")
+            return getattr(stand_ins, name)
         for module, names in _MODULES.items():
             if name in names:
                 return getattr(import_module(f".sdk.{module}", __name__), name)

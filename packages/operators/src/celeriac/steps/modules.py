@@ -91,6 +91,15 @@ class UserModules:
         exec(compile((self.folder / file).read_bytes(), module.__file__, "exec", dont_inherit=True), module.__dict__)
         return module
 
+    def read_sources(self) -> dict[str, bytes]:
+        """The Python files by their paths in a single folder from which another process can import them."""
+        # There, the package of relative imports is another name for the folder itself.
+        sources = {f"{PACKAGE}/__init__.py": b"import os\n__path__ = [os.path.dirname(os.path.dirname(__file__))]\n"}
+        for root in map(Path, reversed(self._roots)):
+            files = [file for file in root.rglob("*.py") if file.is_file()]
+            sources |= {file.relative_to(root).as_posix(): file.read_bytes() for file in files}
+        return sources
+
     def name_file(self, filename: str) -> str | None:
         """The name by which the user knows a file, or None if it is not theirs."""
         prefix = f"{self.folder}{os.sep}"

@@ -1,0 +1,20 @@
+"""The names of the SDK that a step's code needs, for clusters whose Python is too old to import the SDK itself."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .program import Model
+from .step_context import StepContext
+
+__all__ = ["Model", "Report", "StepContext", "dag", "operator"]
+
+Report = dict[str, Any]
+
+
+def operator(function: Any = None, /, **_options: Any) -> Any:
+    """Modules that a step imports travel whole, with their decorators. Outside a DAG, those change nothing."""
+    return operator if function is None else function
+
+
+dag = operator
