@@ -12,7 +12,8 @@ import json
 import platform
 import sys
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from typing import TYPE_CHECKING
 
 from ..artifacts import storage, uris
 from ..errors import OperatorError
@@ -20,15 +21,28 @@ from .failures import explained
 from .parquet import spark_path
 from .session import connect, prepare_store
 
+if TYPE_CHECKING:
+    from pyspark.sql import SparkSession
+
+
+@contextlib.contextmanager
+def _opened(remote: str, session_id: str | None = None) -> Iterator[SparkSession]:
+    """In the client of Spark 4.0, a session is no context manager."""
+    spark = connect(remote, session_id or str(uuid.uuid4()))
+    try:
+        yield spark
+    finally:
+        spark.stop()
+
 
 def describe(remote: str) -> str:
-    with connect(remote, str(uuid.uuid4())) as spark:
+    with _opened(remote) as spark:
         return f"Spark Connect {spark.version}"
 
 
 def read_versions(remote: str) -> str:
     """The versions of the server and of this client, as JSON."""
-    with connect(remote, str(uuid.uuid4())) as spark:
+    with _opened(remote) as spark:
         server = {"spark": spark.version, "java": "unknown"}
         with contextlib.suppress(Exception):  # A server may forbid reflection.
             [(server["java"],)] = spark.sql(
@@ -44,7 +58,7 @@ def try_store(remote: str, path: str) -> str:
     folder = uris.join(path, f".check-{uuid.uuid4().hex}")
     storage.write_bytes(uris.join(folder, "question"), b"")
     try:
-        with connect(remote, str(uuid.uuid4())) as spark:
+        with _opened(remote) as spark:
             prepare_store(spark, folder)
             spark.range(1).write.parquet(spark_path(uris.join(folder, "table")))
         store, key = storage.locate(folder)
@@ -57,7 +71,7 @@ def try_store(remote: str, path: str) -> str:
 
 def interrupt(remote: str, session_id: str, tag: str) -> str:
     """Ends the work of a session that another process opened, and releases the session."""
-    with connect(remote, session_id) as spark:
+    with _opened(remote, session_id) as spark:
         try:
             return f"queries interrupted: {len(spark.interruptTag(tag))}"
         except Exception as error:
