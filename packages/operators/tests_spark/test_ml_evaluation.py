@@ -7,6 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
+from celeriac.compat import zip
 from celeriac.errors import InvalidInput
 from celeriac.spark.ml import ranking
 from model_tables import close_to, iris

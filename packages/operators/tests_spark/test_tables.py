@@ -11,6 +11,7 @@ import pyarrow as pa
 import pytest
 
 from celeriac.artifacts import uris
+from celeriac.compat import zip
 from celeriac.spark import data_hash, port_statistics, statistics
 from spark_workspace import SparkWorkspace
 from workspace import Reference

@@ -44,7 +44,7 @@ def run(ctx: Context) -> None:
 
 
 def class_index(name: str, labels: list[Any], names: list[str]) -> Column:
-    return F.lit([names.index(label_text(label)) for label in labels])[index_in(labels, column(name))]
+    return F.get(F.lit([names.index(label_text(label)) for label in labels]), index_in(labels, column(name)))
 
 
 def probabilities(frame: DataFrame, prefix: str | None, names: list[str]) -> Column | None:

@@ -61,6 +61,12 @@ def try_cast(value: Column, kind: DataType) -> Column:
     return sql.Column(spark_sql.Column(made))
 
 
+def find_index(array: Column, value: Column) -> Column:
+    """The place of the value in the array, from 0; -1 if it is not there."""
+    # In PySpark 3.5, `F.array_position` takes only a constant.
+    return (F.call_function("array_position", array, value) - 1).cast("int")
+
+
 def trimmed(text: Column) -> Column:
     """Without surrounding white space of any kind; Spark's `trim` knows only the blank."""
     # The pattern is slow, and most text begins and ends with a visible ASCII character.

@@ -13,7 +13,7 @@ from ...artifacts.tables import TableArtifact
 from ...errors import InvalidInput
 from ...training import MAX_CLASSES, row_weights
 from ..arrow import to_arrow
-from ..columns import column, quoted, shape
+from ..columns import column, find_index, quoted, shape
 from ..footers import Footers
 from ..lazy import F
 from ..port_statistics import find_exact_counts
@@ -128,7 +128,7 @@ def distinct_labels(
 
 def index_in(values: Sequence[Any], value: Column) -> Column:
     """The place of each row's value among `values`, from 0; -1 for another value."""
-    return (F.array_position(F.lit(list(values)), value) - 1).cast("int")
+    return find_index(F.lit(list(values)), value)
 
 
 def sample(frame: DataFrame, most: int, seed: int = 0) -> pa.Table:

@@ -60,7 +60,9 @@ def training_rows(ctx: Context, task: str = "classification", *, for_trees: bool
     else:
         classes, positive, factors = _classes(ctx, counts)
         label = index_in(classes, column(target))
-        fit_weight, total = weight * F.lit(factors.tolist())[label], float(factors @ counts["weight"].to_numpy())
+        # Spark 3.5 would resolve the index of `array[label]` against the aliases of the select below.
+        fit_weight = weight * F.get(F.lit(factors.tolist()), label)
+        total = float(factors @ counts["weight"].to_numpy())
     # Our scorers, like scikit-learn's trees, compare float32. Trees that learn from the same numbers convert exactly.
     x = F.array(*(number(name).cast("float").cast("double") if for_trees else number(name) for name in names))
     made = {"x": x, "features": vector(x), "label": label.cast("double"), "weight": weight, "fit_weight": fit_weight}

@@ -15,7 +15,7 @@ from ...artifacts.columns import is_text, logical_type
 from ...errors import InvalidInput
 from ...transforms.label_encode import LabelEncode, comparable
 from ..arrow import from_arrow, to_arrow
-from ..columns import column, shape, spark_type, unused_name
+from ..columns import column, find_index, shape, spark_type, unused_name
 from ..lazy import F, T
 
 if TYPE_CHECKING:
@@ -77,7 +77,7 @@ def _has_exact_text(kind: pa.DataType) -> bool:
 
 def _look_up(value: Column, keys: pa.Array, codes: pa.Array) -> Column:
     listed = F.lit(keys.cast(pa.string()).to_pylist()).cast(T.ArrayType(spark_type(keys.type)))
-    return F.get(F.lit(codes.to_pylist()), (F.array_position(listed, value) - 1).cast("int")).cast("long")
+    return F.get(F.lit(codes.to_pylist()), find_index(listed, value)).cast("long")
 
 
 def _codes(empty: pa.ChunkedArray, values: list[Any]) -> tuple[pa.Array, pa.Array]:
