@@ -74,7 +74,11 @@ async function start(
     markOf,
     executions,
     applications: (operator: string) => executions(operator).map(([application]) => application),
-    begun: (operator: string) => expect.poll(() => executions(operator), patience).toHaveLength(1),
+    begun: async (operator: string, times = 1) => {
+      const isOver = async () => (await platform.api.run(id)).finished_at !== null
+      await expect.poll(async () => executions(operator).length >= times || isOver(), patience).toBe(true)
+      expect(executions(operator), JSON.stringify(await platform.api.run(id))).toHaveLength(times)
+    },
     open: (operator: string) => writeFile(`${markOf(operator)}.open`, ''),
     log: async (operator: string) =>
       (await platform.api.request('GET', `/api/v1/runs/${id}/operators/${operator}/logs`)).text(),
@@ -123,7 +127,7 @@ test('when the driver is killed, finished operators stay finished and the others
   )
   await run.begun('b')
   process.kill(Number(run.executions('b')[0]![1]), 'SIGKILL')
-  await expect.poll(() => run.executions('b'), patience).toHaveLength(2)
+  await run.begun('b', 2)
   await run.open('b')
   expect(await run.end()).toMatchObject([
     { state: 'succeeded', attempt: 1 },

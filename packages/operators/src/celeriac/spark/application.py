@@ -41,7 +41,7 @@ def attach() -> None:
             conf = _pyspark.SparkConf(_jconf=running.getConf())
             context = _pyspark.SparkContext(conf=conf, jsc=jvm.JavaSparkContext(running))
             # New sessions share the catalog of the default one. An embedded metastore allows no second client.
-            default = jvm.org.apache.spark.sql.SparkSession.getDefaultSession()
+            default = _scala_object(jvm.org.apache.spark.sql, "SparkSession").getDefaultSession()
             spark = sql.SparkSession(context, default.get().newSession() if default.isDefined() else None)
         else:
             spark = sql.SparkSession.builder.getOrCreate()
@@ -60,5 +60,9 @@ def cancel_jobs(tag: str) -> None:
 def _find_context() -> tuple[Any, Any]:
     context = _pyspark.SparkContext
     context._ensure_initialized()
-    active = context._jvm.org.apache.spark.SparkContext.getActive()
+    active = _scala_object(context._jvm.org.apache.spark, "SparkContext").getActive()
     return context._jvm, active.get() if active.isDefined() else None
+
+
+def _scala_object(package: Any, name: str) -> Any:
+    return getattr(getattr(package, f"{name}$"), "MODULE$")
