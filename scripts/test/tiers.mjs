@@ -175,7 +175,7 @@ export const tiers = {
     'test_training_progress.py',
     'test_type_check.py',
     'test_validation.py',
-    'test_views.py',
+    'tests/test_views.py',
     'test_write_sql.py',
   ],
   // Quick tests named here leave CI too.
@@ -237,7 +237,7 @@ export const tiers = {
     'test_served_equals_trained.py',
     'test_served_steps.py > test_versions_with_modules_of_one_name_and_other_requirements_do_not_affect_each_other',
     'test_serving_check.py',
-    'test_views.py > test_random_chains_give_the_same_tables_and_models_on_every_path',
+    'tests/test_views.py > test_random_chains_give_the_same_tables_and_models_on_every_path',
     'waits-and-ends.e2e.ts',
     'wrong-tokens.slow.ts > 10,000 wrong tokens',
 
