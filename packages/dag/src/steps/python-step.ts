@@ -9,7 +9,7 @@ export const pythonStepAlgorithm = 'algo_local_python'
 export const isPythonStep = (algoName: string | null): boolean =>
   algoName === 'python' || algoName === pythonStepAlgorithm
 
-export const sparkPythonAlgorithm = 'algo_dc_python'
+const sparkPythonAlgorithm = 'algo_dc_python'
 
 /** Takes the name as a document writes it. */
 export const isSparkPython = (algoName: string | null): boolean =>
