@@ -7,11 +7,15 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import pyarrow as pa
 import pytest
+import sklearn
+from sklearn.linear_model import LogisticRegression
 
 from celeriac.errors import AlgorithmNotFound, InvalidParams, OperatorError
 from celeriac.spark.failures import failure
 from celeriac.spark.session import session_address
+from uploads import IS_WIDE, X, imported
 from workspace import Workspace
 
 
@@ -138,3 +142,20 @@ def test_on_spark_3_5_the_state_of_a_cause_and_a_raised_error_are_lasting() -> N
 def test_a_name_in_the_wrong_case_is_explained(name: str, is_advised: bool) -> None:
     text = f"[UNRESOLVED_COLUMN.WITH_SUGGESTION] A column {name} cannot be resolved. Did you mean? [`id`, `t`.`age`]."
     assert failure(text).message.endswith("case-sensitive in Celeriac: write `age`.") == is_advised
+
+
+@pytest.mark.parametrize("is_imported", [True, False])
+def test_a_job_refuses_a_model_of_another_scikit_learn_before_it_loads_it(
+    workspace: Workspace, monkeypatch: pytest.MonkeyPatch, is_imported: bool
+) -> None:
+    table = workspace.table(pa.Table.from_pandas(X.assign(y=IS_WIDE)))
+    if is_imported:
+        model = {"uri": imported(workspace, LogisticRegression().fit(X, IS_WIDE)).model.uri, "type": "Model"}
+    else:
+        model = workspace.run("algo_local_model_knn", {"y_col": "y"}, table).out()
+    with pytest.raises(AlgorithmNotFound, match="need PySpark"):
+        workspace.run("algo_dc_model_predict", {}, table, model)
+    message = f"needs scikit-learn {sklearn.__version__}, but .* on the cluster has 0.99; install"
+    monkeypatch.setattr("sklearn.__version__", "0.99")
+    with pytest.raises(AlgorithmNotFound, match=message):
+        workspace.run("algo_dc_model_predict", {}, table, model)

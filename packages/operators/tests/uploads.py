@@ -46,7 +46,7 @@ def imported(
     (upload / "grant.json").write_text(json.dumps({"may_run_code": may_run_code}))
     if isinstance(model, Path) and model.is_dir():
         model = Path(shutil.make_archive(str(upload), "gztar", model))
-    if isinstance(model, Path | bytes | bytearray):
+    if isinstance(model, (Path, bytes, bytearray)):
         (upload / "model").write_bytes(model.read_bytes() if isinstance(model, Path) else model)
     else:
         joblib.dump(model, upload / "model", compress=3)

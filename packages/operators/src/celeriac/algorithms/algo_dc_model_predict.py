@@ -12,7 +12,7 @@ from ..model_preparation import Plan, Preparation
 from ..spark import transforms
 from ..spark.columns import column, select, shape, spark_type, unused_name
 from ..spark.lazy import F
-from ..spark.local_scoring import score_rows
+from ..spark.local_scoring import require_own_version, score_rows
 from ..spark.ml.checked_columns import number_ranges
 from ..spark.ml.scoring import answers
 from ..spark.shipping import executor_errors
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 
 def run(ctx: Context) -> None:
     model = ctx.model(1).portable()
+    require_own_version(ctx, model)
     preparation = Preparation(ctx, model, enabled=ctx.params["prepare"])
     kept, extras = plan_output(ctx, model, preparation)
     plan_scores = score_plain_rows if is_plain(model, [preparation.features, *extras]) else score_rows

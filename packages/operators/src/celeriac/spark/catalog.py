@@ -42,7 +42,7 @@ def permitted_table(ctx: Context, variable: str) -> str:
 
 
 def has_metastore(spark: SparkSession) -> bool:
-    return spark.conf.get("spark.sql.catalogImplementation", "in-memory") == "hive"
+    return str(spark.conf.get("spark.sql.catalogImplementation", "in-memory")) == "hive"
 
 
 def quote_table(name: str) -> str:

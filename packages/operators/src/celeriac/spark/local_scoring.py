@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import copy
 import importlib
+import importlib.util
+import re
+import sys
 import tempfile
-import warnings
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -18,7 +20,7 @@ from ..algorithms.algo_local_model_predict import score, with_answers
 from ..artifacts import storage, uris
 from ..artifacts.batches import rebatch
 from ..artifacts.columns import with_columns
-from ..artifacts.models import PLAIN_FILE, ModelArtifact
+from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..errors import AlgorithmNotFound, InvalidInput
 from ..model_preparation import Plan
@@ -33,6 +35,8 @@ if TYPE_CHECKING:
 
 # Spark Connect refuses a query of more than 128 MiB, and the model is part of the query.
 CONNECT_MODEL_BYTES = 120 << 20
+# scikit-learn pickles its version with each estimator.
+_SAVED_VERSION = re.compile(rb"_sklearn_version.{1,16}?(\d+\.\d+[0-9a-z.]*)", re.DOTALL)
 
 
 @dataclass
@@ -91,7 +95,7 @@ def score_rows(
             f"the model has {len(content) >> 20} MiB, and Spark Connect can send {CONNECT_MODEL_BYTES >> 20}; "
             "run this operator as a job, or use algo_local_model_predict"
         )
-    versions = _load(ctx, model)
+    versions = _find_versions(model)
     needed = {*kept, *(name for plan in [features, *extras] for name in plan.inputs)}
     inputs = [name for name in frame.columns if name in needed]
     # On a table without rows the local operator checks the parameters, and gives the columns and their types.
@@ -122,26 +126,35 @@ def _require_runnable(ctx: Context, model: ModelArtifact, plans: list[Plan]) -> 
         require_language(ctx, "prepare", "python")
 
 
-def _load(ctx: Context, model: ModelArtifact) -> dict[str, str]:
-    """Loads the model here, and returns the versions of the libraries that executors need to answer alike."""
-    if model.file == PLAIN_FILE and "imported" not in model.sidecar:
-        return {}
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
-        estimator = model.estimator
+def require_own_version(ctx: Context, model: ModelArtifact) -> None:
+    """Refuses a cluster with another scikit-learn than the model's. Loading it there may fail or change its answers."""
+    # Through Spark Connect this is the worker's own Python, which the local operator would use too.
+    if ctx.spark_connect or not _is_pickled(model):
+        return
     if "imported" in model.sidecar:
-        library, saved = estimator.library.replace("scikit-learn", "sklearn"), estimator.other_version
-        modules = {library, *(["sklearn"] if model.file.endswith((".joblib", ".skops")) else [])}
-        saved = saved and model.sidecar["library_versions"].get("scikit_learn", saved)
+        recorded = model.sidecar["library_versions"]
+        accepted = [recorded[name] for name in ("scikit_learn", "trained_with") if name in recorded]
+    else:
+        found = _SAVED_VERSION.search(storage.read_bytes(uris.join(model.uri, model.file)))
+        accepted = [found[1].decode()] if found else []
+    installed = importlib.import_module("sklearn").__version__ if importlib.util.find_spec("sklearn") else "none"
+    if accepted and installed not in accepted:
+        raise AlgorithmNotFound(
+            f"the model needs scikit-learn {accepted[0]}, but {sys.executable} on the cluster has {installed}; "
+            f"install scikit-learn=={accepted[0]} on every machine of the cluster, or use the local operator"
+        )
+
+
+def _is_pickled(model: ModelArtifact) -> bool:
+    return model.file.endswith((".joblib", ".skops"))
+
+
+def _find_versions(model: ModelArtifact) -> dict[str, str]:
+    """The libraries that executors need in this process's version, to give the same answers."""
+    estimator, modules = model.estimator, {"sklearn"} if _is_pickled(model) else set()
+    if "imported" in model.sidecar:
+        modules.add(estimator.library.replace("scikit-learn", "sklearn"))
     else:
         library = type(getattr(estimator, "wrapped", estimator)).__module__.partition(".")[0]
-        modules = {"sklearn", *({library} & {"xgboost", "lightgbm"})}
-        saved = next(filter(None, (getattr(each.message, "original_sklearn_version", None) for each in caught)), None)
-    versions = {name: importlib.import_module(name).__version__ for name in sorted(modules)}
-    # Through Spark Connect this is the worker's own Python, which the local operator would use too.
-    if saved and not ctx.spark_connect and saved != versions.get("sklearn", saved):
-        raise AlgorithmNotFound(
-            f"the model needs scikit-learn {saved}, but the cluster has {versions['sklearn']}; "
-            f"install scikit-learn=={saved} on the cluster, or use algo_local_model_predict"
-        )
-    return versions
+        modules |= {library} & {"xgboost", "lightgbm"}
+    return {name: importlib.import_module(name).__version__ for name in sorted(modules)}

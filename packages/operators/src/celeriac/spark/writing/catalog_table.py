@@ -49,7 +49,7 @@ class CatalogTable:
             self._spark.conf.set(key, value)
 
     def exists(self) -> bool:
-        return self._spark.catalog.tableExists(self._table)
+        return bool(self._spark.catalog.tableExists(self._table))
 
     def find(self, write_id: str) -> Receipt | None:
         return self._open().find(write_id) if self._log or self.exists() else None

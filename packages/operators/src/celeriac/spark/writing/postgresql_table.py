@@ -176,7 +176,7 @@ class PostgresqlTable:
     def _query(self, query: str, before: str = "SET TIME ZONE 'UTC'") -> list[Any]:
         with self._explained():
             options = self._options | {"dbtable": f"({query}) celeriac_query", "sessionInitStatement": before}
-            return self._spark.read.load(format="jdbc", **options).collect()
+            return list(self._spark.read.load(format="jdbc", **options).collect())
 
     def _execute(self, *statements: str) -> None:
         """Runs one transaction. Spark may repeat it, as it does any task."""
