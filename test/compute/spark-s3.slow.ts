@@ -27,11 +27,24 @@ beforeAll(async () => {
   cluster = await SparkCluster.start({ ...minio.env, AWS_ENDPOINT_URL: '', AWS_CONFIG_FILE, HADOOP_CONF_DIR })
   const bare = { kind: 'spark', url: cluster.restUrl, web_url: cluster.webUrl, cores: 1, conf: smallJobConf }
   const spark = { ...bare, conf: { ...smallJobConf, ...ensureS3aConf(cluster.env.PYSPARK_PYTHON) } }
+  // The metastore reaches the warehouse with the application's settings, not the session's.
+  const hiveConf = {
+    'spark.sql.catalogImplementation': 'hive',
+    'spark.sql.warehouse.dir': `s3a://${minio.bucket}/warehouse`,
+    'spark.hadoop.javax.jdo.option.ConnectionURL': `jdbc:derby:${platform.scratchDir}/metastore;create=true`,
+    'spark.hadoop.fs.s3a.endpoint': minio.env['AWS_ENDPOINT_URL'],
+    'spark.hadoop.fs.s3a.path.style.access': 'true',
+  }
+  const hive = { ...spark, conf: { ...spark.conf, ...hiveConf } }
   Object.assign(platform.env, minio.env, {
+    CELERIAC_READ_ROOTS: `s3://${minio.bucket}/exports`,
+    CELERIAC_WRITE_ROOTS: `s3://${minio.bucket}/exports`,
+    CELERIAC_READ_TABLES: 'default.*',
+    CELERIAC_WRITE_TABLES: 'default.*',
     CELERIAC_ARTIFACT_URL: `s3://${minio.bucket}/spark`,
     CELERIAC_AMQP_HEARTBEAT_S: '30',
     CELERIAC_SPARK_ALLOW: 'python',
-    CELERIAC_PLATFORMS: JSON.stringify({ spark, bare }),
+    CELERIAC_PLATFORMS: JSON.stringify({ spark, bare, hive }),
   })
   await platform.start()
 })
@@ -72,6 +85,53 @@ test('Spark reads a table of a worker and writes one that workers and the API re
         `/api/v1/runs/${run.id}/operators/${encodeURIComponent(id)}/outputs/0/rows`,
       ),
     ).toMatchObject({ rows: [[2], [4], [6]] })
+})
+
+test('jobs write a folder and a Hive table in a bucket, and both are read back', async () => {
+  const path = `s3://${minio.bucket}/exports/by day`
+  const after = (previous: string, algorithm: string, params: object) => ({
+    algo_name: algorithm,
+    params,
+    platform: 'hive',
+    depends_on: [previous],
+  })
+  const write = (previous: string, params: object) =>
+    after(previous, 'spark_write', { partition_by: ['day'], ...params })
+  const operators = {
+    rows: onSpark("spark.sql(\"VALUES (1, 'a'), (2, 'b/c') AS t(n, day)\")", { platform: 'hive' }),
+    folder: { algo_name: 'spark_write', params: { path, partition_by: ['day'] }, platform: 'hive' },
+    again: write('folder', { path, mode: 'replace_partitions' }),
+    table: write('again', { table: 'default.t' }),
+    more: write('table', { table: 'default.t', mode: 'append' }),
+    fromTable: after('more', 'spark_read_table', {
+      table: 'default.t',
+      conditions: [{ column: 'day', op: '=', value: 'b/c' }],
+    }),
+    fromFolder: { algo_name: 'read_file', params: { path }, depends_on: ['again'] },
+  }
+  const rows = ['folder', 'again', 'table', 'more'].map((target) => ({
+    target,
+    source_index: 0,
+    target_index: 0,
+  }))
+  const dag = { operator_rels: { rows }, operator_details: operators }
+  const { id } = await platform.api.submit(JSON.stringify({ dag }))
+  const run = await platform.api.waitFor(id, finalStates, 600_000)
+  expect(run.operators.flatMap(({ error }) => error?.message ?? [])).toEqual([])
+  const rowsOf = (operator: string) =>
+    platform.api.json('GET', `/api/v1/runs/${id}/operators/${operator}/outputs/0/rows`)
+  expect(await rowsOf('fromFolder')).toMatchObject({
+    rows: [
+      [1, 'a'],
+      [2, 'b/c'],
+    ],
+  })
+  expect(await rowsOf('fromTable')).toMatchObject({
+    rows: [
+      [2, 'b/c'],
+      [2, 'b/c'],
+    ],
+  })
 })
 
 test('a cluster without the S3A connector says so, and is not tried again', async () => {
