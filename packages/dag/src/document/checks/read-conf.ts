@@ -33,18 +33,20 @@ export function readConf(
   const conf: Record<string, string> = {}
   for (const name of [...node.entries.keys()].toSorted()) {
     const value = node.value[name] ?? null
-    const fault = findFault(name, value)
+    if (typeof value === 'object') {
+      ignore([...path, name], `it must be a text, a number or a boolean; got ${show(value)}`)
+      continue
+    }
+    const fault = findFault(name, String(value))
     if (fault === null) conf[name] = String(value)
     else ignore([...path, name], fault)
   }
   return Object.keys(conf).length === 0 ? null : conf
 }
 
-function findFault(name: string, value: YamlMapping['value'][string]): string | null {
+function findFault(name: string, text: string): string | null {
   if (!/^spark(\.[\w-]+)+$/.test(name) || name.length > longestText)
     return 'write the whole name of a Spark property, such as spark.sql.shuffle.partitions'
-  if (typeof value === 'object') return `it must be a text, a number or a boolean; got ${show(value)}`
-  const text = String(value)
   if (text.length > longestText || /\p{Cc}/u.test(text))
     return `it must be one line of at most ${longestText} characters`
   return text.includes('${{') ? 'conf takes no references' : null
