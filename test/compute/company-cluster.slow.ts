@@ -31,7 +31,7 @@ const credit = {
     split: { algo_name: 'algo_dc_split_data', params: { split_type: 3, ext1: 'ID', ext2: 5 } },
     train: {
       algo_name: 'algo_dc_model_2c_l',
-      params: { x_cols: features, y_col: 'next_month', solver: 'lbfgs', tol: 1e-12, max_iter: 300 },
+      params: { x_cols: features, y_col: 'next_month', solver: 'lbfgs', tol: 1e-12, max_iter: 25 },
     },
     predict: { algo_name: 'algo_dc_model_predict', params: {} },
     evaluate: { algo_name: 'algo_dc_model_2c_eval', params: { y_col: 'next_month' } },
@@ -139,7 +139,7 @@ describe('Spark 4 as another OS user', () => {
     expect(readdirSync(user.store).filter((name) => name.includes('check-'))).toEqual([])
     expectMetrics(await runCredit(settings, user), expected)
     const names = readdirSync(user.store, { recursive: true, encoding: 'utf8' })
-    const parts = names.filter((name) => /part-.*\.parquet$/.test(name))
+    const parts = names.filter((name) => /^runs\/.*\.parquet$/.test(name))
     expect(new Set(parts.map((name) => statSync(join(user.store, name)).uid))).toEqual(
       new Set([user.account?.uid]),
     )
