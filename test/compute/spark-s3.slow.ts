@@ -144,6 +144,6 @@ test('a cluster without the S3A connector says so, and is not tried again', asyn
 
 test('compute check reads the store through Spark', async () => {
   const { code, stdout } = await runCommand(['compute', 'check', 'spark'], platform.env)
-  expect(stdout).toMatch(/ok +store.*ok +session/s)
+  expect(stdout).toMatch(/ok +store.*ok +session.*ok +operator/s)
   expect(code).toBe(0)
 })

@@ -251,7 +251,8 @@ test("a file in the worker's folder can be imported, but replaces no library", a
   })
   onTestFinished(() => executor.stop())
   const manifest = readFileSync(path.join(builtinAlgorithmsDir(), 'algo_local_test_sleep.json'), 'utf8')
-  writeFileSync(path.join(cwd, 'algo_local_own.json'), manifest.replaceAll('test_sleep', 'own'))
+  const own = { ...(JSON.parse(manifest.replaceAll('test_sleep', 'own')) as object), outputs: [] }
+  writeFileSync(path.join(cwd, 'algo_local_own.json'), JSON.stringify(own))
   writeFileSync(
     path.join(cwd, 'algo_local_own.py'),
     'import own_numbers, pandas\ndef run(ctx):\n  ctx.metric("answer", own_numbers.ANSWER)',
