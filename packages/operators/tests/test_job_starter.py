@@ -17,6 +17,7 @@ import celeriac
 PACKAGE = Path(celeriac.__file__).parent
 # Without site packages the interpreter has only the standard library, and starts quickly.
 STARTER = [sys.executable, "-I", "-S", str(PACKAGE / "job" / "starter.py")]
+PACKED = ("__init__.py", "compat.py", "errors.py", "artifacts/*.py", "job/*.py", "learning/*.py", "runner/*.py")
 SLEEPS = "print('working'); time.sleep(600)"
 STUBBORN = f"signal.signal(signal.SIGTERM, signal.SIG_IGN); {SLEEPS}"
 
@@ -33,7 +34,7 @@ def pack(folder, work, **order):
     path = folder.parent / "job.zip"
     defaults = {"task": {}, "folder": str(folder), "soft_time_limit_s": None, "time_limit_s": None, "env": {}}
     with zipfile.ZipFile(path, "w") as archive:
-        for pattern in ("__init__.py", "errors.py", "artifacts/*.py", "job/*.py", "learning/*.py", "runner/*.py"):
+        for pattern in PACKED:
             for source in PACKAGE.glob(pattern):
                 archive.write(source, source.relative_to(PACKAGE.parent))
         archive.writestr(
