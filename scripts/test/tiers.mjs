@@ -16,6 +16,7 @@ export const tiers = {
     'ray.slow.ts > the driver submits once',
     'ray.slow.ts > a job knows its run',
     'spark.slow.ts > an operator with a session runs on the cluster',
+    'dc/stages.slow.ts',
     'editor-building.slow.ts > a DAG is built with the mouse',
     'ledger.chaos.ts',
     'database-journey.slow.ts > PostgreSQL',
