@@ -348,19 +348,6 @@ test('a second start by another worker shows the worker that holds the attempt n
   expect(harness.task('a').worker).toBe('w2')
 })
 
-test('the duration of a cluster job goes on when another worker adopts it', () => {
-  const harness = new RunHarness([{ id: 'job', with: { executor: 'dc' } }, { id: 'local' }]).start()
-  for (const [worker, now] of [
-    ['w1', 2_000],
-    ['w2', 7_000],
-  ] as const) {
-    harness.now = now
-    for (const id of ['job', 'local']) harness.begin(id, worker)
-  }
-  expect(harness.task('job')).toMatchObject({ worker: 'w2', startedAt: 2_000 })
-  expect(harness.task('local')).toMatchObject({ worker: 'w2', startedAt: 7_000 })
-})
-
 test('a start that no clock can have shown counts from now: a wrong clock must not end an attempt', () => {
   for (const startedAt of [null, 0, 900, 9_999_999]) {
     const harness = new RunHarness([{ id: 'a', timeoutMs: 1_000 }]).start()

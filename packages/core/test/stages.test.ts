@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { stageOf, type PlanOperator } from '../src/index.ts'
-import { aPlan, type OperatorSpec } from './builders.ts'
+import { aPlan, RunHarness, type OperatorSpec } from './builders.ts'
 
 const spark = (id: string, after: string[] = [], more: Partial<PlanOperator> = {}): OperatorSpec => ({
   id,
@@ -50,4 +50,17 @@ test('the order of properties does not matter', () => {
     spark('b', ['a'], { conf: { y: '2', x: '1' } }),
   ])
   expect(found['b']).toEqual({ id: 'a', next: [] })
+})
+
+test('the duration of a cluster job goes on when another worker adopts it', () => {
+  const harness = new RunHarness([{ id: 'job', with: { executor: 'dc' } }, { id: 'local' }]).start()
+  for (const [worker, now] of [
+    ['w1', 2_000],
+    ['w2', 7_000],
+  ] as const) {
+    harness.now = now
+    for (const id of ['job', 'local']) harness.begin(id, worker)
+  }
+  expect(harness.task('job')).toMatchObject({ worker: 'w2', startedAt: 2_000 })
+  expect(harness.task('local')).toMatchObject({ worker: 'w2', startedAt: 7_000 })
 })
