@@ -12,39 +12,18 @@ TEST_FOLDERS = {"test", "tests", "tests_spark"}
 
 def list_sources() -> set[Path]:
     """Includes untracked files, so that a new file is checked before its first commit."""
-    command = [
-        "git",
-        "ls-files",
-        "-z",
-        "--cached",
-        "--others",
-        "--exclude-standard",
-        "*.py",
-        "*.pyi",
-    ]
+    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "*.py", "*.pyi"]
     paths = map(Path, subprocess.check_output(command, text=True).split("\0"))
-    return {
-        path
-        for path in paths
-        if path.is_file()
-        and ("src" in path.parts or TEST_FOLDERS.isdisjoint(path.parts))
-    }
+    return {path for path in paths if path.is_file() and ("src" in path.parts or TEST_FOLDERS.isdisjoint(path.parts))}
 
 
 def find_import_root(path: Path) -> Path:
-    return next(
-        (folder for folder in path.parents if not (folder / "__init__.py").exists()),
-        Path(),
-    )
+    return next((folder for folder in path.parents if not (folder / "__init__.py").exists()), Path())
 
 
 def main() -> int:
     sources = list_sources()
-    exempt = {
-        Path(line)
-        for line in EXEMPT.read_text().splitlines()
-        if line and not line.startswith("#")
-    }
+    exempt = {Path(line) for line in EXEMPT.read_text().splitlines() if line and not line.startswith("#")}
     stale = sorted(exempt - sources)
     for path in stale:
         print(f"{EXEMPT}: {path} is not a source file; remove its line")
@@ -52,13 +31,7 @@ def main() -> int:
     groups: defaultdict[Path, list[Path]] = defaultdict(list)
     for path in sorted(sources - exempt):
         groups[find_import_root(path)].append(path)
-    mypy = [
-        sys.executable,
-        "-m",
-        "mypy",
-        f"--config-file={CONFIG}",
-        "--no-error-summary",
-    ]
+    mypy = [sys.executable, "-m", "mypy", f"--config-file={CONFIG}", "--no-error-summary"]
     exit_codes = [subprocess.call([*mypy, *paths]) for paths in groups.values()]
     return int(bool(stale) or any(exit_codes))
 

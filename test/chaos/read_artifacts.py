@@ -13,6 +13,4 @@ for line in sys.stdin:
         row = TableArtifact(uri).read().to_pylist()[0]
         print(json.dumps({"uri": uri, **row, "read": json.loads(row["read"])}))
     except Exception as problem:
-        print(
-            json.dumps({"uri": uri, "problem": f"{type(problem).__name__}: {problem}"})
-        )
+        print(json.dumps({"uri": uri, "problem": f"{type(problem).__name__}: {problem}"}))

@@ -23,9 +23,7 @@ from sklearn.preprocessing import OneHotEncoder, StandardScaler
 models = Path(__file__).resolve().parents[1] / "data" / "models"
 os.chdir(sys.argv[1])
 iris = load_iris()
-x = pd.DataFrame(
-    iris.data, columns=["sepal_length", "sepal_width", "petal_length", "petal_width"]
-)
+x = pd.DataFrame(iris.data, columns=["sepal_length", "sepal_width", "petal_length", "petal_width"])
 table = x.assign(species=iris.target_names[iris.target])
 table[::10].to_csv("flowers.csv", index=False)
 answers = {}
@@ -40,12 +38,8 @@ def note(file: str, model, rows: pd.DataFrame) -> None:
 
 
 mixed = table.drop(columns="petal_width")
-columns = make_column_transformer(
-    (OneHotEncoder(), ["species"]), remainder=StandardScaler()
-)
-pipeline = make_pipeline(columns, LogisticRegression()).fit(
-    mixed, (x.petal_width > 1.4).astype(int)
-)
+columns = make_column_transformer((OneHotEncoder(), ["species"]), remainder=StandardScaler())
+pipeline = make_pipeline(columns, LogisticRegression()).fit(mixed, (x.petal_width > 1.4).astype(int))
 joblib.dump(pipeline, "model.joblib")
 skops.io.dump(pipeline, "model.skops")
 shutil.copy("model.skops", shutil.copytree(models / "mlflow-sklearn", "mlflow"))
@@ -55,9 +49,7 @@ for name in "model.joblib", "model.skops", "mlflow":
 boosted = xgboost.XGBClassifier(n_estimators=3, n_jobs=1).fit(x, iris.target)
 boosted.save_model("xgboost.ubj")
 note("xgboost.ubj", boosted, x[::10])
-light = lightgbm.LGBMClassifier(n_estimators=3, n_jobs=1, verbose=-1).fit(
-    x, iris.target
-)
+light = lightgbm.LGBMClassifier(n_estimators=3, n_jobs=1, verbose=-1).fit(x, iris.target)
 light.booster_.save_model("lightgbm.txt")
 note("lightgbm.txt", light, x[::10])
 

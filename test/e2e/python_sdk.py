@@ -20,16 +20,12 @@ def types():
             "flag": pd.array([True, None], dtype="boolean"),
             "price": [decimal.Decimal("1.10"), None],
             "day": [datetime.date(2026, 1, 31), None],
-            "at": pd.to_datetime(["2026-01-31 12:00", None]).tz_localize(
-                "Europe/Berlin"
-            ),
+            "at": pd.to_datetime(["2026-01-31 12:00", None]).tz_localize("Europe/Berlin"),
         },
         index=pd.Index(["a", "b"], name="key"),
     )
     data = client.upload(frame, "<b>types")
-    run = client.run(
-        dag(name="<b>copy")(lambda: ops.pass_through(data, id="<b>x")), cache=False
-    ).wait()
+    run = client.run(dag(name="<b>copy")(lambda: ops.pass_through(data, id="<b>x")), cache=False).wait()
     output = run.output("<b>x")
     pd.testing.assert_frame_equal(output.to_pandas().set_index("key"), frame)
     for shown in (data, run, output):
@@ -37,14 +33,9 @@ def types():
 
 
 def predictions():
-    frame = pd.DataFrame(
-        {"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250},
-        index=range(5000, 0, -2),
-    )
+    frame = pd.DataFrame({"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250}, index=range(5000, 0, -2))
     labelled = frame.assign(y=frame.x > 1200)
-    run = client.train(
-        "logistic_regression", labelled, target="y", deploy="line", threshold=0.4
-    ).wait()
+    run = client.train("logistic_regression", labelled, target="y", deploy="line", threshold=0.4).wait()
     assert run.model.info["threshold"] == 0.4
     assert "<polyline" in run.report()._repr_html_()
     scores = run.model.predict(frame)
@@ -61,9 +52,7 @@ def divide(n: int = 0) -> dict:
 
 def errors():
     line = divide.__wrapped__.__code__.co_firstlineno + 2
-    with pytest.raises(
-        RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError"
-    ) as caught:
+    with pytest.raises(RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError") as caught:
         client.run(dag(name="division")(lambda: divide())).wait()
     assert f'python_sdk.py", line {line}, in divide' in caught.value.traceback
     assert "On the worker" in str(caught.value)
@@ -71,9 +60,7 @@ def errors():
     data = client.upload(pd.DataFrame({"x": [1, 2]}))
     with pytest.raises(RunFailed, match="nope") as caught:
         client.run(dag(name="refused")(lambda: ops.split(data, group="nope"))).wait()
-    assert "Traceback" in caught.value.traceback and "Traceback" not in str(
-        caught.value
-    )
+    assert "Traceback" in caught.value.traceback and "Traceback" not in str(caught.value)
 
     @dag
     def misspelt():

@@ -17,17 +17,13 @@ KNOWN = json.loads(os.environ.get("CELERIAC_FUZZ_KNOWN", "{}"))
 @schemathesis.hook
 def before_call(context, case, kwargs):
     path = case.operation.path
-    known = next(
-        (values for start, values in KNOWN.items() if path.startswith(start)), None
-    )
+    known = next((values for start, values in KNOWN.items() if path.startswith(start)), None)
     parameters = case.path_parameters
     if known is None or not parameters or not made_up_and_sound(case):
         return
     choice = zlib.crc32(json.dumps(parameters, sort_keys=True, default=str).encode())
     if choice % 2 == 0:
-        parameters.update(
-            {name: value for name, value in known.items() if name in parameters}
-        )
+        parameters.update({name: value for name, value in known.items() if name in parameters})
 
 
 def made_up_and_sound(case):

@@ -33,9 +33,7 @@ if "--standardize" in options:
 model = (
     LogisticRegression(solver="liblinear", C=1, max_iter=100, tol=1e-4)
     if model_name == "lr"
-    else GradientBoostingClassifier(
-        n_estimators=100, max_depth=3, learning_rate=0.1, random_state=0
-    )
+    else GradientBoostingClassifier(n_estimators=100, max_depth=3, learning_rate=0.1, random_state=0)
 )
 y_train, y_test = train[target].to_numpy(int), test[target].to_numpy(int)
 model.fit(x_train, y_train)

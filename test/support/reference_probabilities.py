@@ -18,15 +18,6 @@ x, y = table[features.split(",")].to_numpy(float), table[target].to_numpy(int)
 x = StandardScaler().fit_transform(x)
 models = {
     "lr": LogisticRegression(solver="liblinear", C=1, max_iter=100, tol=1e-4),
-    "gbdt": GradientBoostingClassifier(
-        n_estimators=int(trees), max_depth=3, learning_rate=0.1, random_state=0
-    ),
+    "gbdt": GradientBoostingClassifier(n_estimators=int(trees), max_depth=3, learning_rate=0.1, random_state=0),
 }
-print(
-    json.dumps(
-        {
-            n: m.fit(x, y).predict_proba(x[: int(rows)])[:, 1].tolist()
-            for n, m in models.items()
-        }
-    )
-)
+print(json.dumps({n: m.fit(x, y).predict_proba(x[: int(rows)])[:, 1].tolist() for n, m in models.items()}))

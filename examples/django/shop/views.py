@@ -32,9 +32,7 @@ def place_order(request: HttpRequest) -> JsonResponse:
 
 def show_order(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
-    return JsonResponse(
-        {"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice}
-    )
+    return JsonResponse({"id": order.id, "placed_at": order.placed_at, "invoice": order.invoice})
 
 
 def show_quote(request: HttpRequest) -> JsonResponse:
@@ -50,17 +48,11 @@ def show_quote(request: HttpRequest) -> JsonResponse:
 
 @require_POST
 def start_training(request: HttpRequest) -> JsonResponse:
-    orders = pd.DataFrame(
-        Order.objects.exclude(returned=None).values("amount", "items", "returned")
-    )
+    orders = pd.DataFrame(Order.objects.exclude(returned=None).values("amount", "items", "returned"))
     if orders.empty:
-        return JsonResponse(
-            {"error": "there are no past orders; run manage.py seed"}, status=409
-        )
+        return JsonResponse({"error": "there are no past orders; run manage.py seed"}, status=409)
     data = connect().upload(orders.astype({"amount": float, "returned": int}), "orders")
-    return JsonResponse(
-        {"run": connect().run(train_returns, {"orders": data}).id}, status=202
-    )
+    return JsonResponse({"run": connect().run(train_returns, {"orders": data}).id}, status=202)
 
 
 def show_training(request: HttpRequest, run_id: UUID) -> JsonResponse:
@@ -71,11 +63,7 @@ def show_training(request: HttpRequest, run_id: UUID) -> JsonResponse:
 def show_risk(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
     try:
-        scores = (
-            connect()
-            .model("returns@champion")
-            .predict({"amount": float(order.amount), "items": order.items})
-        )
+        scores = connect().model("returns@champion").predict({"amount": float(order.amount), "items": order.items})
     except ApiError as error:
         return JsonResponse({"error": str(error)}, status=503)
     return JsonResponse(scores.to_dict("records")[0])

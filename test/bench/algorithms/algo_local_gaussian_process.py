@@ -16,20 +16,9 @@ NOISE = 0.1  # variance of the label
 def run(ctx):
     data = training_set(ctx, "regression")
     kept = slice(0, ctx.params["most_rows"])
-    kernel = Matern(
-        length_scale=ctx.params["length_scale"], nu=ctx.params["smoothness"]
-    )
+    kernel = Matern(length_scale=ctx.params["length_scale"], nu=ctx.params["smoothness"])
     model = GaussianProcessRegressor(kernel, alpha=NOISE, optimizer=None)
     model.fit(data.x[kept], data.y[kept])
     del model.L_  # only variances need it: the square of the rows
-    facts = model_facts(
-        ctx,
-        data,
-        task="regression",
-        classes=None,
-        positive=None,
-        compat=[],
-        metrics={},
-        summary={},
-    )
+    facts = model_facts(ctx, data, task="regression", classes=None, positive=None, compat=[], metrics={}, summary={})
     ctx.write_model(0, model, facts)

@@ -10,11 +10,7 @@ import time
 
 from celery import Celery
 
-app = Celery(
-    "celery_bench",
-    broker=os.environ["BENCH_AMQP_URL"],
-    backend=os.environ["BENCH_BACKEND"],
-)
+app = Celery("celery_bench", broker=os.environ["BENCH_AMQP_URL"], backend=os.environ["BENCH_BACKEND"])
 app.conf.update(
     task_default_queue=os.environ["BENCH_QUEUE"],
     task_acks_late=True,

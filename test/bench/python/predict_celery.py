@@ -13,15 +13,8 @@ from pathlib import Path
 
 from celery import Celery
 
-app = Celery(
-    "predict_celery",
-    broker=os.environ["BENCH_AMQP_URL"],
-    backend=os.environ["BENCH_BACKEND"],
-)
-app.conf.update(
-    task_default_queue=os.environ["BENCH_QUEUE"],
-    broker_connection_retry_on_startup=True,
-)
+app = Celery("predict_celery", broker=os.environ["BENCH_AMQP_URL"], backend=os.environ["BENCH_BACKEND"])
+app.conf.update(task_default_queue=os.environ["BENCH_QUEUE"], broker_connection_retry_on_startup=True)
 columns = os.environ["BENCH_COLUMNS"].split(",")
 models: dict = {}
 
@@ -51,9 +44,7 @@ def measure(request):
             taken.append((time.perf_counter() - started) * 1_000)
 
     each = request["calls"] // request["threads"]
-    threads = [
-        threading.Thread(target=work, args=(each,)) for _ in range(request["threads"])
-    ]
+    threads = [threading.Thread(target=work, args=(each,)) for _ in range(request["threads"])]
     started = time.perf_counter()
     for thread in threads:
         thread.start()

@@ -24,9 +24,7 @@ def main() -> None:
     features, labels = table[:, :-1], table[:, -1].astype(int)
     learners = {
         "lr": LogisticRegression(solver="liblinear", C=1.0),
-        "gbdt": GradientBoostingClassifier(
-            n_estimators=100, max_depth=3, random_state=0
-        ),
+        "gbdt": GradientBoostingClassifier(n_estimators=100, max_depth=3, random_state=0),
     }
     shown = {}
     for name, learner in learners.items():

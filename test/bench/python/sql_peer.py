@@ -15,11 +15,7 @@ import pyarrow as pa
 import pyarrow.csv as pacsv
 import pyarrow.parquet as pq
 
-TYPES = {
-    "price": pa.decimal128(12, 2),
-    "ordered_at": pa.timestamp("us", "UTC"),
-    "is_paid": pa.bool_(),
-}
+TYPES = {"price": pa.decimal128(12, 2), "ordered_at": pa.timestamp("us", "UTC"), "is_paid": pa.bool_()}
 
 
 def read(psql: list[str], file: str) -> None:
@@ -30,9 +26,7 @@ def read(psql: list[str], file: str) -> None:
         strings_can_be_null=True,
         quoted_strings_can_be_null=False,
     )
-    with subprocess.Popen(
-        [*psql, "COPY source TO STDOUT (FORMAT csv, HEADER)"], stdout=subprocess.PIPE
-    ) as copy:
+    with subprocess.Popen([*psql, "COPY source TO STDOUT (FORMAT csv, HEADER)"], stdout=subprocess.PIPE) as copy:
         table = pacsv.read_csv(copy.stdout, convert_options=options)
     if copy.returncode != 0:
         sys.exit("psql failed")
@@ -40,9 +34,7 @@ def read(psql: list[str], file: str) -> None:
 
 
 def write(psql: list[str], file: str) -> None:
-    with subprocess.Popen(
-        [*psql, "COPY peer FROM STDIN (FORMAT csv, HEADER)"], stdin=subprocess.PIPE
-    ) as copy:
+    with subprocess.Popen([*psql, "COPY peer FROM STDIN (FORMAT csv, HEADER)"], stdin=subprocess.PIPE) as copy:
         pacsv.write_csv(pq.read_table(file), copy.stdin)
     if copy.returncode != 0:
         sys.exit("psql failed")
@@ -54,12 +46,7 @@ def main(url: str, file: str) -> None:
         started = time.monotonic()
         step(["psql", "--no-psqlrc", "--quiet", url, "--command"], file)
         figures[name] = time.monotonic() - started
-    print(
-        json.dumps(
-            figures
-            | {"peak_mib": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024}
-        )
-    )
+    print(json.dumps(figures | {"peak_mib": resource.getrusage(resource.RUSAGE_SELF).ru_maxrss // 1024}))
 
 
 if __name__ == "__main__":

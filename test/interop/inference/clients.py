@@ -54,10 +54,7 @@ def attempt(work):
 def triton_calls(asked):
     client = triton.InferenceServerClient(asked["server"])
     client.register_plugin(BearerToken(asked["token"]))
-    model, rows = (
-        asked["tumours"]["model"],
-        np.array(asked["tumours"]["rows"], dtype=np.float64),
-    )
+    model, rows = asked["tumours"]["model"], np.array(asked["tumours"]["rows"], dtype=np.float64)
     columns = asked["tumours"]["columns"]
     loans = asked["loans"]["model"]
 
@@ -65,10 +62,7 @@ def triton_calls(asked):
         return attempt(lambda: answers(client.infer(name, inputs, **options)))
 
     def by_column(values, **options):
-        return [
-            tensor(name, values[:, [index]], "FP64", **options)
-            for index, name in enumerate(columns)
-        ]
+        return [tensor(name, values[:, [index]], "FP64", **options) for index, name in enumerate(columns)]
 
     def loan_columns(**options):
         frame = pd.DataFrame(asked["loans"]["rows"], columns=asked["loans"]["columns"])
@@ -76,12 +70,7 @@ def triton_calls(asked):
             tensor("age", frame["age"].to_numpy(dtype=np.int64), "INT64", **options),
             tensor("job", frame["job"].to_numpy(dtype=object), "BYTES", **options),
             # A missing cell is NaN in numpy.
-            tensor(
-                "balance",
-                frame["balance"].to_numpy(dtype=np.float64),
-                "FP64",
-                **options,
-            ),
+            tensor("balance", frame["balance"].to_numpy(dtype=np.float64), "FP64", **options),
         ]
 
     table = [tensor("rows", rows, "FP64")]
@@ -98,29 +87,15 @@ def triton_calls(asked):
         "index": client.get_model_repository_index(),
         "binary_table": infer(table),
         "binary_table_fp32": infer([tensor("rows", rows.astype(np.float32), "FP32")]),
-        "json_table": infer(
-            [tensor("rows", rows, "FP64", binary_data=False)], outputs=wanted
-        ),
+        "json_table": infer([tensor("rows", rows, "FP64", binary_data=False)], outputs=wanted),
         "binary_columns": infer(by_column(rows)),
         "json_columns": infer(by_column(rows, binary_data=False)),
-        "gzip": infer(
-            table,
-            request_compression_algorithm="gzip",
-            response_compression_algorithm="gzip",
-        ),
-        "deflate": infer(
-            table,
-            request_compression_algorithm="deflate",
-            response_compression_algorithm="deflate",
-        ),
+        "gzip": infer(table, request_compression_algorithm="gzip", response_compression_algorithm="gzip"),
+        "deflate": infer(table, request_compression_algorithm="deflate", response_compression_algorithm="deflate"),
         "by_version": infer(table, model_version="1"),
         "by_alias": infer(table, model_version="champion"),
-        "async": attempt(
-            lambda: answers(client.async_infer(model, table).get_result())
-        ),
-        "id": client.infer(
-            model, table, request_id="seven", timeout=60_000_000
-        ).get_response()["id"],
+        "async": attempt(lambda: answers(client.async_infer(model, table).get_result())),
+        "id": client.infer(model, table, request_id="seven", timeout=60_000_000).get_response()["id"],
         "binary_bytes": infer(loan_columns(), loans),
         "fp16": infer([tensor("rows", rows.astype(np.float16), "FP16")]),
         "too_few": infer(by_column(rows)[2:]),
@@ -158,11 +133,7 @@ class ScoringServerClient:
             timeout=60,
         )
         answer = response.json()
-        return (
-            answer["predictions"]
-            if response.status_code == 200
-            else [response.status_code, answer]
-        )
+        return answer["predictions"] if response.status_code == 200 else [response.status_code, answer]
 
 
 def mlflow_calls(asked):
@@ -177,25 +148,16 @@ def mlflow_calls(asked):
         "ping": client.ping(),
         "version": client.get_version(),
         "split": client.invoke(json.dumps({"dataframe_split": split})),
-        "records": client.invoke(
-            json.dumps({"dataframe_records": frame.to_dict(orient="records")})
-        ),
+        "records": client.invoke(json.dumps({"dataframe_records": frame.to_dict(orient="records")})),
         "columns": client.invoke(json.dumps({"inputs": columns})),
         "csv": client.invoke(frame.to_csv(index=False), content_type="text/csv"),
         "proba": client.invoke(json.dumps({"dataframe_split": split, **proba})),
-        "other_model": client.invoke(
-            json.dumps({"instances": table}),
-            query=f"?model={asked['tumours']['model']}",
-        ),
+        "other_model": client.invoke(json.dumps({"instances": table}), query=f"?model={asked['tumours']['model']}"),
         "wrong_type": client.invoke("x", content_type="text/html")[0],
-        "wrong_rows": client.invoke(
-            json.dumps({"inputs": {"age": ["old"], "job": ["cook"], "balance": [1]}})
-        ),
+        "wrong_rows": client.invoke(json.dumps({"inputs": {"age": ["old"], "job": ["cook"], "balance": [1]}})),
     }
 
 
 if __name__ == "__main__":
     question = json.load(sys.stdin)
-    json.dump(
-        {"triton": triton_calls(question), "mlflow": mlflow_calls(question)}, sys.stdout
-    )
+    json.dump({"triton": triton_calls(question), "mlflow": mlflow_calls(question)}, sys.stdout)

@@ -48,11 +48,7 @@ def told(result):
     if not isinstance(app.backend, RPCBackend):
         return [result.state, result.info]
     with suppress(celery.exceptions.TimeoutError):
-        result.get(
-            timeout=0.2,
-            propagate=False,
-            on_message=lambda meta: last_told.update({meta["task_id"]: meta}),
-        )
+        result.get(timeout=0.2, propagate=False, on_message=lambda meta: last_told.update({meta["task_id"]: meta}))
     meta = last_told.get(result.id, {"status": "PENDING", "result": None})
     return [meta["status"], meta["result"]]
 
@@ -68,9 +64,7 @@ NAMESPACE = {
 
 def run(code):
     tree = ast.parse(code)
-    last = (
-        tree.body.pop() if tree.body and isinstance(tree.body[-1], ast.Expr) else None
-    )
+    last = tree.body.pop() if tree.body and isinstance(tree.body[-1], ast.Expr) else None
     exec(compile(tree, "session", "exec"), NAMESPACE)
     if last is None:
         return None

@@ -10,22 +10,17 @@ PREFIX = os.environ["CELERIAC_TEST_PREFIX"]
 
 app = Celery(
     "client_tasks",
-    broker=os.environ.get("CELERIAC_TEST_PYTHON_BROKER_URL")
-    or os.environ["TEST_AMQP_URL"],
+    broker=os.environ.get("CELERIAC_TEST_PYTHON_BROKER_URL") or os.environ["TEST_AMQP_URL"],
     backend=os.environ["CELERIAC_TEST_BACKEND"],
 )
 app.conf.update(
-    broker_transport_options=json.loads(
-        os.environ.get("CELERIAC_TEST_TRANSPORT", "{}")
-    ),
+    broker_transport_options=json.loads(os.environ.get("CELERIAC_TEST_TRANSPORT", "{}")),
     control_exchange=f"{PREFIX}celery",
     event_exchange=f"{PREFIX}celeryev",
     event_queue_prefix=f"{PREFIX}celeryev",
     task_default_queue=f"{PREFIX}celery",
     task_default_queue_type=os.environ.get("CELERIAC_TEST_QUEUE_TYPE", "classic"),
-    result_backend_transport_options={
-        "global_keyprefix": os.environ.get("CELERIAC_TEST_KEY_PREFIX", "")
-    },
+    result_backend_transport_options={"global_keyprefix": os.environ.get("CELERIAC_TEST_KEY_PREFIX", "")},
     task_track_started=True,
     worker_hijack_root_logger=False,
     broker_connection_retry_on_startup=True,

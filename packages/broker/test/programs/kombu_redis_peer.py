@@ -7,16 +7,12 @@ from typing import Any
 from kombu import Connection, Consumer, Exchange, Producer, Queue
 
 url, options = sys.argv[1], json.loads(sys.argv[2])
-connection = Connection(
-    url, transport_options={"unacked_restore_throttle": 1, **options}
-)
+connection = Connection(url, transport_options={"unacked_restore_throttle": 1, **options})
 channel = connection.channel()
 received: list[Any] = []
 
 
-def listen(
-    queue: str, exchange: str = "", type: str = "direct", routing_key: str = ""
-) -> None:
+def listen(queue: str, exchange: str = "", type: str = "direct", routing_key: str = "") -> None:
     source = Queue(queue, Exchange(exchange, type), routing_key)
     Consumer(channel, [source], on_message=received.append).consume()
     # kombu subscribes at its first read.
@@ -26,13 +22,9 @@ def listen(
         pass
 
 
-def publish(
-    body: str, routing_key: str, exchange: str = "", type: str = "direct", **more: Any
-) -> None:
+def publish(body: str, routing_key: str, exchange: str = "", type: str = "direct", **more: Any) -> None:
     target = Exchange(exchange, type)
-    Producer(channel).publish(
-        body, exchange=target, routing_key=routing_key, declare=[target], **more
-    )
+    Producer(channel).publish(body, exchange=target, routing_key=routing_key, declare=[target], **more)
 
 
 def take(count: int, ack: bool = True) -> list[dict[str, Any]]:

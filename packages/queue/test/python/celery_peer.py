@@ -36,21 +36,14 @@ def send(request):
     app = app_for(request["queue"])
     if key := request.get("key"):
         sign_tasks(app, key["id"], key["secret"])
-    result = app.send_task(
-        "tasks.add",
-        request["args"],
-        request.get("kwargs"),
-        **request.get("options", {}),
-    )
+    result = app.send_task("tasks.add", request["args"], request.get("kwargs"), **request.get("options", {}))
     return result.id
 
 
 def send_canvas(request):
     app = app_for(request["queue"], backend="cache+memory://")
     add = app.tasks["tasks.add"]
-    work = chain(add.s(1, 1), group(add.s(2), add.s(3)), add.s(4)).on_error(
-        add.si(0, 0)
-    )
+    work = chain(add.s(1, 1), group(add.s(2), add.s(3)), add.s(4)).on_error(add.si(0, 0))
     return work.apply_async().id
 
 
@@ -64,19 +57,10 @@ def send_delayed(request):
     queue = request["queue"]
     app = app_for(queue)
     quorum = {"x-queue-type": "quorum"}
-    app.conf.task_queues = [
-        Queue(
-            queue,
-            Exchange(queue, type="topic"),
-            routing_key=queue,
-            queue_arguments=quorum,
-        )
-    ]
+    app.conf.task_queues = [Queue(queue, Exchange(queue, type="topic"), routing_key=queue, queue_arguments=quorum)]
     app.conf.task_default_exchange_type = "topic"
     app.conf.task_default_queue_type = "quorum"
-    return app.send_task(
-        "tasks.add", [2, 2], countdown=request["countdown"], queue=queue
-    ).id
+    return app.send_task("tasks.add", [2, 2], countdown=request["countdown"], queue=queue).id
 
 
 def take(request):
@@ -114,9 +98,7 @@ def take(request):
 
 
 enable_insecure_serializers(["yaml", "msgpack"])
-OPERATIONS = {
-    f.__name__: f for f in (send, send_canvas, send_protocol_1, send_delayed, take)
-}
+OPERATIONS = {f.__name__: f for f in (send, send_canvas, send_protocol_1, send_delayed, take)}
 
 for line in sys.stdin:
     request = json.loads(line)

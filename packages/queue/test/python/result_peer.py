@@ -30,9 +30,7 @@ class ShopError(Exception):
 def app_for(backend, broker="memory://", **conf):
     app = Celery("peer", broker=broker, backend=backend, set_as_current=False)
     app.conf.update(result_extended=True, task_create_missing_queues=True, **conf)
-    app.conf.result_backend_transport_options = {
-        "global_keyprefix": os.environ["KEY_PREFIX"]
-    }
+    app.conf.result_backend_transport_options = {"global_keyprefix": os.environ["KEY_PREFIX"]}
     return app
 
 
@@ -56,9 +54,7 @@ def request_of(task):
         chord=task.get("chord"),
         chain=None,
         errbacks=None,
-        _children=[
-            result_from_tuple(child, redis_app) for child in task.get("children", [])
-        ],
+        _children=[result_from_tuple(child, redis_app) for child in task.get("children", [])],
         stamps={"tenant": "acme"},
         stamped_headers=["tenant"],
         delivery_info={"routing_key": "celery"},
@@ -69,28 +65,14 @@ def request_of(task):
 
 def value_of(task):
     if "error" in task:
-        return {"ValueError": ValueError("bad", 1), "ShopError": ShopError("no tea")}[
-            task["error"]
-        ]
+        return {"ValueError": ValueError("bad", 1), "ShopError": ShopError("no tea")}[task["error"]]
     return VALUES[task["value"]] if "value" in task else task.get("result")
 
 
 def store(task):
-    app = (
-        rpc_app
-        if task.get("reply_to")
-        else compressing_app
-        if task.get("compressed")
-        else redis_app
-    )
+    app = rpc_app if task.get("reply_to") else compressing_app if task.get("compressed") else redis_app
     traceback = "Traceback of Python" if "error" in task else None
-    app.backend.store_result(
-        task["task_id"],
-        value_of(task),
-        task["state"],
-        traceback,
-        request=request_of(task),
-    )
+    app.backend.store_result(task["task_id"], value_of(task), task["state"], traceback, request=request_of(task))
 
 
 def get(task):
@@ -100,21 +82,9 @@ def get(task):
     answer = {"state": result.state, "traceback": result.traceback}
     if isinstance(value, Exception):
         kind = type(value)
-        return {
-            **answer,
-            "error": [
-                kind.__module__,
-                kind.__qualname__,
-                json.loads(dumps(value.args)),
-            ],
-        }
+        return {**answer, "error": [kind.__module__, kind.__qualname__, json.loads(dumps(value.args))]}
     same = task.get("same")
-    return {
-        **answer,
-        **(
-            {"is_same": repr(value) == repr(VALUES[same])} if same else {"value": value}
-        ),
-    }
+    return {**answer, **({"is_same": repr(value) == repr(VALUES[same])} if same else {"value": value})}
 
 
 def meta(task):
@@ -123,11 +93,7 @@ def meta(task):
     fields = ("name", "args", "kwargs", "worker", "retries", "queue")
     children = [child.as_tuple() for child in result.children or []]
     done = result.date_done and result.date_done.isoformat()
-    return {
-        **{field: getattr(result, field) for field in fields},
-        "children": children,
-        "date_done": done,
-    }
+    return {**{field: getattr(result, field) for field in fields}, "children": children, "date_done": done}
 
 
 def save_group(group):
@@ -145,16 +111,12 @@ def set_chord_size(chord):
 
 def part(task):
     """A header member ends on this worker. Gives the bodies that it published."""
-    body = redis_app.signature(
-        "tasks.body", queue="bodies", task_id=f"body-of-{task['group']}"
-    )
+    body = redis_app.signature("tasks.body", queue="bodies", task_id=f"body-of-{task['group']}")
     request = request_of({**task, "chord": body})
     if task["state"] == states.SUCCESS:
         redis_app.backend.mark_as_done(task["task_id"], value_of(task), request=request)
     else:
-        redis_app.backend.mark_as_failure(
-            task["task_id"], value_of(task), request=request, traceback="Traceback"
-        )
+        redis_app.backend.mark_as_failure(task["task_id"], value_of(task), request=request, traceback="Traceback")
     return published()
 
 
@@ -178,10 +140,7 @@ def call(request):
     return result.id
 
 
-OPERATIONS = {
-    f.__name__: f
-    for f in (store, get, meta, save_group, restore_group, set_chord_size, part, call)
-}
+OPERATIONS = {f.__name__: f for f in (store, get, meta, save_group, restore_group, set_chord_size, part, call)}
 
 for line in sys.stdin:
     request = json.loads(line)

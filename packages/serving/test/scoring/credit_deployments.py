@@ -18,15 +18,7 @@ sys.path.insert(0, str(Path(__file__).parents[3] / "operators" / "tests"))
 from celeriac.artifacts.deployments import Deployment
 from workspace import Workspace
 
-FEATURES = [
-    "LIMIT_BAL",
-    "SEX",
-    "EDUCATION",
-    "MARRIAGE",
-    "AGE",
-    "PAY_0",
-    *(f"PAY_{i}" for i in range(2, 7)),
-]
+FEATURES = ["LIMIT_BAL", "SEX", "EDUCATION", "MARRIAGE", "AGE", "PAY_0", *(f"PAY_{i}" for i in range(2, 7))]
 FEATURES += [f"{name}{i}" for name in ("BILL_AMT", "PAY_AMT") for i in range(1, 7)]
 
 
@@ -35,36 +27,19 @@ def deployments(root: Path, csv: Path, trees: int) -> list[dict[str, Any]]:
     rename = {"default.payment.next.month": "next_month"}
     workspace.dataset("40", csv, rename=rename, format="csv")
     credit = workspace.run("algo_local_read_file", {"data_id": 40})
-    parts = workspace.run(
-        "algo_local_split_data",
-        {"split_type": 3, "ext1": "ID", "ext2": 5},
-        credit.out(),
-    )
-    scaled = workspace.run(
-        "algo_local_standardize", {"columns": FEATURES}, parts.out(0)
-    )
+    parts = workspace.run("algo_local_split_data", {"split_type": 3, "ext1": "ID", "ext2": 5}, credit.out())
+    scaled = workspace.run("algo_local_standardize", {"columns": FEATURES}, parts.out(0))
     common = {"x_cols": FEATURES, "y_col": "next_month", "pre_value": 1}
     boosting = common | {"n_estimators": trees, "max_depth": 3, "random_state": 0}
     models = {
-        "logistic": workspace.run(
-            "algo_local_model_2c_l", common | {"tol": 1e-10}, scaled.out()
-        ),
+        "logistic": workspace.run("algo_local_model_2c_l", common | {"tol": 1e-10}, scaled.out()),
         "boosted": workspace.run("algo_local_model_gbdt", boosting, parts.out(0)),
     }
     rows = parts.table(1).select(FEATURES).to_pylist()
     out = []
     for name, model in models.items():
-        uri = workspace.run(
-            "algo_local_model_deploy", {"name": name}, model.out()
-        ).out()["uri"]
-        out.append(
-            {
-                "name": name,
-                "uri": uri,
-                "rows": rows,
-                "answers": Deployment.load(uri).predict(rows),
-            }
-        )
+        uri = workspace.run("algo_local_model_deploy", {"name": name}, model.out()).out()["uri"]
+        out.append({"name": name, "uri": uri, "rows": rows, "answers": Deployment.load(uri).predict(rows)})
     return out
 
 

@@ -31,15 +31,10 @@ def run(ctx):
         # The whole chain would fill 8 GB.
         storage.remove(source.parts[0])
     else:
-        numbers = np.random.default_rng(1).random(
-            (COLUMNS, ctx.params["bytes"] // 8 // COLUMNS)
-        )
+        numbers = np.random.default_rng(1).random((COLUMNS, ctx.params["bytes"] // 8 // COLUMNS))
         table = pa.table({f"x{index}": column for index, column in enumerate(numbers)})
     ctx.write_table(0, table.set_column(0, "x0", pc.add(table["x0"], 1.0)))
     written = ctx.outputs.list_staged()["0/table.parquet"]
-    times = {
-        "seconds": time.monotonic() - began_at,
-        "cpu": time.process_time() - cpu_before,
-    }
+    times = {"seconds": time.monotonic() - began_at, "cpu": time.process_time() - cpu_before}
     with Path(ctx.params["ledger"]).open("a") as ledger:
         print(json.dumps({"read": from_store, "written": written} | times), file=ledger)

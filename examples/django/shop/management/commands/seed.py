@@ -12,10 +12,6 @@ class Command(BaseCommand):
     def handle(self, *args: object, **options: object) -> None:
         draw = random.Random(1)
         Order.objects.bulk_create(
-            Order(
-                amount=Decimal(draw.randint(500, 50_000)) / 100,
-                items=items,
-                returned=draw.gauss(items, 2) > 6,
-            )
+            Order(amount=Decimal(draw.randint(500, 50_000)) / 100, items=items, returned=draw.gauss(items, 2) > 6)
             for items in draw.choices(range(1, 11), k=500)
         )

@@ -52,9 +52,7 @@ class RecordingBackend(BaseBackend):
     def apply_chord(self, header_result_args, body, **_):
         header = self.app.GroupResult(*header_result_args)
         if any(isinstance(result, GroupResult) for result in header.results):
-            journal.append(
-                {"kind": "save_group", "id": header.id, "result": header.as_tuple()}
-            )
+            journal.append({"kind": "save_group", "id": header.id, "result": header.as_tuple()})
 
     def set_chord_size(self, group_id, chord_size):
         journal.append({"kind": "set_chord_size", "id": group_id, "size": chord_size})
@@ -129,11 +127,7 @@ def wishes_only(method):
 
 def set_wishes(method):
     def filtered(self, immutable=None, **options):
-        return method(
-            self,
-            immutable,
-            **{name: value for name, value in options.items() if value is not None},
-        )
+        return method(self, immutable, **{name: value for name, value in options.items() if value is not None})
 
     return filtered
 
@@ -141,8 +135,6 @@ def set_wishes(method):
 Signature.set = set_wishes(Signature.set)
 for composite in (_chain, group, chord):
     composite.apply_async = wishes_only(composite.apply_async)
-
-
 def forget_none(method):
     """A group that was frozen without a root has None for one, and then never gets another."""
 
@@ -314,9 +306,7 @@ def told():
 
     def is_stray(step):
         mentions = (f'"{name}": "{step["id"]}"' for name in ("group", "group_id"))
-        return step["kind"] == "set_chord_size" and not any(
-            mention in text for mention in mentions
-        )
+        return step["kind"] == "set_chord_size" and not any(mention in text for mention in mentions)
 
     return [step for step in journal if not is_stray(step)]
 
@@ -355,11 +345,7 @@ def answer(request):
             "shadow": request.get("shadow"),
             "retries": 0,
             "task": "oracle.act",
-            "delivery_info": {
-                "exchange": "",
-                "routing_key": "celery",
-                "priority": request.get("priority"),
-            },
+            "delivery_info": {"exchange": "", "routing_key": "celery", "priority": request.get("priority")},
             "stamped_headers": request.get("stamped_headers"),
             "stamps": request.get("stamps", {}),
             **{

@@ -11,22 +11,13 @@ from openpyxl.utils.datetime import CALENDAR_MAC_1904
 HERE = Path(__file__).parent
 
 with xlsxwriter.Workbook(HERE / "report.xlsx") as book:
-    hidden, sales, notes = (
-        book.add_worksheet(name) for name in ("Lists", "Sales", "备注")
-    )
+    hidden, sales, notes = (book.add_worksheet(name) for name in ("Lists", "Sales", "备注"))
     sales.activate()
     hidden.hide()
     sales.merge_range("B1:G1", "Sales\nof 2024")
     sales.write_row("B3", ["item", "zip", "share", "day", "at", "paid"])
-    sales.write_rich_string(
-        "B4", book.add_format({"bold": True}), "Nuts", ' & "bolts",\nM4'
-    )
-    for cell, value, shown in (
-        ("C4", 501, "00000"),
-        ("D4", 0.125, '0% "yield"'),
-        ("E4", 45322, 14),
-        ("F4", 0.4375, 20),
-    ):
+    sales.write_rich_string("B4", book.add_format({"bold": True}), "Nuts", ' & "bolts",\nM4')
+    for cell, value, shown in (("C4", 501, "00000"), ("D4", 0.125, '0% "yield"'), ("E4", 45322, 14), ("F4", 0.4375, 20)):
         sales.write(cell, value, book.add_format({"num_format": shown}))
     sales.write("G4", True)
     sales.write("B5", "Glue\r")
@@ -41,11 +32,7 @@ mac.active.append([datetime.datetime(2024, 1, 31, 10, 30, 1), 1.125, "=B2"])
 mac.save(HERE / "mac.xlsx")
 
 for name, members in {
-    "one.zip": {
-        "README.txt": "About",
-        "__MACOSX/data/._a.csv": "x",
-        "data/a.csv": "a\n1\n",
-    },
+    "one.zip": {"README.txt": "About", "__MACOSX/data/._a.csv": "x", "data/a.csv": "a\n1\n"},
     "two.zip": {"train.csv": "a\n1\n", "test.xlsx": (HERE / "mac.xlsx").read_bytes()},
 }.items():
     with zipfile.ZipFile(HERE / name, "w", zipfile.ZIP_DEFLATED) as archive:
