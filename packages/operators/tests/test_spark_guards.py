@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 from pathlib import Path
 from typing import Any
@@ -145,8 +146,8 @@ def test_a_name_in_the_wrong_case_is_explained(name: str, is_advised: bool) -> N
 
 
 @pytest.mark.parametrize("is_imported", [True, False])
-def test_a_job_refuses_a_model_of_another_scikit_learn_before_it_loads_it(
-    workspace: Workspace, monkeypatch: pytest.MonkeyPatch, is_imported: bool
+def test_with_another_scikit_learn_a_job_refuses_an_imported_model_and_warns_of_a_trained_one(
+    workspace: Workspace, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], is_imported: bool
 ) -> None:
     table = workspace.table(pa.Table.from_pandas(X.assign(y=IS_WIDE)))
     if is_imported:
@@ -157,5 +158,6 @@ def test_a_job_refuses_a_model_of_another_scikit_learn_before_it_loads_it(
         workspace.run("algo_dc_model_predict", {}, table, model)
     message = f"needs scikit-learn {sklearn.__version__}, but .* on the cluster has 0.99; install"
     monkeypatch.setattr("sklearn.__version__", "0.99")
-    with pytest.raises(AlgorithmNotFound, match=message):
+    with pytest.raises(AlgorithmNotFound, match=message if is_imported else "need PySpark"):
         workspace.run("algo_dc_model_predict", {}, table, model)
+    assert bool(re.search(f"warning: the model {message}", capsys.readouterr().out)) != is_imported

@@ -127,7 +127,10 @@ def _require_runnable(ctx: Context, model: ModelArtifact, plans: list[Plan]) -> 
 
 
 def require_own_version(ctx: Context, model: ModelArtifact) -> None:
-    """Refuses a cluster with another scikit-learn than the model's. Loading it there may fail or change its answers."""
+    """Another scikit-learn may fail to load a model or change its answers.
+
+    An imported model is refused. A trained one only gets a warning, because documents in use rely on scoring it.
+    """
     # Through Spark Connect this is the worker's own Python, which the local operator would use too.
     if ctx.spark_connect or not _is_pickled(model):
         return
@@ -138,11 +141,15 @@ def require_own_version(ctx: Context, model: ModelArtifact) -> None:
         found = _SAVED_VERSION.search(storage.read_bytes(uris.join(model.uri, model.file)))
         accepted = [found[1].decode()] if found else []
     installed = importlib.import_module("sklearn").__version__ if importlib.util.find_spec("sklearn") else "none"
-    if accepted and installed not in accepted:
-        raise AlgorithmNotFound(
-            f"the model needs scikit-learn {accepted[0]}, but {sys.executable} on the cluster has {installed}; "
-            f"install scikit-learn=={accepted[0]} on every machine of the cluster, or use the local operator"
-        )
+    if not accepted or installed in accepted:
+        return
+    message = (
+        f"the model needs scikit-learn {accepted[0]}, but {sys.executable} on the cluster has {installed}; "
+        f"install scikit-learn=={accepted[0]} on every machine of the cluster, or use the local operator"
+    )
+    if "imported" in model.sidecar or installed == "none":
+        raise AlgorithmNotFound(message)
+    ctx.warn("library_version", message)
 
 
 def _is_pickled(model: ModelArtifact) -> bool:
