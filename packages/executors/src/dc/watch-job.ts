@@ -47,8 +47,7 @@ export async function watchJob(context: JobContext, jobId: string | null): Promi
         return { status, lastLine: output?.lastLine ?? '' }
       }
     }
-    // Livy in client mode says `starting` until the end, so the pulse decides.
-    if (pulse === null) view.waits('pending', status.reason)
+    if (status.state === 'waiting' || pulse === null) view.waits('pending', status.reason)
     else view.runs(progressOf(pulse, folder))
     if (isActive(status)) await output?.copySome()
   }

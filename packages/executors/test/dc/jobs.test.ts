@@ -54,6 +54,16 @@ test.each([
   expect(await folder.has('stop')).toBe(true)
 })
 
+test('a job that has begun and then waits for executors is shown as pending', async () => {
+  const { cluster, first, folder, worker } = await setup()
+  const running = worker().run(first)
+  await running.reaches('pending')
+  await folder.write('pulse', '{}')
+  await running.reaches('running')
+  cluster.jobs[0]!.state = 'waiting'
+  await expect.poll(() => running.listener.progress.at(-1)?.job?.state).toBe('pending')
+})
+
 test('a commit counts although the job died after it', async () => {
   const { cluster, first, worker } = await setup()
   const running = worker().run(first)
