@@ -161,6 +161,17 @@ test('a plain task stands in the table by its name, with what it returned', () =
   expect(lines[3]?.trimEnd()).not.toContain('null')
 })
 
+test('a run with a Spark stage has a column for it', () => {
+  const table = (stage: { stage?: string }): string =>
+    operatorTable(
+      aRun({ operators: [anOperator({ id: 'train', ...stage })] }),
+      0,
+      recordedIo({ columns: 120 }),
+    )
+  expect(table({ stage: 'read' })).toMatch(/ stage .*\n.*train .* read /)
+  expect(table({})).not.toContain('stage')
+})
+
 test('a name that turns the text around it is shown by its number, in tables and messages', async () => {
   const name = '\uFEFFsales\u202Efdp\n2'
   const table = renderTable([{ title: 'name', value: (text: string) => text }], [name], recordedIo())

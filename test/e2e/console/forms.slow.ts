@@ -289,3 +289,28 @@ test('Enter and Escape during Chinese input add no column and close no dialog', 
   await dialog.getByRole('checkbox', { name: /年龄/, checked: true }).waitFor()
   await console.close()
 })
+
+test('a Spark operator gets a size and properties, and its run shows the stage', async () => {
+  const size = 'resources: { memory: 2GiB }\n      conf: { spark.task.maxFailures: 2 }'
+  const { console, page } = await openChain('stage', {
+    fill: `spark_fill_missing\n      ${size}`,
+    scale: 'spark_standardize',
+  })
+  await page.getByRole('tab', { name: 'Settings' }).click()
+  await page.locator('summary', { hasText: 'Job size' }).click()
+  await field(page, 'Memory').fill('2GiB')
+  await press(page, 'Add to Spark properties')
+  await field(page, 'Spark properties 1: Name').fill('spark.task.maxFailures')
+  await field(page, 'Spark properties 1: Value').fill('2')
+  const { id } = await platform.api.submit(await publishedText(page, 'stage'))
+  const run = await platform.api.run(id)
+  expect(run.operators.map(({ stage }) => stage)).toEqual([undefined, 'fill', 'fill'])
+
+  await console.goto(`/runs/${run.id}?tab=list&operator=scale`)
+  await page.getByText('scale · Spark stage fill').waitFor()
+  const panel = page.getByRole('complementary', { name: /scale|fill/ })
+  await press(panel, 'fill')
+  await panel.getByRole('button', { name: 'scale', exact: true }).waitFor()
+  expect(await console.findings()).toEqual([])
+  await console.close()
+})
