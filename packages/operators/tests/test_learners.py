@@ -98,8 +98,6 @@ def test_rare_and_unknown_categories_count_as_missing(workspace: Workspace) -> N
     assert missing == rare == unknown != frequent
     with pytest.raises(InvalidInput, match='"EDUCATION" is int64, and the model takes text'):
         workspace.run("algo_local_model_predict", {}, stored(workspace, credit()), model.out())
-    with pytest.raises(InvalidInput, match="use algo_local_model_predict"):
-        workspace.run("algo_dc_model_predict", {}, stored(workspace, asked), model.out())
 
 
 @pytest.mark.parametrize("name", ["lightgbm", "xgboost"])

@@ -29,9 +29,9 @@ def summarise(table: pa.Table) -> list[Figures]:
     return summary.describe()
 
 
-def sample_rows(rows: int, most: int = SAMPLE_ROWS) -> np.ndarray:
+def sample_rows(rows: int, most: int | None = None) -> np.ndarray:
     """Ascending row numbers for `estimate`, the same each time."""
-    return _spread(rows, min(rows, most), np.random.default_rng(0))
+    return _spread(rows, min(rows, SAMPLE_ROWS if most is None else most), np.random.default_rng(0))
 
 
 def estimate(sample: pa.Table, rows: int, nulls: Mapping[str, int]) -> list[Figures]:
