@@ -9,7 +9,7 @@ import pytest
 
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.writing.folder_log import FolderLog
-from writes import FIRST, SECOND, killed_after, run_sql, write
+from writes import DAYS, FIRST, SECOND, killed_after, run_sql, write
 
 
 @pytest.fixture
@@ -116,3 +116,27 @@ def test_conditions_skip_partitions_and_stay_data(workspace, db, tmp_path):
     ]:
         with pytest.raises(OperatorError, match=message):
             read(workspace, f"{db}.{name}", **params)
+
+
+def test_a_new_table_is_partitioned_by_date_unless_the_input_has_times_of_day(workspace, db):
+    hours = {"n": [1, 2], "day": [datetime.datetime(2025, 1, 31), datetime.datetime(2025, 1, 31, 1)]}
+    for rows, name in [(DAYS, "days"), (hours, "hours")] * 2:
+        write(workspace, rows, table=f"{db}.{name}", partition_by=["day"], mode="replace_partitions")
+    assert read(workspace, f"{db}.days") == DAYS | {"day": [day.date() for day in DAYS["day"]]}
+    assert [hour.replace(tzinfo=None) for hour in read(workspace, f"{db}.hours")["day"]] == hours["day"]
+    with pytest.raises(InvalidInput, match="is date and cannot hold the value '2025-01-31 01:00:00'"):
+        write(workspace, hours, table=f"{db}.days", mode="append")
+
+
+def test_days_replace_the_text_partitions_of_the_same_days(workspace, db):
+    table = f"{db}.t"
+    run_sql(
+        workspace,
+        f"CREATE TABLE {table} (n int, day string) USING parquet PARTITIONED BY (day)",
+        f"INSERT INTO {table} VALUES (9, '2025-01-31')",
+    )
+    write(workspace, DAYS, table=table, mode="replace_partitions")
+    assert read(workspace, table) == {"n": [1, 2], "day": ["2025-01-30", "2025-01-31"]}
+    run_sql(workspace, f"INSERT INTO {table} VALUES (9, '20250131')")
+    with pytest.raises(InvalidInput, match="day=20250131, which the input would write as day=2025-01-31"):
+        write(workspace, DAYS, table=table, mode="replace_partitions")

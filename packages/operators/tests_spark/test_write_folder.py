@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import datetime
+
 import pyarrow.parquet as pq
 import pytest
 
@@ -10,7 +12,7 @@ from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.session import session
 from celeriac.spark.writing.folder_log import FolderLog
 from celeriac.spark.writing.places import open_store
-from writes import FIRST, SECOND, killed_after, write
+from writes import DAYS, FIRST, SECOND, killed_after, write
 
 
 @pytest.fixture
@@ -92,3 +94,21 @@ def test_a_file_system_of_hadoop_is_written_by_a_job_and_refused_through_connect
     with Context(workspace.task("store", {}), {"algo_name": "store"}, {}) as ctx:
         store, key = open_store(session(ctx), f"{target['path']}/_entry")
         assert [store.create(key, b"first"), store.create(key, b"second"), store.get(key)] == [True, False, b"first"]
+
+
+@pytest.mark.parametrize("old", ["2025-01-31", "2025-01-31 00:00:00"])
+def test_days_replace_the_folders_of_the_same_days(workspace, folder, old):
+    target = {"path": str(folder), "partition_by": ["day"], "mode": "replace_partitions"}
+    write(workspace, {"n": [9], "day": [old]}, **target)
+    write(workspace, DAYS, **target)
+    assert numbers(folder) == [1, 2]
+
+
+def test_a_partition_that_the_folder_spells_differently_is_refused(workspace, folder):
+    target = {"path": str(folder), "partition_by": ["day"], "mode": "replace_partitions"}
+    write(workspace, {"n": [8, 9], "day": ["01", "20250131"]}, **target)
+    for day, message in [(1, "day=01, .* as day=1;"), (datetime.date(2025, 1, 31), "as day=2025-01-31;")]:
+        with pytest.raises(InvalidInput, match=message):
+            write(workspace, {"n": [1], "day": [day]}, **target)
+    write(workspace, {"n": [1], "day": ["1"]}, **target)
+    assert numbers(folder) == [1, 8, 9]

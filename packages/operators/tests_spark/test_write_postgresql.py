@@ -14,7 +14,7 @@ import pytest
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.spark.writing.postgresql_table import PostgresqlTable
 from sql_servers import URLS, connect, run_sql
-from writes import FIRST, SECOND, killed_after, write
+from writes import DAYS, FIRST, SECOND, killed_after, write
 
 TARGET = {"connection": "shop", "table": "t"}
 
@@ -118,3 +118,13 @@ def test_rows_that_do_not_fit_leave_the_table_as_it_was(workspace, sql):
         with pytest.raises(InvalidInput, match=message):
             write(workspace, rows, **TARGET, mode="replace")
     assert (sql("SELECT * FROM t"), stages(sql)) == ([(9, None, {"a": 1}, 1)], [])
+
+
+def test_days_replace_the_rows_that_have_the_same_days_as_text(workspace, sql):
+    replace = {**TARGET, "mode": "replace_partitions", "partition_by": ["day"]}
+    sql("CREATE TABLE t (n int, day text)", "INSERT INTO t VALUES (9, '2025-01-31')")
+    write(workspace, DAYS, **replace)
+    assert sql("SELECT * FROM t ORDER BY n") == [(1, "2025-01-30"), (2, "2025-01-31")]
+    sql("UPDATE t SET day = replace(day, '-', '/')")
+    with pytest.raises(InvalidInput, match="day=2025/01/30, which the input would write as day=2025-01-30"):
+        write(workspace, DAYS, **replace)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import datetime
 import uuid
 
 import pytest
@@ -12,6 +13,8 @@ from celeriac.spark.session import session
 
 FIRST = {"n": [1, 2], "day": ["a", "b"]}
 SECOND = {"n": [3, 4], "day": ["b", "c"]}
+# The days are timestamps, as when they are read from a CSV file.
+DAYS = {"n": [1, 2], "day": [datetime.datetime(2025, 1, 30), datetime.datetime(2025, 1, 31)]}
 
 
 class Killed(BaseException):

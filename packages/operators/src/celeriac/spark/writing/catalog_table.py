@@ -18,14 +18,17 @@ from ...errors import InvalidInput
 from ...permissions import PRIVATE_SUFFIX
 from .. import catalog, s3a
 from ..columns import quoted
+from ..lazy import T
 from ..session import session
 from .checks import convert, require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
+from .partition_names import declare_partition, name_partitions
 from .places import open_store, to_uri
 
 if TYPE_CHECKING:
-    from pyspark.sql import DataFrame
+    from pyspark.sql import Column, DataFrame
+    from pyspark.sql.types import StructField
 
 CREATED_PROPERTY = "celeriac.created"
 NULL_PARTITION = "__HIVE_DEFAULT_PARTITION__"
@@ -98,7 +101,8 @@ class CatalogTable:
         # Whatever can be refused is refused before the table exists.
         open_store(self._spark, to_uri(self._spark.catalog.getDatabase(self._database).locationUri))
         require_partition_values(self._frame, keys)
-        columns = ", ".join(f"{quoted(name)} {kind}" for name, kind in self._frame.dtypes)
+        types = dict(self._frame.dtypes) | {key: declare_partition(self._frame, key) for key in keys}
+        columns = ", ".join(f"{quoted(name)} {kind}" for name, kind in types.items())
         partitioning = f"PARTITIONED BY ({', '.join(map(quoted, keys))})" if keys else ""
         print(f"creating {self.name}")
         self._spark.sql(
@@ -139,9 +143,14 @@ class CatalogTable:
         sources = {matched.name: names[index] for index, matched in enumerate(target.match(names))}
         if absent := [field.name for field in fields if field.name not in sources]:
             raise InvalidInput(f'the input lacks the column "{absent[0]}" of {self.name}; add it first')
-        return self._frame.select(
-            *(convert(self._ctx, self._frame, sources[each.name], each, self.name).alias(each.name) for each in fields)
-        )
+        return self._frame.select(*(self._fit_column(sources[each.name], each).alias(each.name) for each in fields))
+
+    def _fit_column(self, name: str, field: StructField) -> Column:
+        if field.name in self._keys and isinstance(field.dataType, T.StringType):
+            kept = set() if self._ctx.params["mode"] == "replace" else self._list_partitions()
+            present = {partition[self._keys.index(field.name)] for partition in kept}
+            return name_partitions(self._frame, name, present, self.name)
+        return convert(self._ctx, self._frame, name, field, self.name)
 
     def _list_partitions(self) -> set[Partition]:
         return {_parse_partition(row[0]) for row in self._spark.sql(f"SHOW PARTITIONS {self._table}").collect()}

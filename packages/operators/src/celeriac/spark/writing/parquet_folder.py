@@ -11,10 +11,12 @@ from ...context import Context
 from ...errors import InvalidInput
 from ...permissions import PRIVATE_SUFFIX
 from .. import parquet, s3a
+from ..columns import column
 from ..session import session
 from .checks import require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
+from .partition_names import name_partitions
 from .places import open_store
 
 if TYPE_CHECKING:
@@ -52,16 +54,25 @@ class ParquetFolder:
 
         if len(self._keys) == len(self._frame.columns):
             raise self._ctx.invalid("partition_by", "must leave at least one column for the files")
-        self._check(self._log.list_data())
+        files = self._log.list_data()
+        self._check(files)
         require_partition_values(self._frame, self._keys)
+        rows = self._name_partitions([] if self._ctx.params["mode"] == "replace" else files)
         try:
-            self._frame.write.parquet(parquet.spark_path(place), partitionBy=self._keys, compression="snappy")
+            rows.write.parquet(parquet.spark_path(place), partitionBy=self._keys, compression="snappy")
             if receipt.rows:
                 require_staged(self._spark.read.parquet(parquet.exact_path(place)).count(), receipt.rows)
             self._log.commit(receipt, stage, plan)
         finally:
             with contextlib.suppress(Exception):  # The next attempt finishes the write, or deletes the stage.
                 self._log.discard(stage)
+
+    def _name_partitions(self, kept: list[str]) -> DataFrame:
+        columns = {name: column(name) for name in self._frame.columns}
+        for depth, key in enumerate(self._keys):
+            present = {unquote(file.split("/")[depth].partition("=")[2]) for file in kept}
+            columns[key] = name_partitions(self._frame, key, present, self.name).alias(key)
+        return self._frame.select(*columns.values())
 
     def _check(self, present: list[str]) -> None:
         """Refuses a folder that is not a table like this one, so that a wrong path deletes or spoils nothing."""

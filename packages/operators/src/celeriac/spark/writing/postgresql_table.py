@@ -23,6 +23,7 @@ from ..columns import column
 from ..lazy import F
 from ..session import session
 from .once import Receipt, refuse_existing
+from .partition_names import name_partitions
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame
@@ -76,10 +77,11 @@ class PostgresqlTable:
             self._execute(f"DROP TABLE IF EXISTS {', '.join(left)}")
 
     def write(self, receipt: Receipt) -> None:
-        fields, stage = self._frame.schema.fields, self._qualify(receipt.name_stage())
         present = self._read_columns(self._table)
         if present and self._ctx.params["mode"] == "create":
             raise refuse_existing(self._ctx, self.name)
+        frame = self._name_partitions(present) if present else self._frame
+        fields, stage = frame.schema.fields, self._qualify(receipt.name_stage())
         own = [TargetColumn(field.name, _declare(field), None, False) for field in fields]
         columns = Target(self._schema, self.name, present).match(self._frame.columns) if present else own
         statements = self._plan_transaction(receipt, stage, own, columns, is_new=not present)
@@ -90,7 +92,7 @@ class PostgresqlTable:
                 f"CREATE TABLE IF NOT EXISTS {self._receipts} ({DEFINITION})",
                 f"CREATE UNLOGGED TABLE IF NOT EXISTS {stage} ({staged})",
             )
-            rows = self._frame.select(*(_as_sent(field).alias(f"c{index}") for index, field in enumerate(fields)))
+            rows = frame.select(*(_as_sent(field).alias(f"c{index}") for index, field in enumerate(fields)))
             with self._explained():
                 rows.write.save(format="jdbc", mode="append", **self._options, dbtable=stage)
             for index, target in enumerate(columns):
@@ -100,6 +102,18 @@ class PostgresqlTable:
             with contextlib.suppress(Exception):  # The next attempt drops it.
                 self._execute(f"DROP TABLE IF EXISTS {stage}")
             raise
+
+    def _name_partitions(self, present: list[TargetColumn]) -> DataFrame:
+        """A text column selects the rows to replace by their spelling, as the folders of a partitioned table do."""
+        frame, keys = self._frame, self._ctx.params["partition_by"] or []
+        columns = {name: column(name) for name in frame.columns}
+        for index, target in enumerate(Target(self._schema, self.name, present).match(frame.columns)):
+            key, kind = frame.dtypes[index]
+            if key in keys and kind != "string" and target.type == pa.string():
+                name = _quote(target.name)
+                found = self._query(f"SELECT DISTINCT {name}::text FROM {self._table} WHERE {name} IS NOT NULL")
+                columns[key] = name_partitions(frame, key, [value for (value,) in found], self.name).alias(key)
+        return frame.select(*columns.values())
 
     def _plan_transaction(
         self, receipt: Receipt, stage: str, own: list[TargetColumn], columns: list[TargetColumn], *, is_new: bool
