@@ -135,10 +135,11 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
         }
       } catch (cause) {
         if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause
-        throw new AppError('NOT_FOUND_OUTPUT', 'the table was not written in this format, or is gone', {
-          cause,
-          details,
-        })
+        const message =
+          format === 'parquet'
+            ? 'a file of the table is gone or damaged'
+            : 'the table has no CSV file; download it as Parquet'
+        throw new AppError('NOT_FOUND_OUTPUT', message, { cause, details })
       }
     },
   }),

@@ -19,7 +19,7 @@ def run(ctx: Context) -> None:
     if "problem" in pin:
         raise InvalidInput(
             f'the model "{reference}" {pin["problem"]} when this run started; '
-            "check the name with `celeriac models list`, then start a new run"
+            "check its name and its version or alias with `celeriac models list`, then start a new run"
         )
     deployment = read_sidecar(pin["uri"])
     # An imported version has no other model artifact than its deployment.
