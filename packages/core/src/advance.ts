@@ -196,13 +196,23 @@ const startOf = (task: OperatorTask, startedAt: Instant | null, ctx: AdvanceCont
 const startSeen = (task: OperatorTask, startedAt: Instant | null, ctx: AdvanceContext): Instant | null =>
   startedAt === null || task.startedAt !== null ? task.startedAt : startOf(task, startedAt, ctx)
 
+/**
+ * A worker that adopts a job on a cluster keeps its first start. If the time limit passed while the job had no worker,
+ * the time counts from the adoption, because the job may have finished in time.
+ */
+function adoptedStartOf(draft: RunDraft, { ordinal, state, startedAt }: OperatorTask): Instant | null {
+  const { executor, timeoutMs } = draft.operator(ordinal)
+  if (executor !== 'dc' || startedAt === null) return null
+  return state === 'running' || draft.ctx.now < startedAt + (timeoutMs ?? Infinity) ? startedAt : null
+}
+
 function onStarted(
   draft: RunDraft,
   task: OperatorTask,
   event: StartedEvent,
   ctx: AdvanceContext,
 ): IgnoredWhy | null {
-  const startedAt = startOf(task, event.startedAt, ctx)
+  const startedAt = adoptedStartOf(draft, task) ?? startOf(task, event.startedAt, ctx)
   const { worker } = event
   // Once leased, the attempt stays so: a late STARTED of somebody else must not hide that no delivery guards it.
   if (task.isLeased && !event.isLeased) return 'duplicate'
@@ -210,15 +220,7 @@ function onStarted(
   if (task.state !== 'running') draft.move(task, { state: 'running', worker, startedAt, isLeased })
   else if (task.worker !== worker) {
     // A second STARTED of the same attempt is a redelivery to another worker: the latest one holds it.
-    // That worker adopts a job on a cluster, which has been running since the first start.
-    const isAdopted = draft.plan.operators[task.ordinal]?.executor === 'dc'
-    draft.put({
-      ...task,
-      worker,
-      startedAt: isAdopted ? task.startedAt : startedAt,
-      isLeased,
-      progress: null,
-    })
+    draft.put({ ...task, worker, startedAt, isLeased, progress: null })
   } else if (isLeased !== task.isLeased) draft.put({ ...task, isLeased })
   else return 'duplicate'
   return null

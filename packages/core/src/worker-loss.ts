@@ -18,9 +18,11 @@ export function onLeaseExpired(draft: RunDraft, task: OperatorTask, worker: stri
   } as const
   // What was to be stopped has ended with its worker, or is told so when that comes back.
   if (draft.isStopping(task.ordinal)) draft.finish(task, 'cancelled', { error })
-  else if (!task.isLeased)
-    draft.move(task, { state: 'queued', worker: null, startedAt: null, progress: null })
-  else if (task.losses >= maxWorkerLosses) draft.finish(task, 'failed', { error })
+  else if (!task.isLeased) {
+    // A job on a cluster outlives its worker.
+    const startedAt = draft.operator(task.ordinal).executor === 'dc' ? task.startedAt : null
+    draft.move(task, { state: 'queued', worker: null, startedAt, progress: null })
+  } else if (task.losses >= maxWorkerLosses) draft.finish(task, 'failed', { error })
   else {
     draft.archive({ ...task, error })
     // mutation point: lost-lease-keeps-attempt (draft, task)

@@ -64,3 +64,19 @@ test('the duration of a cluster job goes on when another worker adopts it', () =
   expect(harness.task('job')).toMatchObject({ worker: 'w2', startedAt: 2_000 })
   expect(harness.task('local')).toMatchObject({ worker: 'w2', startedAt: 7_000 })
 })
+
+test('a job whose worker was lost keeps its start, unless its time limit has passed meanwhile', () => {
+  const harness = new RunHarness([
+    { id: 'job', with: { executor: 'dc', timeoutMs: 60_000 } },
+    { id: 'late', with: { executor: 'dc', timeoutMs: 10_000 } },
+    { id: 'local' },
+  ]).start()
+  const ids = ['job', 'late', 'local']
+  harness.now = 2_000
+  for (const id of ids) harness.begin(id, 'w1')
+  for (const id of ids) harness.tell(id, { type: 'lease_expired', worker: 'w1' })
+  expect(ids.map((id) => harness.task(id).state)).toEqual(['queued', 'queued', 'queued'])
+  harness.now = 50_000
+  for (const id of ids) harness.begin(id, 'w2')
+  expect(ids.map((id) => harness.task(id).startedAt)).toEqual([2_000, 50_000, 50_000])
+})
