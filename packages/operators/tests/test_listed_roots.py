@@ -67,3 +67,11 @@ def test_spark_may_write_only_inside_a_listed_root(monkeypatch):
     for uri in ("hdfs://nn/out/a", "hdfs://nn:8020/out", "hdfs://nn:8020/out/./a", "hdfs://nn:8020/out/a.celeriac"):
         with pytest.raises(InvalidParams):
             permissions.writable_on_cluster(CONTEXT, uri)
+
+
+@pytest.mark.parametrize("uri", ["/srv/in/a.csv", "s3://lake/raw/a.csv"])
+def test_a_list_with_commas_is_refused_with_the_right_separator(monkeypatch, uri):
+    roots = "s3://lake/raw,/srv/in" if uri.startswith("s3") else "/srv/in,/srv/out"
+    monkeypatch.setenv("CELERIAC_READ_ROOTS", roots)
+    with pytest.raises(InvalidParams, match="with colons, not commas"):
+        permissions.readable(CONTEXT, uri)

@@ -127,8 +127,14 @@ def _below_prefix(ctx: Context, param: str, uri: str, variable: str) -> str:
     _require_absolute(ctx, param, roots, variable)
     if not any(uris.is_s3(root) and _is_within(uri, root) for root in roots):
         advice = f"an administrator allows it by listing a prefix such as s3://{bucket}/folder there, on the workers"
+        advice += _advise_on_commas(roots)
         raise ctx.invalid(param, f"{uri} is not below a prefix listed in {variable}; {advice}")
     return canonical
+
+
+def _advise_on_commas(roots: Sequence[str]) -> str:
+    """A comma can be part of a name, so it is mentioned only after a refusal."""
+    return "; separate the list's entries with colons, not commas" if any("," in root for root in roots) else ""
 
 
 def _require_absolute(ctx: Context, param: str, roots: Sequence[str], variable: str) -> None:
@@ -153,7 +159,7 @@ def _resolve_local(places: Sequence[str]) -> list[Path]:
 
 def _below(ctx: Context, param: str, uri: str, roots: Sequence[str], places: str) -> str:
     advice = "; write s3:// instead of s3a://" if uri.startswith("s3a://") and any(map(uris.is_s3, roots)) else ""
-    refusal = ctx.invalid(param, f"{uri} is not below {places}{advice}")
+    refusal = ctx.invalid(param, f"{uri} is not below {places}{advice}{_advise_on_commas(roots)}")
     if not uris.is_local(uri):
         _require_absolute(ctx, param, roots, "the list of roots")
         prefixes = [root.rstrip("/") + "/" for root in roots if not uris.is_local(root)]
