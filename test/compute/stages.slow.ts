@@ -139,12 +139,14 @@ test('when the driver is killed, finished operators stay finished and the others
   expect([run.applications('a'), run.applications('c')]).toEqual([[first], [second]])
 })
 
-test('the Spark jobs of an operator that dies are cancelled, so its neighbour gets the executor', async () => {
-  const endless = `def block(n):
+/** Starts a Spark job that does not end, and notes the operator's process once an executor runs it. */
+const endless = `def block(n):
   open(mark + ".blocking", "w").write(str(driver))
   time.sleep(3600)
 driver = os.getpid()
 spark.sparkContext.parallelize([1], 1).foreach(block)`
+
+test('the Spark jobs of an operator that dies are cancelled, so its neighbour gets the executor', async () => {
   const run = await start(
     'neighbour',
     { a: ['b', 'c'] },
@@ -161,5 +163,27 @@ spark.sparkContext.parallelize([1], 1).foreach(block)`
     { state: 'succeeded', metrics: { rows: 2 } },
   ])
   expect(run.applications('c')).toEqual(run.applications('a'))
+  await expect.poll(isIdle, patience).toBe(true)
+})
+
+test('a cancel during a Spark job ends the application', async () => {
+  const run = await start('cancel', { a: ['b'] }, { a: 'return spark.range(6)', b: endless })
+  await expect.poll(() => existsSync(`${run.markOf('b')}.blocking`), patience).toBe(true)
+  await platform.api.json('POST', `/api/v1/runs/${run.id}/cancel`)
+  expect(await run.end()).toMatchObject([{ state: 'succeeded' }, { state: 'cancelled' }])
+  await expect.poll(isIdle, patience).toBe(true)
+})
+
+test('a Spark job that an operator leaves running in a thread does not keep the application', async () => {
+  const leaving = `import threading
+def work():
+${endless.replaceAll(/^/gm, '  ')}
+threading.Thread(target=work, daemon=True).start()
+while not os.path.exists(mark + ".blocking"): time.sleep(0.05)
+return spark.range(2)`
+  const conf = { 'spark.cores.max': '2' }
+  const bodies = { a: 'return spark.range(6)', b: leaving }
+  const run = await start('thread', { a: ['b'] }, bodies, { a: { conf }, b: { conf } })
+  expect(await run.end()).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded', stage: 'a' }])
   await expect.poll(isIdle, patience).toBe(true)
 })

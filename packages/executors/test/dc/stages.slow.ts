@@ -88,7 +88,7 @@ test('a job runs four operators at once, and a fifth gets another job', async ()
   await Promise.all(running.map(({ listener }) => listener.firstLine))
   expect(states()).toEqual(['running', 'running'])
   await Promise.all(running.map(({ ends }) => ends('cancel')))
-  await expect.poll(states).toEqual(['finished', 'finished'])
+  await expect.poll(states).toEqual(['failed', 'failed'])
 })
 
 test('an operator that ignores its cancel is killed, and its neighbour goes on', async () => {
@@ -99,7 +99,7 @@ test('an operator that ignores its cancel is killed, and its neighbour goes on',
   expect(await stubborn.ends('cancel')).toMatchObject({ status: 'revoked' })
   expect(states()).toEqual(['running'])
   expect(await neighbour.ends('cancel')).toMatchObject({ status: 'revoked' })
-  await expect.poll(states).toEqual(['finished'])
+  await expect.poll(states).toEqual(['failed'])
 })
 
 test('a crash fails its operator with the cause, and the retry gets a new job', async () => {
@@ -114,7 +114,7 @@ test('a crash fails its operator with the cause, and the retry gets a new job', 
     retryable: true,
   })
   expect(await run(attemptOf('b', quick, [], 2)).outcome).toMatchObject(succeeded)
-  await expect.poll(states).toEqual(['finished', 'finished'])
+  await expect.poll(states).toEqual(['failed', 'finished'])
 })
 
 test('when the job has died between two operators, the second starts another without failing', async () => {
@@ -139,5 +139,5 @@ test('an operator that joined a job is adopted there', async () => {
   await expect.poll(() => adopted.listener.progress.at(-1)?.job?.state).toBe('running')
   expect(states()).toEqual(['running'])
   await adopted.ends('cancel')
-  await expect.poll(states).toEqual(['finished'])
+  await expect.poll(states).toEqual(['failed'])
 })

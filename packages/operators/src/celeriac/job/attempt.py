@@ -38,9 +38,8 @@ def run(code: Path) -> int:
 
     # The launcher forks, so it must exist before the client of an object store starts its threads.
     with Launcher(_work_in_stage) as launcher:
-        if folder := _claim(order):
-            Stage(folder, launcher, code).serve()
-    return 0
+        folder = _claim(order)
+        return Stage(folder, launcher, code).serve() if folder else 0
 
 
 def _claim(order: dict[str, Any]) -> JobFolder | None:
@@ -64,7 +63,7 @@ def _work_in_stage(code: Path) -> int:
     if uris.is_s3(order["folder"]):
         prepare_object_store(order["store"])
     os.environ["CELERIAC_ALGORITHMS_DIR"] = str(code / "algorithms")
-    application.join(code.parent / "context.lock", order["task"])
+    application.join(code.parent, order["task"])
     return _work(order, JobFolder(order["folder"]), code)
 
 

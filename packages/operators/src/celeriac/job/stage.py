@@ -18,6 +18,7 @@ import zipfile
 from pathlib import Path
 
 from ..errors import StoreRefused
+from ..spark import application
 from .folder import STORE_ERRORS, JobFolder
 from .launcher import Launcher, output_file
 from .watch import LOOK_EVERY_S, REMOTE_LOOK_EVERY_S, STOP_GRACE_S
@@ -47,7 +48,8 @@ class Stage:
         self._has_failure = False
         self._door = "open"
 
-    def serve(self) -> None:
+    def serve(self) -> int:
+        """Returns the job's exit code."""
         self._start(_Attempt(self._copy_first()))
         busy_at = time.monotonic()
         while self._attempts or (self._expects_more() and time.monotonic() - busy_at < IDLE_S):
@@ -64,6 +66,11 @@ class Stage:
                 self._take_offers()
         with contextlib.suppress(*STORE_ERRORS):  # Workers also see from the platform that the job has ended.
             self._folder.write_bytes("door", b"closed")
+        # After exit code 0, the JVM waits for every call that an attempt has left running in it, such as a Spark job.
+        if self._has_failure:
+            return 1
+        application.stop(self._scratch)
+        return 0
 
     def _expects_more(self) -> bool:
         return not self._has_failure and not self._expected <= self._started

@@ -6,6 +6,7 @@ session of its own, so temporary views and settings do not carry over.
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -13,6 +14,8 @@ from typing import Any, NamedTuple
 from .lazy import LazyModule, sql
 
 _pyspark = LazyModule("pyspark")
+
+LOCK_FILE = "context.lock"
 
 
 class _Member(NamedTuple):
@@ -24,10 +27,10 @@ class _Member(NamedTuple):
 _member: _Member | None = None
 
 
-def join(lock: Path, task: dict[str, Any]) -> None:
+def join(stage_folder: Path, task: dict[str, Any]) -> None:
     """Marks this process as an attempt of a stage. Spark starts only when it is needed, so not for a cache hit."""
     global _member
-    _member = _Member(lock, task["attempt_id"], task["operator_id"])
+    _member = _Member(stage_folder / LOCK_FILE, task["attempt_id"], task["operator_id"])
 
 
 def attach() -> None:
@@ -55,6 +58,13 @@ def cancel_jobs(tag: str) -> None:
     _, running = _find_context()
     if running is not None:
         running.cancelJobsWithTag(tag)
+
+
+def stop(stage_folder: Path) -> None:
+    """Stops the context if an attempt has started one, and with it the jobs of threads that an operator left behind."""
+    if (stage_folder / LOCK_FILE).exists():
+        with contextlib.suppress(Exception):  # All outcomes are written by now.
+            _find_context()[1].stop()
 
 
 def _find_context() -> tuple[Any, Any]:
