@@ -152,7 +152,7 @@ function configuration({ flagOf, fileKeyOf }, schemas) {
     ])
     return `## ${service}\n\n${table(['environment', 'flag', 'file', 'default', 'meaning'], rows)}`
   })
-  return `# Configuration\n\n${note}\nA flag takes precedence over the environment, then the JSON file named by \`CELERIAC_CONFIG\` or \`--config\`, then the default. Invalid settings are all reported at once, with exit code 78.\n\n${parts.join('\n')}`
+  return `# Configuration\n\n${note}\nA flag takes precedence over the environment, then the JSON file named by \`CELERIAC_CONFIG\` or \`--config\`, then the default. Invalid settings are all reported at once, with exit code 78. Operators read [further variables](../operations/security.md#who-can-run-code), such as \`CELERIAC_READ_ROOTS\`, from the worker's environment.\n\n${parts.join('\n')}`
 }
 
 function topology(built, queueArguments) {

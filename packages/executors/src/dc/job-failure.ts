@@ -16,7 +16,7 @@ export const fitsNowhere = (platform: string, reason: string): JobFailure =>
   new JobFailure(
     {
       code: 'CONFIG_INVALID',
-      message: `the job fits nowhere on ${platform}: ${reason}; lower cores or memory_mib of the platform, or add machines`,
+      message: `the job fits nowhere on ${platform}: ${reason}; lower the operator's resources or the platform's cores and memory_mib, or add machines`,
     },
     false,
   )

@@ -1,4 +1,5 @@
 import type { OperatorAttempt } from '@celeriac/core'
+import { nearestName } from '@celeriac/dag'
 import { JobFailure } from './job-failure.ts'
 import type { Platform } from './platforms.ts'
 
@@ -50,6 +51,11 @@ const plainValue = /^[\w.+-]+$/
 const matches = (name: string, pattern: string): boolean =>
   pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern
 
+function addTypoHint(name: string): string {
+  const nearest = nearestName(name, tuningProperties)
+  return nearest === undefined ? name : `${name} (did you mean ${nearest}?)`
+}
+
 /** Returns the operator's Spark properties. Throws unless the platform allows them all. No message quotes a value. */
 export function checkConf(platform: Platform, conf: Conf | undefined, note: Note): Conf {
   if (conf === undefined) return {}
@@ -63,8 +69,8 @@ export function checkConf(platform: Platform, conf: Conf | undefined, note: Note
   const denied = unlisted.filter((name) => !tuningProperties.has(name))
   if (denied.length > 0)
     throw refusal(
-      `conf may not set ${denied.join(', ')} on ${platform.name}: operators can only set tuning properties; ` +
-        'an administrator can allow more with "allow_conf" of the platform',
+      `conf may not set ${denied.map(addTypoHint).join(', ')} on ${platform.name}: ` +
+        'operators can only set tuning properties; an administrator can allow more with "allow_conf" of the platform',
     )
   const malformed = unlisted.find((name) => !plainValue.test(conf[name] ?? ''))
   if (malformed !== undefined)

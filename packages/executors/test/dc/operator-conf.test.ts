@@ -22,6 +22,12 @@ test.each([
   expect(() => checkConf(platformOf(), { [name]: 'x' }, silent)).toThrow(`conf may not set ${name} on big`)
 })
 
+test('the refusal of a misspelled property names the right one', () => {
+  expect(() => checkConf(platformOf(), { 'spark.sql.shuffle.partition': '8' }, silent)).toThrow(
+    'did you mean spark.sql.shuffle.partitions?',
+  )
+})
+
 test('a platform allows more properties by name or by prefix', () => {
   const platform = platformOf({ allow_conf: ['spark.yarn.tags', 'spark.sql.cbo.*'] })
   const conf = { 'spark.yarn.tags': 'a,b', 'spark.sql.cbo.enabled': 'true', 'spark.task.cpus': '2' }
