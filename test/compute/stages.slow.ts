@@ -187,3 +187,13 @@ return spark.range(2)`
   expect(await run.end()).toMatchObject([{ state: 'succeeded' }, { state: 'succeeded', stage: 'a' }])
   await expect.poll(isIdle, patience).toBe(true)
 })
+
+test('a timeout during a Spark job is reported as one, and ends the application', async () => {
+  const bodies = { a: 'return spark.range(6)', b: endless }
+  const run = await start('timeout', { a: ['b'] }, bodies, { b: { timeout: '8s' } })
+  expect(await run.end()).toMatchObject([
+    { state: 'succeeded' },
+    { state: 'failed', error: { code: 'TASK_TIMED_OUT', message: expect.stringContaining('of 8 s') } },
+  ])
+  await expect.poll(isIdle, patience).toBe(true)
+})

@@ -115,7 +115,13 @@ def _execute(order: dict[str, Any], watch: Watch) -> dict[str, Any]:
     with signals.task(order["soft_time_limit_s"]):
         from ..operator_task import execute
 
-        return execute(order["task"], watch.report, signals.shielded)
+        try:
+            return execute(order["task"], watch.report, signals.shielded)
+        except Exception:
+            if signals.timeout is None:
+                raise
+            # Py4J swallows an exception that interrupts a call, and raises an error of its own.
+            raise signals.timeout from None
 
 
 def _failure(error: BaseException) -> dict[str, Any]:

@@ -35,6 +35,7 @@ class TaskSignals:
 
     def __init__(self) -> None:
         self.quit_requested = False
+        self.timeout: SoftTimeLimitExceeded | None = None
         self._in_task = False
         self._idle = False
         self._shields = 0
@@ -46,7 +47,7 @@ class TaskSignals:
     @contextlib.contextmanager
     def task(self, soft_limit_s: float | None) -> Iterator[None]:
         """The time in which signals raise in the operator."""
-        self._held = None
+        self._held = self.timeout = None
         self._soft_limit_s = soft_limit_s
         self._in_task = True
         try:
@@ -111,7 +112,8 @@ class TaskSignals:
     def _on_alarm(self, _signal: int, _frame: FrameType | None) -> None:
         signal.setitimer(signal.ITIMER_REAL, 0)
         if self._in_task:
-            self._raise(SoftTimeLimitExceeded(f"the soft time limit of {self._soft_limit_s:g} s was exceeded"))
+            self.timeout = SoftTimeLimitExceeded(f"the soft time limit of {self._soft_limit_s:g} s was exceeded")
+            self._raise(self.timeout)
 
     def _raise(self, error: BaseException) -> None:
         if self._shields:
