@@ -15,19 +15,26 @@ const CSV = `x,y\n${Array.from({ length: ROWS }, (_, x) => `${x},${Number(x % 4 
 
 interface CheckedOperator {
   readonly name: string
+  readonly algoName: string
   readonly params: JsonObject
   readonly metrics: Readonly<Record<string, number>>
 }
 
 /** Between them they read and write the store, send rows to Spark, and fit with spark.ml. Each feeds the next. */
 const OPERATORS: readonly CheckedOperator[] = [
-  { name: 'read_file', params: { data_id: 1 }, metrics: { rows: ROWS } },
+  { name: 'read_file', algoName: 'algo_dc_read_file', params: { data_id: 1 }, metrics: { rows: ROWS } },
   {
-    name: 'split_data',
+    name: 'split',
+    algoName: 'algo_dc_split_data',
     params: { split_type: 1, ext1: TRAINING_ROWS / ROWS },
     metrics: { first_rows: TRAINING_ROWS },
   },
-  { name: 'model_2c_l', params: { x_cols: ['x'], y_col: 'y' }, metrics: { converged: 1 } },
+  {
+    name: 'logistic_regression',
+    algoName: 'algo_dc_model_2c_l',
+    params: { x_cols: ['x'], y_col: 'y' },
+    metrics: { converged: 1 },
+  },
 ]
 
 export interface OperatorCheck {
@@ -68,13 +75,13 @@ export async function checkOperators(check: OperatorCheck): Promise<Finding> {
 async function runPipeline(check: OperatorCheck, runId: string): Promise<void> {
   const artifactRoot = `${check.artifactUrl.replace(/\/+$/, '')}/${runId}`
   let inputs: OperatorAttempt['inputs'] = {}
-  for (const [index, { name, params, metrics }] of OPERATORS.entries()) {
+  for (const [index, { name, algoName, params, metrics }] of OPERATORS.entries()) {
     const key = { runId, operatorId: name, attempt: 1 }
     const next = OPERATORS.slice(index + 1, index + 2).map((each) => each.name)
     const result = await runAttempt(check, {
       ...key,
       attemptId: randomUUID(),
-      algoName: `algo_dc_${name}`,
+      algoName,
       params,
       inputs,
       outputPrefix: artifactLayout(artifactRoot).attemptPrefix(key),
