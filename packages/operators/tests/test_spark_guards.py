@@ -14,7 +14,7 @@ import sklearn
 from sklearn.linear_model import LogisticRegression
 
 from celeriac.errors import AlgorithmNotFound, InvalidParams, OperatorError
-from celeriac.spark.failures import failure
+from celeriac.spark.failures import explained, failure
 from celeriac.spark.session import session_address
 from uploads import IS_WIDE, X, imported
 from workspace import Workspace
@@ -137,6 +137,21 @@ def test_on_spark_3_5_the_state_of_a_cause_and_a_raised_error_are_lasting() -> N
     raised = "java.lang.RuntimeException: bad cell\n\tat org.apache.spark.sql.catalyst.expressions.GeneratedClass$A.b()"
     assert (failure(raised).code, failure(raised).message) == ("TASK_INVALID_INPUT", "Spark: bad cell")
     assert failure("java.lang.RuntimeException: disk\n\tat org.apache.hadoop.A.b()").code == "TASK_FAILED"
+
+
+@pytest.mark.parametrize(
+    ("text", "is_retried"),
+    [
+        ("Window function row_number() requires window to be ordered.", False),
+        ("No such star.\n\nJVM stacktrace:\norg.apache.spark.sql.AnalysisException", False),
+        ("org.apache.hadoop.hive.ql.metadata.HiveException: java.lang.RuntimeException: Unable to instantiate", True),
+    ],
+)
+def test_an_error_of_analysis_without_a_state_is_retried_only_if_it_wraps_another(text: str, is_retried: bool) -> None:
+    analysis_error = type("AnalysisException", (Exception,), {"__module__": "pyspark.errors"})
+    with pytest.raises(OperatorError) as caught, explained():
+        raise analysis_error(text)
+    assert caught.value.retryable == is_retried
 
 
 @pytest.mark.parametrize(("name", "is_advised"), [("`AGE`", True), ("`t`.`Age`", True), ("`aeg`", False)])

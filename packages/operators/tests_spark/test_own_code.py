@@ -52,6 +52,8 @@ def test_a_query_sees_the_wired_tables_and_its_text_stays_text(workspace: SparkW
         ("DROP VIEW t1", "it must be one query"),
         ("SELECT * FROM parquet.`{uri}/table.parquet`", "cannot be found"),
         ("SELECT array(age) AS ages FROM t1", 'column "ages" is array<bigint>'),
+        ("SELECT row_number() OVER () FROM t1", "window to be ordered"),
+        ("SELECT * FROM t1 TABLESAMPLE (200 PERCENT)", r"must be on interval \[0, 1\]"),
         ("SELECT 1 / age FROM t1", r"^Spark: \[DIVIDE_BY_ZERO\]"),
     ],
 )

@@ -28,6 +28,8 @@ _LASTING = re.compile(
     # This is `raise_error` on Spark 3.5.
     r"|java\.lang\.RuntimeException: .*\n\s+at org\.apache\.spark\.sql\.catalyst\.expressions\.(Generated|RaiseError)"
 )
+_STATEMENT_FAULT = "42000"
+_JAVA_EXCEPTION = re.compile(r"([a-z]\w*\.){2,}\w+(Exception|Error)\b")
 _WRAPPER = re.compile(
     r"^(An error occurred while calling \S+\s*: |Job aborted due to stage failure: (.*?executor \w+\): )?"
     r"|\(?([a-z]\w*\.)+\w+Exception(\) |: )|\[USER_RAISED_EXCEPTION\] )+"
@@ -53,7 +55,7 @@ def is_from_spark(error: BaseException) -> bool:
 
 def _find_sql_states(error: BaseException) -> list[str]:
     """Spark 3.5 does not put the SQL state into an error's text, so it is read from the Java causes."""
-    states: list[str] = []
+    states = [_STATEMENT_FAULT] if _is_statement_fault(error) else []
     java = getattr(error, "_origin", None) or getattr(error, "java_exception", None)
     for _ in range(CAUSE_DEPTH):
         with contextlib.suppress(Exception):  # Only Spark's own exceptions have a state.
@@ -63,6 +65,12 @@ def _find_sql_states(error: BaseException) -> list[str]:
         except Exception:  # The chain has ended, or the JVM has.
             break
     return states
+
+
+def _is_statement_fault(error: BaseException) -> bool:
+    """Many errors of analysis have no SQL state. Spark also reports an unreachable metastore as one, naming its cause."""
+    is_analysis = any(kind.__name__ == "AnalysisException" for kind in type(error).__mro__)
+    return is_analysis and not _JAVA_EXCEPTION.search(_DETAIL.split(str(error))[0])
 
 
 def failure(text: str, sql_states: Sequence[str] = ()) -> OperatorError:
