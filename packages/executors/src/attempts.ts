@@ -64,7 +64,7 @@ export abstract class Attempt<Options extends AttemptOptions = AttemptOptions> i
     if (limitS !== null)
       this.#cancelLimit = clock.after(limitS * 1_000, () => {
         if (this.decided !== null) return
-        const message = `ran longer than its time limit of ${limitS} s and was killed`
+        const message = `ran longer than its time limit and was killed after ${limitS} s`
         this.decided = failed('TASK_TIMED_OUT', message, { time_limit_s: limitS })
         this.forceToEnd('the time limit was exceeded')
       })

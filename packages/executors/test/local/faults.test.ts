@@ -34,6 +34,7 @@ test('an attempt that hangs is killed at its time limit', async () => {
   const executor = await aStartedExecutor()
   const outcome = await run(executor, anAttempt({ do: 'hang' }, { timeLimitS: 0.2 }))
   expect(failureOf(outcome)).toMatchObject({ code: 'TASK_TIMED_OUT', details: { time_limit_s: 0.2 } })
+  expect(failureOf(outcome)?.message).toBe('ran longer than its time limit and was killed after 0.2 s')
   await expectHealed(executor)
 })
 

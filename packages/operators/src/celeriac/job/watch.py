@@ -65,7 +65,7 @@ class Watch(threading.Thread):
         """Has a thread of its own, because the watch may be waiting for the store."""
         if self._time_limit_s is None or self._over.wait(self._time_limit_s):
             return
-        error = SoftTimeLimitExceeded(f"ran longer than its time limit of {self._time_limit_s:g} s and was killed")
+        error = SoftTimeLimitExceeded(f"ran longer than its time limit and was killed after {self._time_limit_s:g} s")
         threading.Timer(OUTCOME_GRACE_S, self._kill).start()
         with contextlib.suppress(*STORE_ERRORS):
             self._folder.write("outcome", {"error": describe(error)})
