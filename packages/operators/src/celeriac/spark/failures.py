@@ -68,7 +68,7 @@ def _find_sql_states(error: BaseException) -> list[str]:
 
 
 def _is_statement_fault(error: BaseException) -> bool:
-    """Many errors of analysis have no SQL state. Spark also reports an unreachable metastore as one, naming its cause."""
+    """Many errors of analysis have no SQL state. Those that wrap a Java exception may be a metastore's outage."""
     is_analysis = any(kind.__name__ == "AnalysisException" for kind in type(error).__mro__)
     return is_analysis and not _JAVA_EXCEPTION.search(_DETAIL.split(str(error))[0])
 
