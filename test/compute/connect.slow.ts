@@ -93,6 +93,7 @@ test('a failure names its line and its cause', async () => {
 test('compute check reaches the server, sees what it writes and runs operators', async () => {
   const { code, stdout } = await runCommand(['compute', 'check'], platform.env)
   expect(stdout).toMatch(/Spark Connect 4\..*the cluster writes to.*ok +operator/s)
+  expect(stdout).toContain('spark_read_file, spark_split, spark_logistic_regression ran')
   expect(code).toBe(0)
 })
 

@@ -1,5 +1,5 @@
 // Stages on a real Spark standalone cluster.
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -10,13 +10,17 @@ import { smallJobConf, SparkCluster } from './spark-cluster.ts'
 const patience = { timeout: 400_000, interval: 200 }
 let cluster: SparkCluster
 let platform: Platform
+let exportsDir: string
 
 beforeAll(async () => {
   platform = await Platform.create('distributed')
   cluster = await SparkCluster.start()
+  exportsDir = join(platform.scratchDir, 'exports')
+  mkdirSync(exportsDir)
   Object.assign(platform.env, {
     CELERIAC_AMQP_HEARTBEAT_S: '30',
     CELERIAC_SPARK_ALLOW: 'python',
+    CELERIAC_WRITE_ROOTS: exportsDir,
     CELERIAC_PLATFORMS: JSON.stringify({
       spark: { url: cluster.restUrl, web_url: cluster.webUrl, conf: smallJobConf, cores: 1 },
     }),
@@ -137,6 +141,31 @@ test('when the driver is killed, finished operators stay finished and the others
   const [first, second] = run.applications('b')
   expect(second).not.toBe(first)
   expect([run.applications('a'), run.applications('c')]).toEqual([[first], [second]])
+})
+
+test('when the driver is killed during an append, the retry writes every row once', async () => {
+  const path = join(exportsDir, 'scores')
+  const count = `rows = spark.read.parquet(${JSON.stringify(path)})
+assert rows.count() == rows.distinct().count()
+return rows`
+  const write = { path, mode: 'append', partition_by: ['part'] }
+  const run = await start(
+    'append',
+    { a: ['b'] },
+    { a: 'return spark.range(100000).selectExpr("id", "id % 100 AS part")', b: '' },
+    { b: { algo_name: 'spark_write', params: write, retries: { max: 1 } } },
+  )
+  const listFiles = () => readdirSync(exportsDir, { recursive: true, encoding: 'utf8' })
+  const isWriting = () => listFiles().some((name) => /_temporary.*\.parquet$/.test(name))
+  await expect.poll(isWriting, { ...patience, interval: 20 }).toBe(true)
+  process.kill(Number(run.executions('a')[0]![1]), 'SIGKILL')
+  expect(await run.end()).toMatchObject([
+    { state: 'succeeded', attempt: 1 },
+    { state: 'succeeded', attempt: 2, attempts: [{ error: { code: 'TASK_PROCESS_DIED' } }] },
+  ])
+  const reader = await start('count', {}, { a: count })
+  expect(await reader.end()).toMatchObject([{ state: 'succeeded', metrics: { rows: 100_000 } }])
+  expect(listFiles().filter((name) => name.includes('celeriac_stage_'))).toEqual([])
 })
 
 /** Starts a Spark job that does not end, and notes the operator's process once an executor runs it. */
