@@ -35,17 +35,25 @@ class DatasetChunks:
     """A pinned data set: `{"uri", "format", "rename", "reading"}`.
 
     `trained` is the `reading` of a model. Its null tokens apply too, and to text they apply alone unless the data set
-    has tokens of its own: a word that was a value in training must stay one.
+    has tokens of its own: a word that was a value in training must stay one. `kept_tokens` has such words by column.
     """
 
-    def __init__(self, pin: dict[str, Any], batch_rows: int, trained: dict[str, Any] | None = None) -> None:
+    def __init__(
+        self,
+        pin: dict[str, Any],
+        batch_rows: int,
+        trained: dict[str, Any] | None = None,
+        kept_tokens: dict[str, list[str]] | None = None,
+    ) -> None:
         self._uri, self._rename, self._batch_rows = pin["uri"], pin.get("rename") or {}, batch_rows
         with storage.open_read(self._uri) as file:
             head = file.read(HEAD_BYTES)
         self.is_parquet = pin.get("format") == "parquet" or head[:4] == b"PAR1"
         self._options = as_uploaded(CsvOptions(null_tokens=NULL_TOKENS), pin)
         self.null_tokens = (*self._options.null_tokens, *(trained["null_tokens"] if trained else ()))
+        self._kept_tokens: dict[str, list[str]] = {}
         if trained and self._options.null_tokens == NULL_TOKENS:
+            self._kept_tokens = kept_tokens or {}
             # The first steps of the model blank the tokens of its other text columns.
             self._options = self._options._replace(
                 null_tokens=("",) if trained["verbatim"] else tuple(trained["null_tokens"])
@@ -63,6 +71,11 @@ class DatasetChunks:
 
     def as_input(self, column: pa.ChunkedArray, wanted: str) -> pa.ChunkedArray | None:
         return as_input(column, wanted, None if self.is_parquet else self.null_tokens)
+
+    def tokens_of(self, name: str) -> tuple[str, ...]:
+        """The unquoted cells that are missing in a text column."""
+        kept = self._kept_tokens.get(name, [])
+        return () if self.is_parquet else tuple(token for token in self._options.null_tokens if token not in kept)
 
     def _parquet_names(self) -> list[str]:
         with storage.open_read(self._uri) as file:
@@ -86,11 +99,20 @@ class DatasetChunks:
         return header_names(text, delimiter, self._options)
 
     def _csv(self, names: list[str]) -> Iterator[pa.Table]:
+        """Arrow takes one list of tokens, so each list gets a reader. All readers cut the file into the same blocks."""
+        groups: dict[tuple[str, ...], list[str]] = {}
+        for name in names:
+            groups.setdefault(self.tokens_of(name), []).append(name)
+        readers = [self._read_csv(group, self._options._replace(null_tokens=key)) for key, group in groups.items()]
+        for parts in zip(*readers, strict=True):
+            yield pa.table({name: part.column(name) for part in parts for name in part.column_names}).select(names)
+
+    def _read_csv(self, names: list[str], options: CsvOptions) -> Iterator[pa.Table]:
         given = [self._given[name] for name in names]
         texts = pa.schema([(name, pa.string()) for name in self._given.values()])
         with storage.open_read(self._uri) as file:
             try:
-                with open_csv(file, texts, self._options, self._blank_lines, MAX_RECORD_BYTES, given) as reader:
+                with open_csv(file, texts, options, self._blank_lines, MAX_RECORD_BYTES, given) as reader:
                     for batch in reader:
                         yield pa.Table.from_batches([batch]).rename_columns(names)
             except pa.ArrowInvalid as problem:

@@ -190,20 +190,21 @@ def _has_padding(column: pa.ChunkedArray) -> bool:
     return bool(pc.any(pc.not_equal(column, pc.utf8_trim_whitespace(column))).as_py())
 
 
-def serving_steps(reading: dict[str, Any] | None, inputs: list[dict[str, Any]]) -> list[FillMissing]:
+def serving_steps(
+    reading: dict[str, Any], inputs: list[dict[str, Any]], kept_tokens: dict[str, list[str]]
+) -> list[FillMissing]:
     """The steps by which a text in a request is missing exactly when it was so in the training file.
 
     When serving, the strategy `drop` makes tokens missing and fills nothing in. Both scorers know that step already.
     """
-    if reading is None:
-        return []
     columns: dict[tuple[str, ...], list[dict[str, Any]]] = {}
     for spec in inputs:
         name = spec["name"]
         if spec["type"] != "string" or not spec["nullable"] or name not in reading["kept"]:
             continue
         known = [""] if name in reading["verbatim"] else reading["null_tokens"]
-        if tokens := tuple(token for token in known if token not in reading["kept"][name]):
+        kept = {*reading["kept"][name], *kept_tokens.get(name, [])}
+        if tokens := tuple(token for token in known if token not in kept):
             columns.setdefault(tokens, []).append({"name": name, "dtype": "string", "strategy": "drop", "value": None})
     return [
         FillMissing({"columns": specs, "match": ["null"], "tokens": list(tokens), "indicator": False})

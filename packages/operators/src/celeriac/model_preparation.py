@@ -26,6 +26,7 @@ from .compat import zip
 from .context import Context
 from .dataset_reading import serving_steps
 from .errors import ArtifactNotFound
+from .kept_tokens import find_kept_tokens
 from .serving_check.steps import ROW_SELECTORS, find_unserved_steps, find_untouched
 from .transforms import FillMissing, Rename, Transform
 from .transforms.as_trained import AsTrained
@@ -119,21 +120,23 @@ def read_raw_table(model: ModelArtifact) -> TableArtifact:
     return TableArtifact(read_sidecar(uris[0])["fitted_on"] if uris else model.sidecar["fitted_on"])
 
 
-def reading_steps(raw: TableArtifact, inputs: list[dict[str, Any]]) -> tuple[AsTrained, list[FillMissing]]:
+def reading_steps(
+    raw: TableArtifact, inputs: list[dict[str, Any]], *, with_tokens: bool = True
+) -> tuple[AsTrained, list[FillMissing]]:
     """The steps that read the cells of the model's inputs as those of its raw table were read."""
     reading = raw.sidecar.get("reading")
     rules = AsTrained.fit(raw.schema, [spec["name"] for spec in inputs], (reading or {}).get("trimmed", []))
-    return rules, serving_steps(reading, inputs)
+    return rules, serving_steps(reading, inputs, find_kept_tokens(raw, inputs)) if reading and with_tokens else []
 
 
 def _find_reading_steps(table: TableArtifact, model: ModelArtifact, chain: list[Transform]) -> list[Transform]:
     """The reading steps that can change a cell of this table."""
     try:
         raw = read_raw_table(model)
-        rules, tokens = reading_steps(raw, signature(model, chain)["inputs"])
+        is_read_alike = table.sidecar.get("reading") == raw.sidecar.get("reading")
+        rules, tokens = reading_steps(raw, signature(model, chain)["inputs"], with_tokens=not is_read_alike)
     except (ArtifactNotFound, KeyError):
         return []
-    is_read_alike = table.sidecar.get("reading") == raw.sidecar.get("reading")
     types = dict(zip(table.schema.names, table.schema.types, strict=True))
     differing = {
         spec["name"]
@@ -146,7 +149,7 @@ def _find_reading_steps(table: TableArtifact, model: ModelArtifact, chain: list[
     }
     # These steps only turn tokens into missing values. With no value to fill in, they drop no row.
     blanking = [FillMissing(step.state | {"keeps_rows": True}) for step in tokens]
-    return [_restrict(rules, differing), *([] if is_read_alike else blanking)]
+    return [_restrict(rules, differing), *blanking]
 
 
 def _find_pending(table: TableArtifact, model: ModelArtifact, warn: Warn) -> tuple[list[Transform], set[str]]:

@@ -24,7 +24,7 @@ from ..context import Context
 from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
 from ..reading import NULL_TOKENS
-from ..unknown_categories import UnknownCategories, encoded_categories, feature_categories
+from ..unknown_categories import SHOWN, UnknownCategories, encoded_categories, feature_categories
 from .algo_local_model_2c_eval import threshold_fact
 from .algo_local_model_predict import CLUSTER_COLUMN, add_probabilities, no_rows
 
@@ -44,12 +44,14 @@ def run(ctx: Context) -> None:
     rows = check(ctx, source.read(needed), source, inputs, inference)
     unknown = UnknownCategories(deployment.model)
     writer: TableWriter | None = None
+    with_nulls: set[str] = set()
 
     def report_explained(count: int) -> None:
         ctx.progress((writer.rows if writer else 0) + count, rows, "explaining")
 
     try:
         for part in source.read(needed):
+            with_nulls.update(spec["name"] for spec in inputs if part.column(spec["name"]).null_count)
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
             scored = score(ctx, deployment, typed(source, deployment, part), beside, unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
@@ -67,6 +69,7 @@ def run(ctx: Context) -> None:
     ctx.end_table(0, writer, facts(ctx, deployment.model))
     ctx.metric("rows", writer.rows)
     unknown.report(ctx, writer.rows)
+    warn_of_lost_tokens(ctx, source, deployment, with_nulls)
     version = ctx.params["model_version"]
     print(f"scored {writer.rows} rows with {deployment.name}" + (f" v{version}" if version else ""))
 
@@ -98,9 +101,21 @@ def open_dataset(ctx: Context, deployment: Deployment) -> DatasetChunks:
     pin = ctx.datasets.get(str(data_id))
     if pin is None:
         raise ctx.invalid("data_id", f"data set {data_id} does not exist")
-    return DatasetChunks(
-        pin, ctx.params["batch_rows"], deployment.model.sidecar.get("reading") or infer_reading(deployment)
-    )
+    sidecar = deployment.model.sidecar
+    reading = sidecar.get("reading") or infer_reading(deployment)
+    return DatasetChunks(pin, ctx.params["batch_rows"], reading, sidecar.get("kept_tokens"))
+
+
+def warn_of_lost_tokens(ctx: Context, source: DatasetChunks, deployment: Deployment, with_nulls: set[str]) -> None:
+    """Warns if missing cells of these inputs may be a word that the training file held in quotes."""
+    kept = (deployment.model.sidecar.get("reading") or {}).get("kept", {})
+    lost = [(name, t) for name in sorted(with_nulls) for t in kept.get(name, []) if t and t in source.tokens_of(name)]
+    for name, token in lost[:SHOWN]:
+        ctx.warn(
+            "category_read_as_missing",
+            f'the model knows {token!r} as a value of "{name}", but without quotes it is read as a missing value. '
+            f"If the data set means the value, upload it with types={name}:string",
+        )
 
 
 def infer_reading(deployment: Deployment) -> dict[str, Any]:

@@ -21,6 +21,7 @@ import pyarrow as pa
 
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, OperatorError
+from ..kept_tokens import find_kept_tokens
 from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
 from . import commit, storage, strict_json, uris
@@ -296,6 +297,10 @@ def write_deployment(
         "created_at": commit.utc_now(),
         **sidecar,
     }
+    if "reading" in sidecar:  # Only a model that was trained here has a raw table.
+        from ..model_preparation import read_raw_table
+
+        whole["kept_tokens"] = find_kept_tokens(read_raw_table(model), sidecar["signature"]["inputs"])
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
     rows = request_rows(sample)
     answers = Deployment.load(place, committed=False).predict(rows)
