@@ -197,8 +197,8 @@ def test_tables_too_large_to_compare_are_not_called_checked(
 
 def test_a_value_that_json_cannot_carry_shows_in_the_scores(workspace: Workspace) -> None:
     table = workspace.table({"code": [2**60 + y for y in RAW["y"]], "y": RAW["y"]})
-    encoded = workspace.run("algo_local_label_encode", {"columns": ["code"]}, table).out()
-    assert outcome(deploy(workspace, encoded, "code")) == ("mismatch", None, [(None, "differs", ["code"])])
+    parity = workspace.run("algo_local_derive", {"expressions": [{"name": "code", "expression": "code % 2"}]}, table)
+    assert outcome(deploy(workspace, parity.out(), "code")) == ("mismatch", None, [(None, "differs", ["code"])])
 
 
 def test_the_work_of_a_deployment_grows_no_faster_than_its_columns(

@@ -6,6 +6,8 @@ export interface Input {
   readonly type: 'number' | 'string' | 'boolean' | 'datetime'
   /** A missing value (`null`) is allowed. */
   readonly nullable: boolean
+  /** Integers beyond 2^53 are sent as text. */
+  readonly long?: boolean
 }
 export type Cell = string | number | boolean | null
 export type CellRow = Readonly<Record<string, Cell>>
@@ -26,10 +28,11 @@ const truths = new Map<string, boolean>([
 const nothing = new Set(['', 'null', 'na', 'n/a', 'nan'])
 
 /** What was typed, or pasted, as a value of the column's type. */
-export function readCell(text: string, { type, nullable }: Input): ReadCell {
+export function readCell(text: string, { type, nullable, long }: Input): ReadCell {
   const trimmed = text.trim()
   const isNothing = type === 'string' ? trimmed === '' : nothing.has(trimmed.toLowerCase())
   if (isNothing) return nullable ? { cell: null } : { fault: 'missing' }
+  if (long === true && /^-?\d{16,}$/.test(trimmed)) return { cell: trimmed }
   if (type === 'number') {
     const value = numberOf(trimmed)
     return Number.isFinite(value) ? { cell: value } : { fault: 'notNumber' }

@@ -20,3 +20,9 @@ it.each([
 ])('reads %j', (text, column, expected) => {
   expect(readCell(text, column)).toEqual(expected)
 })
+
+it('keeps the digits of a long category', () => {
+  const column: Input = { name: 'shop', type: 'number', nullable: false, long: true }
+  expect(readCell(' 9007199254740993', column)).toEqual({ cell: '9007199254740993' })
+  expect(readCell('7', column)).toEqual({ cell: 7 })
+})

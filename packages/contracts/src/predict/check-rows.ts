@@ -73,7 +73,9 @@ export function checkRows(
       if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
         mayBeMisspelt ??= hasUnknownKey(namesIn(row))
         if (mayBeMisspelt || !column.nullable) reportAbsent(index, column, row)
-      } else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, show(value))
+      } else if (column.long === true && Number.isInteger(value))
+        report(`rows[${index}].${column.name}`, 'the digits as text', 'a number beyond 2^53')
+      else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, show(value))
       return null
     })
   })
@@ -101,11 +103,18 @@ function renaming(
   return near === undefined ? undefined : `rename "${near}" to "${name}"`
 }
 
-function isFitting(value: unknown, { type, nullable, integer }: SignatureColumn): value is Cell {
+const digits = /^-?\d{1,20}$/
+
+function isFitting(value: unknown, column: SignatureColumn): value is Cell {
+  const { type, nullable, integer } = column
   if (value === null) return nullable
   switch (type) {
     case 'number':
-      return integer === true ? Number.isSafeInteger(value) : Number.isFinite(value)
+      if (integer !== true) return Number.isFinite(value)
+      return (
+        Number.isSafeInteger(value) ||
+        (column.long === true && typeof value === 'string' && digits.test(value))
+      )
     case 'datetime':
       return typeof value === 'string' && isMoment(value)
     case 'string':

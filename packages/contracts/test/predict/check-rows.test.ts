@@ -127,3 +127,15 @@ test('an integer input refuses fractions and numbers that JSON has rounded', () 
     { path: 'rows[3].x', expected: 'integer', got: '9007199254740992' },
   ])
 })
+
+test('a long input takes its digits as text, and asks for them in place of a rounded number', () => {
+  const inputs: SignatureColumn[] = [{ name: 'x', type: 'number', nullable: true, integer: true, long: true }]
+  const fitting = [[3], [null], ['-9007199254740993'], ['7']]
+  expect(checkRows({ inputs }, fitting, null)).toEqual({ rows: fitting, problems: [] })
+  expect(checkRows({ inputs }, [[2 ** 53], ['1e3'], [1.5]], null).problems).toEqual([
+    { path: 'rows[0].x', expected: 'the digits as text', got: 'a number beyond 2^53' },
+    { path: 'rows[1].x', expected: 'integer', got: '"1e3"' },
+    { path: 'rows[2].x', expected: 'integer', got: '1.5' },
+  ])
+  expect(checkRows(column('number'), [[2 ** 60]], null).problems).toEqual([])
+})

@@ -17,6 +17,7 @@ from .artifacts.columns import is_text, logical_type, normalised
 from .compat import zip
 from .dataset_reading import as_uploaded, open_csv
 from .errors import InvalidInput
+from .long_integers import as_integers
 from .reading import (
     ARROW_TYPES,
     HEAD_BYTES,
@@ -161,11 +162,18 @@ class TypeInference:
 def as_input(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | None) -> pa.ChunkedArray | None:
     """A column as a model's signature wants it (number, string, boolean, datetime); None when it is of another type.
 
-    With `null_tokens` the column is the text of a CSV file, and is parsed.
+    With `null_tokens` the column is the text of a CSV file, and is parsed. `int64` and `uint64` keep every digit.
     """
+    if wanted in ("int64", "uint64"):
+        if null_tokens is not None:
+            return as_integers(without_tokens(column, null_tokens), wanted)
+        return None if is_text(column.type) else as_integers(column, wanted)
     if null_tokens is not None:
         cells = column if wanted == "string" else without_tokens(column, null_tokens)
-        return convert(cells, {"number": "float", "boolean": "bool"}.get(wanted, wanted))
+        values = convert(cells, {"number": "float", "boolean": "bool"}.get(wanted, wanted))
+        if values is None and wanted == "number" and (whole := convert(cells, "int")) is not None:
+            return whole.cast(pa.float64(), safe=False)  # Integers of 19 digits are not read as floats.
+        return values
     kind = column.type
     if wanted == "string":
         return pc.cast(column, pa.string()) if is_text(kind) else None
@@ -177,8 +185,8 @@ def as_input(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | 
     return pc.cast(column, pa.float64(), safe=False) if is_number else None
 
 
-def first_misfit(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str]) -> int:
-    """The first row of a text column that does not fit."""
+def first_misfit(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | None) -> int:
+    """The first row that does not fit."""
     low, high = 0, len(column)
     while high - low > 1:
         middle = (low + high) // 2

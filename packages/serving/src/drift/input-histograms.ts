@@ -91,11 +91,12 @@ export class InputCounter {
       for (let column = 0; column < lookups.length; column++) {
         const { start, edges, places, trim, nullPlace, restPlace } = lookups[column] as Lookup
         const cell = row[column] ?? null
+        // A long integer may come as text, while its histogram holds numbers.
         const place =
           cell === null
             ? nullPlace
             : edges === null
-              ? (places.get(trim ? String(cell).trim() : cell) ?? restPlace)
+              ? (places.get(trim ? String(cell).trim() : cell) ?? places.get(Number(cell)) ?? restPlace)
               : binOf(edges, cell as number)
         const at = offset + start + place
         counts[at] = (counts[at] ?? 0) + 1

@@ -59,7 +59,13 @@ const canShareCounts = ({ histograms }: WatchedSignature, read: WatchedSignature
 const haveSameInputs = (one: ModelSignature, other: ModelSignature): boolean =>
   one === other ||
   (one.inputs.length === other.inputs.length &&
-    one.inputs.every(({ name, type, nullable }, index) => {
+    one.inputs.every(({ name, type, nullable, integer, long }, index) => {
       const same = other.inputs[index]
-      return name === same?.name && type === same.type && nullable === same.nullable
+      return (
+        name === same?.name &&
+        type === same.type &&
+        nullable === same.nullable &&
+        integer === same.integer &&
+        long === same.long
+      )
     }))

@@ -18,8 +18,8 @@ export function csvRows(text: string, { inputs }: Pick<ModelSignature, 'inputs'>
   if (problems.count === 0 && (records.length === 0 || records.length > maxPredictRows))
     problems.add('body', `expected a header and 1 to ${maxPredictRows} rows`)
   problems.throwIfAny('the body is not valid CSV input for the model')
-  const types = columns.map((name) => inputs.find((input) => input.name === name)?.type)
-  return { columns, rows: records.map((record) => record.map((cell, index) => cellOf(cell, types[index]))) }
+  const wanted = columns.map((name) => inputs.find((input) => input.name === name))
+  return { columns, rows: records.map((record) => record.map((cell, index) => cellOf(cell, wanted[index]))) }
 }
 
 function recordsOf(text: string, problems: Problems): readonly (readonly string[])[] {
@@ -31,10 +31,12 @@ function recordsOf(text: string, problems: Problems): readonly (readonly string[
   }
 }
 
-function cellOf(cell: string, type: SignatureColumn['type'] | undefined): Cell {
+function cellOf(cell: string, input: SignatureColumn | undefined): Cell {
+  const type = input?.type
   if (type === 'string' || type === undefined) return cell === '' ? null : cell
   const text = cell.trim()
   if (missing.has(text)) return null
+  if (input?.long === true && /^-?\d{16,}$/.test(text)) return text
   if (type === 'number') return decimal.test(text) ? Number(text) : cell
   if (type === 'boolean') return /^true$/i.test(text) ? true : /^false$/i.test(text) ? false : cell
   return text

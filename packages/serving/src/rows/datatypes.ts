@@ -18,7 +18,7 @@ const whole = (bits: number, isSigned: boolean) => {
     if (typeof value !== 'number' || !Number.isInteger(value)) return 'a whole number is expected'
     if (value >= least && value <= most) return null
     if (bits === 64)
-      return 'JSON carries whole numbers exactly only up to 9007199254740991; send it in binary, or as FP64'
+      return 'JSON carries whole numbers exactly only up to 9007199254740991; send a category as BYTES, and a quantity as FP64'
     return `is not within ${least} … ${most}`
   }
 }

@@ -142,7 +142,10 @@ function readBinary(bytes: Buffer, datatype: V2Datatype, place: Place): readonly
   return Array.from({ length: expected }, (_, index) => {
     const value = read(view, index * size)
     if (value === undefined) {
-      problems.add(`${path}[${index}]`, `this ${datatype} cannot be represented exactly as a double`)
+      problems.add(
+        `${path}[${index}]`,
+        `this ${datatype} cannot be represented exactly as a double; send a category as BYTES, and a quantity as FP64`,
+      )
       return null
     }
     if (typeof value !== 'number' || Number.isFinite(value)) return value

@@ -15,7 +15,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts import references, uris
-from ..artifacts.columns import logical_type, numbers, refuse, with_column, with_columns
+from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
 from ..artifacts.deployments import Deployment
 from ..artifacts.models import ModelArtifact
 from ..artifacts.table_writer import TableWriter
@@ -37,7 +37,7 @@ def run(ctx: Context) -> None:
     kept = keep(ctx, source)
     if ctx.params["explain"]:
         refuse(pa.table({name: [] for name in kept}), list(deployment.explainer.tabulate([])), "explain")
-    inputs = deployment.signature
+    inputs = [spec | {"type": deployment.long_inputs.get(spec["name"], spec["type"])} for spec in deployment.signature]
     require_columns(source, [spec["name"] for spec in inputs])
     inference = TypeInference(source, kept)
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
@@ -166,7 +166,7 @@ def check(
                 row, got = misfit
                 wrong[spec["name"]] = {
                     "path": f"rows[{rows + row}].{spec['name']}",
-                    "expected": spec["type"],
+                    "expected": "an integer with all its digits" if "int64" in spec["type"] else spec["type"],
                     "got": got,
                 }
         rows += part.num_rows
@@ -189,6 +189,9 @@ def misfit_of(source: DatasetChunks, column: pa.ChunkedArray, spec: dict[str, An
     cells = column if values is None else values
     if cells.null_count and not spec["nullable"]:
         return int(np.argmax(cells.is_null().to_numpy())), "nothing"
+    if values is None and source.is_parquet and "int64" in spec["type"] and is_numeric(column.type):
+        row = first_misfit(column, spec["type"], None)
+        return row, f"the {logical_type(column.type)} {column[row].as_py()}"
     if values is None:
         row = 0 if source.is_parquet else first_misfit(column, spec["type"], source.null_tokens)
         return row, logical_type(column.type) if source.is_parquet else f'"{column[row].as_py()}"'
@@ -206,9 +209,10 @@ def typed(source: DatasetChunks, deployment: Deployment, part: pa.Table) -> pa.T
         column = part.column(spec["name"])
         if spec["name"] in deployment.date_inputs:
             column = drop_time_zone(column)
-        if pa.types.is_decimal(column.type):  # The nearest double, as in a request and in the DAG.
+        long_type = deployment.long_inputs.get(spec["name"])
+        if pa.types.is_decimal(column.type) and not long_type:  # The nearest double, as in a request and in the DAG.
             column = pa.chunked_array([pa.array(numbers(column), from_pandas=True)])
-        values = source.as_input(column, spec["type"])
+        values = source.as_input(column, long_type or spec["type"])
         if values is None:
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
         columns[spec["name"]] = values

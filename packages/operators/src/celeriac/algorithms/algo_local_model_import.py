@@ -29,6 +29,7 @@ from ..imported.predictor import Predictor, type_of
 from ..imported.pyfunc import registration
 from ..imported.sample_check import nullable_inputs, require_expected, sample_scores
 from ..imported.sparse_training import require_dense_training
+from ..long_integers import is_long, mark_long_inputs
 from ..score_histogram import ROWS, build_score_histogram, score_rows
 from ..training import label_text
 from .algo_local_model_deploy import description, store_threshold, verify
@@ -176,7 +177,8 @@ def model_facts(ctx: Context, predictor: Predictor, inputs: Inputs) -> dict[str,
 def class_names(predictor: Predictor, given: list[str] | None) -> list[Any]:
     count = len(predictor.classes)
     if given is None and not predictor.needs_class_names:
-        return predictor.classes
+        # JSON would round a long integer.
+        return list(map(str, predictor.classes)) if any(map(is_long, predictor.classes)) else predictor.classes
     if count == 0:
         raise InvalidInput(f"classes were given, but the model's task is {predictor.task}")
     if given is None or len(given) != count or len(set(given)) != count:
@@ -204,6 +206,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
         | ({"type": "number", "integer": True} if c.type == "integer" else {})
         for c in inputs.columns
     ]
+    mark_long_inputs(specs, model, [])
     # A sample need not have every category, so only the model's own list can tell which ones are unknown.
     known = {c.name: c.categories for c in inputs.columns if c.categories and type_of(c.categories[0]) == c.type}
     scores = build_score_histogram(model, score_rows(model, rows), "sample") if has_reference and has_scores else None

@@ -22,6 +22,7 @@ import pyarrow as pa
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, OperatorError
 from ..kept_tokens import find_kept_tokens
+from ..long_integers import LONG, find_long_inputs, is_long, mark_long_inputs, read_integer
 from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
 from . import commit, storage, strict_json, uris
@@ -54,6 +55,9 @@ class Deployment:
         rules = (sidecar.get("as_trained") or {}).get("columns", [])
         # These inputs take the day as it is written. In UTC, midnight in Berlin would fall on the day before.
         self.date_inputs = frozenset(rule["name"] for rule in rules if rule["as"] == "date")
+        # Found again here, because the signatures of older versions do not mark them.
+        numbers = {spec["name"] for spec in self.signature if spec["type"] == "number"}
+        self.long_inputs = {name: kind for name, kind in find_long_inputs(model, chain).items() if name in numbers}
         self._model = model
         self._chain = chain
 
@@ -162,7 +166,13 @@ class Deployment:
         }
         if problems:
             raise _row_problems(problems)
-        return pa.table({s["name"]: pa.array(values[s["name"]], arrow_type(s["type"])) for s in self.signature})
+        long = self.long_inputs
+        return pa.table(
+            {
+                s["name"]: pa.array(values[s["name"]], long.get(s["name"]) or arrow_type(s["type"]))
+                for s in self.signature
+            }
+        )
 
     def _record(
         self, row: Any, columns: list[str] | None, path: str, problems: list[dict[str, Any]]
@@ -192,6 +202,10 @@ class Deployment:
         if wanted == "datetime":
             moment = self._moment(value, path, problems)
             return moment.replace(tzinfo=None) if moment and name in self.date_inputs else moment
+        if name in self.long_inputs:
+            if (whole := read_integer(value, self.long_inputs[name])) is None:
+                problems.append(_long_problem(path, spec, value))
+            return whole
         is_number = isinstance(value, (int, float)) and not isinstance(value, bool) and _is_double(value)
         fits = {"string": isinstance(value, str), "boolean": isinstance(value, bool), "number": is_number}[wanted]
         if not fits:
@@ -232,6 +246,7 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
         {"name": name, "type": signature_type(need["dtype"]), "nullable": need["nullable"]}
         for name, need in needed.items()
     ]
+    mark_long_inputs(inputs, model, chain)
     return {"inputs": inputs, "outputs": output_signature(model)}
 
 
@@ -303,6 +318,8 @@ def write_deployment(
         whole["kept_tokens"] = find_kept_tokens(read_raw_table(model), sidecar["signature"]["inputs"])
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
     rows = request_rows(sample)
+    long = [spec["name"] for spec in whole["signature"]["inputs"] if spec.get("long")]
+    rows = [row | {name: str(row[name]) for name in long if is_long(row[name])} for row in rows]
     answers = Deployment.load(place, committed=False).predict(rows)
     columns = [spec["name"] for spec in whole["signature"]["inputs"]]
     pairs = [{"input": {c: row.get(c) for c in columns}, "output": out} for row, out in zip(rows, answers, strict=True)]
@@ -348,6 +365,13 @@ def _row_problems(problems: list[dict[str, Any]]) -> InvalidParams:
 
 def _problem(path: str, expected: str, got: str) -> dict[str, Any]:
     return {"path": path, "expected": expected, "got": got}
+
+
+def _long_problem(path: str, spec: dict[str, Any], value: Any) -> dict[str, Any]:
+    if not isinstance(value, (int, float)) or abs(value) < LONG:
+        return _problem(path, "integer", _shown(value))
+    advice = "" if spec.get("long") else " (deploy the model again first: this version takes only numbers)"
+    return _problem(path, f"the digits as text{advice}", "a number beyond 2^53")
 
 
 def _is_double(value: float) -> bool:

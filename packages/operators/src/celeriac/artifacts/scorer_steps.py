@@ -55,6 +55,8 @@ class _Walk:
         for spec in inputs:
             if spec["type"] not in _SERVED:
                 raise NotNative(f'the input "{spec["name"]}" is a {spec["type"]}')
+            if spec.get("long"):
+                raise NotNative(f'the input "{spec["name"]}" has categories beyond 2^53')
             self.add(spec["name"], _SERVED[spec["type"]])
 
     def add(self, name: str, kind: pa.DataType) -> int:

@@ -12,6 +12,7 @@ from ..artifacts.columns import logical_type
 from ..artifacts.deployments import arrow_type, signature_type
 from ..compat import zip
 from ..errors import InvalidInput, did_you_mean
+from ..long_integers import integer_type
 from .predictor import Column, Predictor
 
 _TRIAL_VALUES = {"number": 1.0, "integer": 1, "string": "a", "boolean": True, "datetime": datetime.datetime(2000, 1, 1)}
@@ -85,8 +86,9 @@ def typed_rows(sample: pa.Table, columns: list[Column]) -> pa.Table:
             hint = did_you_mean(column.name, set(sample.column_names) - {each.name for each in columns})
             raise InvalidInput(f'the sample has no column "{column.name}", which the model needs{hint}')
         values = sample.column(column.name)
+        long_type = integer_type(column.categories) if column.type in ("number", "integer") else None
         try:
-            typed[column.name] = values.cast(arrow_type(column.type), safe=False)
+            typed[column.name] = values.cast(long_type or arrow_type(column.type), safe=False)
         except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
             raise InvalidInput(
                 f'the column "{column.name}" of the sample is a {_type_of(values.type)}, not a {column.type}'
@@ -97,7 +99,8 @@ def typed_rows(sample: pa.Table, columns: list[Column]) -> pa.Table:
 def trial_row(columns: list[Column]) -> pa.Table:
     """A made-up row, for a model that comes without a sample."""
     values = {each.name: [each.categories[0] if each.categories else _TRIAL_VALUES[each.type]] for each in columns}
-    return typed_rows(pa.table(values), columns)
+    arrays = {each.name: pa.array(values[each.name], integer_type(each.categories)) for each in columns}
+    return typed_rows(pa.table(arrays), columns)
 
 
 def _type_of(kind: pa.DataType) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cached_property
 from typing import Any
 
 import numpy as np
@@ -14,6 +15,7 @@ from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.plain_model import chosen_classes
 from ..compat import zip
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
+from ..long_integers import find_long_inputs
 from .formats import read_model
 from .predictor import Predictor, reason_of
 from .pyfunc.answers import answer_columns
@@ -59,13 +61,23 @@ class ImportedModel(ModelArtifact):
                 raise OperatorError(problem.message) from problem
         return self._estimator
 
+    @cached_property
+    def _long_inputs(self) -> dict[str, str]:
+        return find_long_inputs(self, [])
+
     def matrix(self, table: pa.Table) -> pd.DataFrame:
         """The rows as pandas would have read them for the training: whatever is missing is NaN."""
         own_names = [column.name for column in self.estimator.columns] or self.features
         zeros_are_missing = self.sidecar["imported"].get("zeros") == "missing"
         columns = {}
         for own, feature in zip(own_names, self.sidecar["features"], strict=True):
-            values = _values(_as_input(table[feature["name"]], feature))
+            column = table[feature["name"]]
+            if feature["name"] in self._long_inputs and pa.types.is_integer(column.type):
+                whole = column.fill_null(0).to_numpy()
+                missing = column.is_null().to_numpy()
+                columns[own] = np.where(missing, np.nan, whole.astype(object)) if missing.any() else whole
+                continue
+            values = _values(_as_input(column, feature))
             if zeros_are_missing:
                 values = np.where(values == 0, np.nan, values)
             columns[own] = _integers(values, feature["name"]) if feature["dtype"] == "integer" else values
