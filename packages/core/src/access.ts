@@ -29,6 +29,10 @@ export interface Grant {
 export const mayUse = ({ role, scopes }: Grant, least: Role): boolean =>
   isAtLeast(role, least) && scopes.includes(scopeFor(least))
 
+/** The scopes that the role lets its holder use. A login carries every scope, whatever its role. */
+export const usableScopes = (grant: Grant): TokenScope[] =>
+  roles.filter((least) => mayUse(grant, least)).map(scopeFor)
+
 /** True when `inner` allows nothing that `outer` does not. */
 export const isWithin = (inner: Grant, outer: Grant): boolean =>
   isAtLeast(outer.role, inner.role) && inner.scopes.every((scope) => outer.scopes.includes(scope))

@@ -121,5 +121,5 @@ export const loginCommands: AddCommands = (program, cli) => {
 const callerLine = ({ kind, user, role, scopes, token }: CallerView): string => {
   const who = user?.username ?? (kind === 'configured' ? 'the configured admin token' : (token?.name ?? ''))
   const until = token?.expires_at == null ? '' : ` until ${token.expires_at}`
-  return `${who}: ${role}, scopes ${scopes.join(', ')} (${kind}${until})`
+  return `${who}: ${role}, scopes ${scopes.join(', ') || 'none'} (${kind}${until})`
 }

@@ -1,5 +1,5 @@
 import type { AuditEntryView, CallerView, LoginView, TokenView, UserView } from '@celeriac/contracts'
-import type { AuditEntry, TokenRecord, UserRecord } from '@celeriac/core'
+import { usableScopes, type AuditEntry, type TokenRecord, type UserRecord } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { Login } from './accounts.ts'
 import type { Caller } from '../http/caller.ts'
@@ -39,7 +39,7 @@ export const callerView = ({ kind, user, role, scopes, token }: Caller): CallerV
   kind,
   user: user === null ? null : userView(user),
   role,
-  scopes: [...scopes],
+  scopes: usableScopes({ role, scopes }),
   token: token === null ? null : tokenView(token),
 })
 

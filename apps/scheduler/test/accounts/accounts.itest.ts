@@ -60,6 +60,22 @@ test('a login gives a token that says whose it is, until it is logged out', asyn
   expect((await send('GET', '/auth/me', undefined, other)).status).toBe(401)
 })
 
+test.each([
+  ['viewer', ['read']],
+  ['editor', ['read', 'run']],
+  ['admin', ['read', 'run', 'admin']],
+])('a login of the role %s reports only the scopes that it can use', async (role, scopes) => {
+  const session = await (await aUser(role)).login()
+  expect((await send('GET', '/auth/me', undefined, session)).body).toMatchObject({ role, scopes })
+})
+
+test('an API token reports fewer scopes once its owner has a lower role', async () => {
+  const { username, login } = await aUser()
+  const { secret } = (await send('POST', '/tokens', { name: 'ci' }, await login())).body
+  await send('PATCH', `/users/${username}`, { role: 'viewer' })
+  expect((await send('GET', '/auth/me', undefined, secret)).body.scopes).toEqual(['read'])
+})
+
 test('an unknown name, a wrong password and a disabled user are answered alike', async () => {
   const [known, disabled] = [await aUser(), await aUser()]
   await send('PATCH', `/users/${disabled.username}`, { disabled: true })

@@ -162,7 +162,7 @@ export const callerSchema = named(
     kind: z.enum(['configured', ...tokenKinds]).describe('configured: the admin token of the installation.'),
     user: userSchema.nullable(),
     role: roleSchema,
-    scopes: scopesSchema,
+    scopes: scopesSchema.describe("The token's scopes that the caller's role allows."),
     token: tokenSchema.nullable(),
   }),
 )
