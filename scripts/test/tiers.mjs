@@ -221,6 +221,7 @@ export const tiers = {
     'slow-bodies.itest.ts',
     'starts/history.itest.ts',
     'starts/limits.itest.ts',
+    'starts/older-runs.itest.ts',
     'task-commands.itest.ts',
     'task-faults.e2e.ts',
     'task-history.interop.ts',

@@ -81,6 +81,8 @@ const ownStarts: readonly Start[] = [
   },
   {
     way: 'rerun',
+    // The run that `deployOnce` starts is later than the one that is rerun.
+    hold: 'older_due_time',
     hasOptions: false,
     recomputes: true,
     async start({ name, earlierRun }) {
@@ -247,9 +249,9 @@ const constraints: readonly Constraint[] = [
     limit: 'move-aliases',
     options: { move_aliases: true },
     constrain: (cell) => deployOnce(cell, 'champion'),
-    async check(runId, { name }) {
+    async check(runId, { name }, { hold, hasOptions = true }) {
       await site.waitFor(runId, 'succeeded')
-      expect(await served(name)).toBe(2)
+      expect(await served(name)).toBe(hold === undefined || hasOptions ? 2 : 1)
     },
   },
   {

@@ -2,7 +2,11 @@ import { expect } from 'vitest'
 import type { RunHead, Store } from '@celeriac/core'
 
 /** An engine's batch that touches every table it can. */
-export async function commitSomething(store: Store, runId: string): Promise<unknown> {
+export async function commitSomething(
+  store: Store,
+  runId: string,
+  alias: string | null = null,
+): Promise<unknown> {
   const run = await store.findRun(runId)
   if (run === null) throw new Error('the fixture has no such run')
   const head: RunHead = { ...run.head, version: run.head.version + 1 }
@@ -34,7 +38,7 @@ export async function commitSomething(store: Store, runId: string): Promise<unkn
         },
       },
     ],
-    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1' } }],
+    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1', alias } }],
   })
   expect(outcome).toEqual({ kind: 'committed' })
   return outcome

@@ -15,6 +15,7 @@ import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModelDrift } from './model-drift.ts'
 import { exerciseModels } from './models.ts'
+import { exerciseOutdatedVersions } from './outdated-versions.ts'
 import { exerciseNotifications } from './notifications.ts'
 import { exerciseOpenWork } from './open-work.ts'
 import { exercisePools } from './pools.ts'
@@ -54,6 +55,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('fencing', () => exerciseFencing(use))
     describe('attempts and model versions', () => exerciseHistory(use))
     describe('model registry', () => exerciseModels(use))
+    describe('versions of older runs', () => exerciseOutdatedVersions(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
     describe('drift counts and version heads', () => exerciseModelDrift(use))
     describe('data sets', () => exerciseDatasets(use))
