@@ -191,19 +191,21 @@ def _has_padding(column: pa.ChunkedArray) -> bool:
 
 
 def serving_steps(
-    reading: dict[str, Any], inputs: list[dict[str, Any]], kept_tokens: dict[str, list[str]]
+    reading: dict[str, Any] | None, inputs: list[dict[str, Any]], kept_tokens: dict[str, list[str]] | None = None
 ) -> list[FillMissing]:
     """The steps by which a text in a request is missing exactly when it was so in the training file.
 
     When serving, the strategy `drop` makes tokens missing and fills nothing in. Both scorers know that step already.
     """
+    if reading is None:
+        return []
     columns: dict[tuple[str, ...], list[dict[str, Any]]] = {}
     for spec in inputs:
         name = spec["name"]
         if spec["type"] != "string" or not spec["nullable"] or name not in reading["kept"]:
             continue
         known = [""] if name in reading["verbatim"] else reading["null_tokens"]
-        kept = {*reading["kept"][name], *kept_tokens.get(name, [])}
+        kept = {*reading["kept"][name], *(kept_tokens or {}).get(name, [])}
         if tokens := tuple(token for token in known if token not in kept):
             columns.setdefault(tokens, []).append({"name": name, "dtype": "string", "strategy": "drop", "value": None})
     return [
