@@ -5,7 +5,7 @@
  * | --- | --- |
  * | limits of active runs | `admit_runs`, which every run passes unless `mustWaitForAdmission` says that no limit is near |
  * | pool | `backfillPoolChoice`, then `poolNameOf` |
- * | aliases and the default model version | `hold_model_version`, then the store's `registerHoldingOutdated` |
+ * | aliases and the default model version | `hold_model_version` |
  * | notifications | `queue_notifications` |
  *
  * The SQL functions decide in the transaction that writes the result.

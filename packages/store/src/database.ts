@@ -29,7 +29,7 @@ export interface Database {
   query<T>(work: (db: Queryable) => Promise<T>): Promise<T>
   /** Runs `work` in one transaction (read committed). Rolls back when it rejects. */
   transaction<T>(work: (db: Queryable) => Promise<T>): Promise<T>
-  /** Runs SQL text of any number of statements in one transaction, as migrations need. */
+  /** Runs SQL text of any number of statements in one transaction, for migrations. */
   script<T>(work: (run: RunScript) => Promise<T>): Promise<T>
 }
 

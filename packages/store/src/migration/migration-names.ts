@@ -37,4 +37,5 @@ export const migrationNames: readonly string[] = [
   '0034_run_annotations',
   '0035_task_call_groups',
   '0036_replacement_runs',
+  '0037_outdated_versions',
 ]

@@ -2,11 +2,10 @@ import type { AttemptWrite, DeploymentWrite, EngineBatch, HeadWrite, TaskWrite }
 import type { Operation, Statement } from '../database.ts'
 import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
-import { registerHoldingOutdated } from './models/hold-outdated-versions.ts'
 
 /**
  * The engine's batch: one call of the SQL function `commit_batch` (migrations/0027_waits_and_items.sql), so one round trip
- * and one transaction. A batch with deployments takes more round trips, but is still one transaction.
+ * and one transaction.
  *
  * Invariants: while the call runs it holds the partitions' rows FOR SHARE, so a takeover (`claimPartition`) waits for it,
  * and afterwards no call with the old epoch gets past its first statement. Every row is compared with what the writer
@@ -41,23 +40,18 @@ const conflict = 'ZC002'
 
 export const commitBatch: Operation<'commitBatch'> = async (database, batch) => {
   const { fences, heads, tasks, attempts, deployments } = batch
-  const paramsWith = (writes: readonly DeploymentWrite[]): readonly unknown[] => [
-    fences.map(({ partition }) => partition),
-    fences.map(({ epoch }) => epoch),
-    jsonOrNull(heads, headRow),
-    heads.length,
-    jsonOrNull(tasks, taskRow),
-    tasks.length,
-    jsonOrNull(attempts, attemptRow),
-    jsonOrNull(writes, deploymentRow),
-    tasks.reduce((count, { isNew }) => count + Number(isNew === true), 0),
-  ]
   try {
-    if (deployments.length === 0) await database.call(statement, paramsWith(deployments))
-    else
-      await registerHoldingOutdated(database, deployments, (run, writes) =>
-        run(statement.text, paramsWith(writes)),
-      )
+    await database.call(statement, [
+      fences.map(({ partition }) => partition),
+      fences.map(({ epoch }) => epoch),
+      jsonOrNull(heads, headRow),
+      heads.length,
+      jsonOrNull(tasks, taskRow),
+      tasks.length,
+      jsonOrNull(attempts, attemptRow),
+      jsonOrNull(deployments, deploymentRow),
+      tasks.reduce((count, { isNew }) => count + Number(isNew === true), 0),
+    ])
     return { kind: 'committed' }
   } catch (error) {
     const refusal = sqlErrorOf(error)

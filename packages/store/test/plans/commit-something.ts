@@ -2,11 +2,7 @@ import { expect } from 'vitest'
 import type { RunHead, Store } from '@celeriac/core'
 
 /** An engine's batch that touches every table it can. */
-export async function commitSomething(
-  store: Store,
-  runId: string,
-  alias: string | null = null,
-): Promise<unknown> {
+export async function commitSomething(store: Store, runId: string): Promise<unknown> {
   const run = await store.findRun(runId)
   if (run === null) throw new Error('the fixture has no such run')
   const head: RunHead = { ...run.head, version: run.head.version + 1 }
@@ -38,7 +34,7 @@ export async function commitSomething(
         },
       },
     ],
-    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1', alias } }],
+    deployments: [{ runId: head.id, ordinal: 0, attempt: 1, deployment: { name: 'model-1' } }],
   })
   expect(outcome).toEqual({ kind: 'committed' })
   return outcome

@@ -28,7 +28,7 @@ export interface PlanNode {
  * A database that explains each statement before it carries it out (EXPLAIN ANALYZE, under a savepoint that is rolled
  * back), so that an operation of several statements goes its way. Use it within a transaction that is rolled back.
  */
-export class ExplainedDatabase implements Pick<Database, 'call' | 'query' | 'transaction' | 'script'> {
+export class ExplainedDatabase implements Pick<Database, 'call' | 'query' | 'transaction'> {
   readonly statements: ExplainedStatement[] = []
   readonly #client: ExplainingClient
   readonly #builder: Queryable
@@ -63,13 +63,6 @@ export class ExplainedDatabase implements Pick<Database, 'call' | 'query' | 'tra
 
   query: Database['query'] = (work) => work(this.#builder)
   transaction: Database['transaction'] = (work) => work(this.#builder)
-  /** Text without parameters holds settings and savepoints, which have no plan. */
-  script: Database['script'] = (work) =>
-    work(async (text, params = []) => {
-      if (params.length > 0) return (await this.#client.explained(text, params, ['custom'])).rows
-      await this.#client.plainly(text)
-      return []
-    })
 
   close(): Promise<void> {
     return this.#client.end()

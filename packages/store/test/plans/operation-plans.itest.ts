@@ -266,14 +266,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       pages: 15_000,
     },
   ],
-  commitBatch: [
-    { what: 'a batch', run: (store) => commitSomething(store, runningRun) },
-    {
-      what: 'that moves an alias',
-      run: (store) => commitSomething(store, runningRun, 'champion'),
-      pages: 550,
-    },
-  ],
+  commitBatch: [{ what: 'a batch', run: (store) => commitSomething(store, runningRun) }],
   createDataset: [
     { what: 'under the next id', run: (store) => store.createDataset(newDataset) },
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },

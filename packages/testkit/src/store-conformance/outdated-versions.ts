@@ -48,6 +48,15 @@ export function exerciseOutdatedVersions(use: () => StoreUnderTest): void {
     expect((await use().store.findModel(name))?.latestVersion).toBe(6)
   })
 
+  test('a run that is due in the future does not keep the alias from later runs', async () => {
+    const [name, early, later] = [randomUUID(), await aRunOfDay(1), await aRunOfDay(2)]
+    await use().sql(
+      `update runs set context = '{"due_at": "2999-01-01T00:00:00Z"}' where id = '${early.head.id}'`,
+    )
+    for (const run of [early, later]) await deploy([run], name, 'champion')
+    expect(await servingRunId(name)).toBe(later.head.id)
+  })
+
   test('an older run of another DAG takes an alias that no later version has', async () => {
     const [name, older, later] = [randomUUID(), await aRunOfDay(1), await aRunOfDay(2)]
     await deploy([later], name, 'blue')
