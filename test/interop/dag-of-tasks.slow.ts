@@ -1,5 +1,6 @@
+import { Celeriac } from '@celeriac/tasks'
 import { useTestRabbit, useTestRedis, type TestRedis } from '@celeriac/testkit'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { finalStates, type RunView } from '../support/api-client.ts'
 import { Platform } from '../support/platform.ts'
 import { StockCelery } from './stock-celery.ts'
@@ -166,6 +167,71 @@ test.each(['redis', 'rpc'] as const)(
     await expect.poll(() => worker?.output, slow).toMatch(/Terminating|Task .*revoked/i)
   },
 )
+
+/** The id of the call of a run's first operator, once it has been sent. */
+async function callOf(runId: string): Promise<string> {
+  await expect
+    .poll(async () => (await platform.api.run(runId)).operators[0]?.state, slow)
+    .toMatch(/queued|running/)
+  const { rows } = await platform.withDatabase((client) =>
+    client.query('select attempt_id from operator_tasks where run_id = $1 and ordinal = 0', [runId]),
+  )
+  return rows[0].attempt_id
+}
+
+const revoke = (id: string, terminate = false) =>
+  platform.api.json('POST', '/api/v1/task-revocations', JSON.stringify({ ids: [id], terminate }))
+
+async function expectRevoked(runId: string): Promise<void> {
+  expect(await platform.api.waitFor(runId, finalStates, 15_000)).toMatchObject({
+    state: 'failed',
+    operators: [{ state: 'failed', error: { code: 'TASK_CANCELLED' } }],
+  })
+}
+
+describe.each([
+  ['a worker of ours', 'redis'],
+  ['Python Celery', 'redis'],
+  ['Python Celery', 'rpc'],
+] as const)('a revoked call on %s with results in %s', (kind, backend) => {
+  test('ends its run when a broadcast terminates it', async () => {
+    await startWorker(kind, backend)
+    // The scheduler ignores a command for named workers, so that our worker has to report the revocation itself.
+    const target = kind === 'a worker of ours' ? { destination: ['under-test@here'] } : {}
+    const app = new Celeriac({ broker: platform.amqpUrl, backend: 'rpc://', prefix })
+    onTestFinished(() => app.close())
+    const { id } = await submit('terminated', { nap: { task: 'tasks.nap', args: [600] } })
+    const call = await callOf(id)
+    await expect
+      .poll(async () => JSON.stringify([...(await app.control.inspect.active())]), slow)
+      .toContain(call)
+    await app.control.terminate(call, target)
+    await expectRevoked(id)
+  })
+
+  test('ends its run when it has not started', async () => {
+    await startWorker(kind, backend)
+    const nap = { task: 'tasks.nap', args: [600] }
+    const busy = await submit('busy', { a: nap, b: nap })
+    await callOf(busy.id)
+    const { id } = await submit('waiting', { nap })
+    await revoke(await callOf(id))
+    await platform.api.json('POST', `/api/v1/runs/${busy.id}/cancel`)
+    await expectRevoked(id)
+  })
+})
+
+test('a revoked call of an algorithm ends its run', async () => {
+  const nap = { algo_name: 'algo_local_test_sleep', params: { seconds: 600 } }
+  const running = await submit('running', { nap })
+  await expect
+    .poll(async () => (await platform.api.run(running.id)).operators[0]?.state, slow)
+    .toBe('running')
+  const waiting = await submit('reserved', { nap })
+  await revoke(await callOf(waiting.id))
+  await revoke(await callOf(running.id), true)
+  for (const { id } of [running, waiting]) await expectRevoked(id)
+})
 
 test('a task that no worker knows fails for good, where its worker answers to results', async () => {
   await startWorker('Python Celery', 'rpc')

@@ -43,6 +43,7 @@ import {
   historyMetricTable,
   Recorder,
   RevocationKeeper,
+  endRevokedOperators,
   LiveFeed,
   LivePublisher,
 } from '@celeriac/workflows'
@@ -302,7 +303,15 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       broadcastsEvents: isTaskBrokerRedis,
       metrics: metrics.register(historyMetricTable),
     }),
-    ...(history === null ? [] : [new RevocationKeeper({ ...recording, history })]),
+    ...(history === null
+      ? []
+      : [
+          new RevocationKeeper({
+            ...recording,
+            history,
+            onRevoked: (revocation) => endRevokedOperators(revocation, { history, engine }),
+          }),
+        ]),
     announcer,
     fleetView,
     { name: 'workers', start: () => workers.start(), stop: async () => {} },

@@ -121,6 +121,26 @@ export class Engine {
     if (event.offer !== undefined) placement.wake()
   }
 
+  /**
+   * Whether the call is a plain task of an open run, and its worker has not reported a start. Such a worker may never
+   * report a revocation either, as with Python Celery unless its result backend is `rpc://`.
+   */
+  isUnreported(taskId: string): boolean {
+    const { cache } = this.#state
+    const place = cache.findAttempt(taskId)
+    return (
+      place?.isPlainTask === true && cache.get(place.runId)?.run.tasks[place.ordinal]?.state !== 'running'
+    )
+  }
+
+  /** Ends the attempt as if its worker had reported the revocation. */
+  reportRevoked(taskId: string, reason: string): void {
+    const place = this.#state.cache.findAttempt(taskId)
+    if (place === undefined) return
+    const { runId, ordinal, attempt } = place
+    this.#state.inbox.send(runId, { type: 'revoked', ordinal, attempt, reason })
+  }
+
   async start(): Promise<void> {
     this.#state.dispatcher.placement.start()
     await this.#partitions.start()

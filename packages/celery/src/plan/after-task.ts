@@ -7,7 +7,7 @@ import type { TaskCall } from '../protocol/task-call.ts'
 import type { TaskValue } from '../protocol/task-value.ts'
 import type { ExceptionInfo, ResultTuple } from '../result/task-meta.ts'
 import type { CanvasStep, StoreStep } from './canvas-step.ts'
-import { applyErrbacks, type IsInline } from './errbacks.ts'
+import { applyErrbacks, reportRevocation, type IsInline } from './errbacks.ts'
 import { failUnreached } from './fail-unreached.ts'
 import type { CanvasContext } from '../canvas/freeze.ts'
 import { groupNode, nodeFromDict } from '../canvas/node.ts'
@@ -87,9 +87,21 @@ export function afterFailure(
   return [...endedBadly(ended, 'FAILURE', failure), ...draft.steps]
 }
 
-/** Does what {@link afterFailure} does but calls no errbacks, because the task did not fail. */
-export function afterRevoked(ended: EndedTask, failure: TaskFailure): readonly CanvasStep[] {
-  return endedBadly(ended, 'REVOKED', failure)
+/**
+ * Does what {@link afterFailure} does but calls no errbacks, because the task did not fail. With a `context` it also
+ * reports to the DAG engine, if the task is an operator.
+ */
+export function afterRevoked(
+  ended: EndedTask,
+  failure: TaskFailure,
+  context?: CanvasContext,
+): readonly CanvasStep[] {
+  const steps = endedBadly(ended, 'REVOKED', failure)
+  if (context === undefined) return steps
+  const draft = new PlanDraft({ ...context, current: currentTask(ended) })
+  const { id: taskId, rootId, errbacks } = ended.call
+  reportRevocation({ taskId, rootId, errbacks: errbacks ?? [], ...failure }, draft)
+  return [...steps, ...draft.steps]
 }
 
 function endedBadly(

@@ -28,7 +28,6 @@ export function applyErrbacks(failed: FailedTask, isInline: IsInline, draft: Pla
   for (const errback of errbacks)
     if (isInline(errback)) draft.steps.push({ kind: 'call_errback', errback, taskId, exception, traceback })
   const published = errbacks.filter((errback) => !isInline(errback))
-  const isOfEngine = (errback: SignatureDict): boolean => errback.task === taskFailedName
   const options = { parent_id: taskId, root_id: rootId }
   for (const errback of published.filter(isOfEngine))
     applyNode(nodeFromDict(errback), { args: [taskId], kwargs: whyOf(failed), options }, draft)
@@ -39,6 +38,17 @@ export function applyErrbacks(failed: FailedTask, isInline: IsInline, draft: Pla
     { args: [taskId], kwargs: {}, options },
     draft,
   )
+}
+
+const isOfEngine = (errback: SignatureDict): boolean => errback.task === taskFailedName
+
+/** Calls only the DAG engine's errback. Without `rpc://` the engine has no other way to learn of a revocation. */
+export function reportRevocation(revoked: FailedTask, draft: PlanDraft): void {
+  const { taskId, rootId, errbacks } = revoked
+  const options = { parent_id: taskId, root_id: rootId }
+  const kwargs = { ...whyOf(revoked), revoked: true }
+  for (const errback of errbacks.filter(isOfEngine))
+    applyNode(nodeFromDict(errback), { args: [taskId], kwargs, options }, draft)
 }
 
 /** A traceback and the arguments of an error are cut to this many characters, because a message has a limit. */

@@ -76,6 +76,8 @@ const callbackSchema = z.tuple([
     /** From workers of ours, in the form of a result's. */
     exception: jsonObject.nullish(),
     traceback: z.string().nullish(),
+    /** From workers of ours: the task did not fail, but was revoked. */
+    revoked: z.boolean().optional(),
   }),
   jsonObject,
 ])
@@ -99,10 +101,11 @@ export function decodeTaskCallback(delivery: Delivery): TaskEvent {
   const hasSucceeded = taskName(delivery) === taskSucceededName
   try {
     const [args, kwargs] = parseWith(callbackSchema, decodePythonJson(delivery.body), 'body')
-    const { task_id: taskId, exception, traceback } = kwargs
+    const { task_id: taskId, exception, traceback, revoked } = kwargs
     if (hasSucceeded)
       return { taskId, event: { status: 'SUCCESS', result: returnedResult(args[0] ?? null), ...nobody } }
     const read = exception ? plainFailureOf(exception, traceback ?? null) : failedSomehow
+    if (revoked === true) return { taskId, event: { status: 'REVOKED', reason: read.failure.message } }
     return { taskId, event: { status: 'FAILURE', ...read, ...nobody } }
   } catch (error) {
     const taskId = delivery.headers?.['parent_id']

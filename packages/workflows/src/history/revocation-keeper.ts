@@ -10,6 +10,7 @@ import {
 } from '@celeriac/core'
 import { encodeControlRequest } from '@celeriac/queue'
 import { every, within, type Logger, type Service } from '@celeriac/runtime'
+import type { Revocation } from './revoked-operators.ts'
 
 export interface RevocationKeeperDeps {
   readonly history: Pick<TaskHistoryStore, 'listRevocations'>
@@ -19,6 +20,8 @@ export interface RevocationKeeperDeps {
   readonly logger: Logger
   /** Unique among the schedulers. */
   readonly name: string
+  /** Gets every revocation that is broadcast to all workers, and the stored ones whenever they are repeated. */
+  readonly onRevoked?: (revocation: Revocation) => Promise<void>
 }
 
 /** Workers of both kinds remember this many. */
@@ -104,8 +107,13 @@ export class RevocationKeeper implements Service {
   }
 
   async #answer(delivery: Delivery): Promise<void> {
-    const { method, replyTo, ticket, destination, pattern } = decodeControlMessage(delivery)
-    if (method !== 'hello' || replyTo === null || destination !== null || pattern !== null) return
+    const { method, arguments: given, replyTo, ticket, destination, pattern } = decodeControlMessage(delivery)
+    if (destination !== null || pattern !== null) return
+    if (method === 'revoke' || method === 'terminate') {
+      const ids = [given['task_id']].flat().filter((id) => typeof id === 'string')
+      return this.#deps.onRevoked?.({ ids, terminate: method === 'terminate' || Boolean(given['terminate']) })
+    }
+    if (method !== 'hello' || replyTo === null) return
     const answer = { revoked: await this.#readIds(), is_scheduler: true }
     await this.#deps.taskBroker.publish([encodeControlReply(replyTo, ticket, this.#deps.name, answer)])
   }
@@ -128,6 +136,8 @@ export class RevocationKeeper implements Service {
     await taskBroker.publish([
       { ...encodeControlRequest(topology.controlExchange, hello), maxBytes: maxTaskBytes },
     ])
+    // The engine may have missed the broadcast too, for example during a takeover.
+    await this.#deps.onRevoked?.({ ids: revoked, terminate: false })
   }
 
   /** Workers that start together share a read that began after they asked. If it is slow, they get the previous list. */

@@ -13,8 +13,8 @@ import {
 } from './call-selection.ts'
 import { findOperatorRuns } from './operator-calls.ts'
 
-const runMayWait =
-  'it is an operator of a DAG run, which may wait for it until its timeout; stop the run with celeriac cancel'
+const operatorFails =
+  'it is an operator of a DAG run, which retries it or counts it as failed; stop the run with celeriac cancel'
 
 /** @throws AppError BROKER_UNAVAILABLE */
 export async function revokeCalls(
@@ -35,7 +35,7 @@ export async function revokeCalls(
       const run = runs.get(id)
       const isAwaited = run?.finishedAt === null && run.tasks.some(({ attemptId }) => attemptId === id)
       if (item.outcome !== 'revoked' || !isAwaited) return item
-      return { ...item, message: [runMayWait, item.message].filter(Boolean).join('; ') }
+      return { ...item, message: [operatorFails, item.message].filter(Boolean).join('; ') }
     })
   })
   const revoked = items.flatMap(({ id, outcome }) => (outcome === 'revoked' ? [id] : []))

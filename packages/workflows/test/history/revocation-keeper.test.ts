@@ -15,8 +15,9 @@ async function setup() {
     if (history.isDown) throw new Error('unreachable')
     return history.ids
   }
-  const startKeeper = async () => {
+  const startKeeper = async (more = {}) => {
     const deps = {
+      ...more,
       taskBroker: await plain.connect(),
       topology: plain.topology,
       clock: systemClock,
@@ -70,4 +71,15 @@ test('a scheduler that starts sends the revocations to running workers, oldest f
   history.ids = ['newer', 'older']
   await startKeeper()
   await expect.poll(() => control('revoked')).toEqual(['older', 'newer'])
+})
+
+test('the engine gets the stored revocations and those that anybody broadcasts', async () => {
+  const { history, startKeeper, startWorker, control } = await setup()
+  const heard: unknown[] = []
+  history.ids = ['stored']
+  await startKeeper({ onRevoked: async (revocation) => void heard.push(revocation) })
+  await expect.poll(() => heard).toContainEqual({ ids: ['stored'], terminate: false })
+  await startWorker()
+  await control('revoke', { task_id: 'broadcast', terminate: 1 })
+  await expect.poll(() => heard).toContainEqual({ ids: ['broadcast'], terminate: true })
 })

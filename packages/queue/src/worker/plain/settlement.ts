@@ -66,10 +66,10 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
       return returnsWhenLost(task) ? returned : failed(lostFailure(end.detail), task, planner)
     case 'killed':
       if (end.reason === 'handed_back') return returned
-      if (end.reason === 'terminated') return revoked(end.reason, ended)
+      if (end.reason === 'terminated') return revoked(end.reason, ended, planner)
       return failed(timeLimitFailure(limitS), task, planner)
     case 'refused':
-      if (end.reason !== 'unknown') return revoked(end.reason, ended)
+      if (end.reason !== 'unknown') return revoked(end.reason, ended, planner)
       return { ...failed(untraced(new NotRegistered([task.name])), task, planner), acknowledgement: 'reject' }
   }
 }
@@ -95,7 +95,9 @@ export function stepsLeft(meta: TaskMeta, task: PlainTask, planner: Planner): re
     return afterSuccess(ended, result, context).filter(({ kind }) => kind === 'return_part')
   if (status !== 'FAILURE' && status !== 'REVOKED') return null
   const failure = { exception: exceptionOf(meta), traceback }
-  return status === 'FAILURE' ? afterFailure(ended, failure, context, isInline) : afterRevoked(ended, failure)
+  return status === 'FAILURE'
+    ? afterFailure(ended, failure, context, isInline)
+    : afterRevoked(ended, failure, context)
 }
 
 export function endedTask({ call, children, storesResult }: PlainTask, { context }: Planner): EndedTask {
@@ -130,9 +132,17 @@ const timeLimitFailure = (limitS: number | null): TaskFailure => failureOf(new T
 
 const untraced = (error: Error): TaskFailure => ({ ...failureOf(error), traceback: null })
 
-function revoked(reason: 'revoked' | 'expired' | 'terminated', ended: EndedTask): Settlement {
+function revoked(
+  reason: 'revoked' | 'expired' | 'terminated',
+  ended: EndedTask,
+  { context }: Planner,
+): Settlement {
   const failure = untraced(new TaskRevokedError([reason]))
-  return { outcome: 'revoked', steps: withReadable(ended, (each) => afterRevoked(each, failure)), failure }
+  return {
+    outcome: 'revoked',
+    steps: withReadable(ended, (each) => afterRevoked(each, failure, context)),
+    failure,
+  }
 }
 
 /** What was to follow may be no canvas at all. Then nobody waits for it, and only the task itself ends. */
