@@ -199,7 +199,7 @@ describe.each([
     // The scheduler ignores a command for named workers, so that our worker has to report the revocation itself.
     const target = kind === 'a worker of ours' ? { destination: ['under-test@here'] } : {}
     const app = new Celeriac({ broker: platform.amqpUrl, backend: 'rpc://', prefix })
-    onTestFinished(() => app.close())
+    onTestFinished(() => app.stop())
     const { id } = await submit('terminated', { nap: { task: 'tasks.nap', args: [600] } })
     const call = await callOf(id)
     await expect
