@@ -12,6 +12,7 @@
  * The caller applies the result to its copy with `applyAdvance` before it feeds the next event of the same run.
  */
 import type { AdvanceContext } from './advance-context.ts'
+import { unquoteVerdict } from './condition-text.ts'
 import type { Instant } from './json.ts'
 import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEvent } from './engine-event.ts'
 import { collectItems } from './fan-out.ts'
@@ -227,8 +228,11 @@ function onStarted(
 }
 
 function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
-  const isCollector = draft.operator(task.ordinal).forEach !== undefined
-  const result = isCollector ? { ...event.result, ...collectItems(draft, task) } : event.result
+  const { forEach, condition } = draft.operator(task.ordinal)
+  let { result } = event
+  if (forEach !== undefined) result = { ...result, ...collectItems(draft, task) }
+  if (condition !== undefined && result.skipped !== undefined)
+    result = { ...result, skipped: unquoteVerdict(result.skipped) }
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {
     result,
     worker: event.worker ?? task.worker,

@@ -1,9 +1,9 @@
-import { isFinalTaskState, type PlanOperator } from '@celeriac/core'
+import { isFinalTaskState, unquoteNames, type PlanOperator } from '@celeriac/core'
 import { reason, type Reason } from './explanation.ts'
 import type { Subject, Told } from './facts.ts'
 
 const textOf = ({ params: { expression } }: PlanOperator): string =>
-  typeof expression === 'string' ? expression : ''
+  typeof expression === 'string' ? unquoteNames(expression) : ''
 
 /**
  * What its `when` has to do with the state of an operator, or of the guard that evaluates it. Returns null if nothing.

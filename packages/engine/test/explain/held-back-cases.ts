@@ -26,6 +26,20 @@ export function heldBackCases(): void {
       )
     })
 
+    test.each([
+      ['fit.auc > parameters.bar', '"fit.auc" > "parameters.bar"'],
+      [`"fit.top-1" > 0 AND '"a.b"' = ''`, `"fit.top-1" > 0 AND '"a.b"' = ''`],
+    ])('shows %s with no quotes but its own', (when, evaluated) => {
+      const operators = { fit: { task: 'fit' }, deploy: { task: 'deploy', when } }
+      const harness = new RunHarness(parsed(documentWith(operators, { parameters: { bar: 1 } })).plan).start()
+      harness.succeed('fit')
+      expect(explain(harness, 'deploy').summary).toContain(`it runs only if ${when},`)
+      const verdict = `is false, with fit.note = 'it\\'s "a.b"'`
+      harness.succeed('deploy.when', aResult({ skipped: `\`${evaluated}\` ${verdict}` }))
+      expect(harness.task('deploy.when').result?.skipped).toBe(`\`${when}\` ${verdict}`)
+      expect(explain(harness, 'deploy').summary).toContain(`\`${when}\` ${verdict}`)
+    })
+
     test('tells why it could not be evaluated', () => {
       const harness = guarded()
       harness.fail('deploy.when')
