@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { schemaExamples } from '../../scheduler/src/api/examples/index.ts'
 import { aRun, stubServer } from './cli-harness.ts'
 
 async function ask(body: object, ...args: string[]) {
@@ -52,6 +53,34 @@ test('status says why an alias did not move', async () => {
   expect((await ask(run, 'status', run.id)).out).toContain(
     'model churn v7 did not become champion, because it comes from a backfill',
   )
+})
+
+test('a watched training says why its version is not served', async () => {
+  const held = { operator_id: 'd', model: 'churn', version: 7, alias: 'champion', reason: 'older_due_time' }
+  const run = { ...aRun({ state: 'succeeded' }), held_versions: [held] }
+  const task = { ...schemaExamples['Task'], id: run.id, run_id: run.id }
+  const server = await stubServer(({ url }) => ({ body: url.includes('/tasks/') ? task : run }))
+  onTestFinished(() => server.close())
+  expect((await server.run('task', 'watch', run.id)).out).toContain(
+    'model churn v7 did not become champion, because a later run has already deployed',
+  )
+})
+
+test('the list of models marks drafts, and held versions that have no alias', async () => {
+  const version = (number, reason, aliases = []) => ({
+    ...schemaExamples['ModelVersion'],
+    version: number,
+    aliases,
+    deployment: reason === null ? {} : { held: { reason } },
+  })
+  const items = [
+    version(4, 'draft'),
+    version(3, 'backfill'),
+    version(2, 'backfill', ['champion']),
+    version(1, null),
+  ]
+  const { out } = await ask({ items, next_cursor: null }, 'models')
+  expect(out.match(/\d \(\w+\)/g)).toEqual(['4 (draft)', '3 (held)'])
 })
 
 test('backfill passes its flags on, and reports held aliases and unknown due times', async () => {

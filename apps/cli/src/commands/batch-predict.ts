@@ -25,11 +25,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .description('score a whole data set with a deployed model, as a run')
     .argument('<model>', 'name of the model')
     .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
-    .option(
-      '--version <number>',
-      'version of the model (default: the champion, else the newest)',
-      wholeNumber,
-    )
+    .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--keep <column>', 'column to keep next to the predictions; repeatable (default: all)', collect)
     .option('--explain', 'add a column with the contribution of each input')

@@ -4,6 +4,7 @@ import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
+import { heldVersionLines } from '../output/backfill-lines.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { endLines, taskLines } from '../output/task-lines.ts'
 import { collect } from '../setting-options.ts'
@@ -170,8 +171,11 @@ export async function followTask(
   flags: RemoteFlags,
 ): Promise<TaskView> {
   const { io } = cli
-  await followRun(client, taskId, cli, flags)
+  const run = await followRun(client, taskId, cli, flags)
   const task = await client.getTask(taskId)
-  printResult(io, flags, task, () => (io.isTty ? endLines(task, io) : taskLines(task, io)))
+  printResult(io, flags, task, () => [
+    ...(io.isTty ? endLines(task, io) : taskLines(task, io)),
+    ...heldVersionLines(run),
+  ])
   return task
 }

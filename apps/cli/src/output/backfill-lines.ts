@@ -45,7 +45,7 @@ export function backfillSummary(view: BackfillView): string[] {
 const holdTexts = {
   backfill: 'it comes from a backfill',
   draft: 'it comes from a draft',
-  older_due_time: 'a run that was due or submitted later has already deployed',
+  older_due_time: 'a later run has already deployed (a rerun or partial run is as old as its source)',
   serving_mismatch: 'it scores raw rows differently than the DAG did',
 } as const
 

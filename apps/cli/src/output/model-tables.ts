@@ -11,18 +11,19 @@ const runtimeOf = ({ serving }: ModelView): string => textOf(serving?.['runtime'
 const textOf = (value: unknown): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : ''
 
-/** The server holds back the versions that a trial run registers, and records that as the reason. */
-const draftMark = ({ deployment }: ModelView): string =>
-  (deployment['held'] as { readonly reason?: string } | null | undefined)?.reason === 'draft'
-    ? ' (draft)'
-    : ''
+/** A draft stays marked. Other versions that were held back are marked until they get an alias. */
+function holdMark({ deployment, aliases }: ModelView): string {
+  const reason = (deployment['held'] as { readonly reason?: string } | null | undefined)?.reason
+  if (reason === 'draft') return ' (draft)'
+  return reason === undefined || aliases.length > 0 ? '' : ' (held)'
+}
 
 /** '' when there are none. */
 export const modelTable = (models: readonly ModelView[], io: Io): string =>
   renderTable<ModelView>(
     [
       { title: 'model', value: (model) => model.name, shrinksTo: 20 },
-      { title: 'version', align: 'right', value: (model) => `${model.version}${draftMark(model)}` },
+      { title: 'version', align: 'right', value: (model) => `${model.version}${holdMark(model)}` },
       {
         title: 'aliases',
         value: ({ aliases, archived_at }) => (archived_at === null ? aliases.join(', ') : '(archived)'),
@@ -45,7 +46,7 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
 export function modelLines(model: ModelView): readonly string[] {
   const { deployment } = model
   const facts: readonly (readonly [string, string])[] = [
-    ['model', `${model.name}, version ${model.version}${draftMark(model)}`],
+    ['model', `${model.name}, version ${model.version}${holdMark(model)}`],
     ['aliases', model.aliases.join(', ') || 'none'],
     ['archived', model.archived_at === null ? '' : localTime(model.archived_at)],
     [

@@ -39,6 +39,22 @@ test.each(documents)('a rerun of an older run by hand keeps the champion: %s', a
   expect(await champion(name)).toBe(4)
   await site.call('POST', `models/${name}/promote`, { version: 3 })
   expect(await champion(name)).toBe(3)
+  expect(await heldBy(older)).toBeUndefined()
+})
+
+test('a rerun that takes the alias no longer reports the version that was held before', async () => {
+  const name = 'held-then-served'
+  await registerTraining(name)
+  const older = await run(name)
+  await run(name)
+  await site.call('POST', `runs/${older}/rerun`, { from: name })
+  await untilVersion(name, 3)
+  await site.waitFor(older, 'succeeded')
+  await site.call('POST', `models/${name}/promote`, { version: 1 })
+  await site.call('POST', `runs/${older}/rerun`, { from: name })
+  await untilVersion(name, 4)
+  expect(await champion(name)).toBe(4)
+  expect(await heldBy(older)).toBeUndefined()
 })
 
 test.each(documents)(

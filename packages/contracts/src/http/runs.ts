@@ -199,7 +199,9 @@ export const runSchema = named(
         }),
       )
       .optional()
-      .describe('Model versions that the run registered without changing what is served.'),
+      .describe(
+        "Model versions that the run's latest attempts registered without changing what is served, until they get an alias.",
+      ),
     operators: z.array(operatorTaskSchema).describe('The operators of its DAG. Items have their own route.'),
     pool: z.string().optional().describe('Its scheduling pool, if its submission or document names one.'),
     priority: z.number().int().optional().describe('Its head start in seconds, if it has one.'),

@@ -127,7 +127,7 @@ export const batchPredictBodySchema = named(
       version: z.int().min(1).optional().describe('Version of the model.'),
       alias: textSchema(100)
         .optional()
-        .describe('Alias of the version. With neither: the champion, else the newest.'),
+        .describe('Alias of the version. With neither: the version that serves.'),
       keep: z
         .array(columnNameSchema)
         .max(10_000)

@@ -30,6 +30,6 @@ export interface RunHistoryStore {
   ): Promise<readonly { readonly id: string; readonly context: RunContext }[]>
   /** The span of the DAG's scheduled and backfill runs that retention has deleted, or null if there are none. */
   findDeletedDueSpan(dagId: string): Promise<DueSpan | null>
-  /** The model versions that the run registered without changing what is served. */
+  /** The model versions that the run's latest attempts registered without changing what is served, until they get an alias. */
   listHeldVersions(runId: string): Promise<readonly HeldVersion[]>
 }

@@ -48,7 +48,11 @@ const heldVersions: Statement = {
   text: `
     select operator_id as "operatorId", name as model, version,
       deployment #>> '{held,alias}' as alias, deployment #>> '{held,reason}' as reason
-    from model_versions where run_id = $1 and deployment -> 'held' is not null order by operator_ordinal, attempt`,
+    from model_versions v
+    where run_id = $1 and deployment -> 'held' is not null and v.alias is null and attempt = (
+      select max(attempt) from model_versions where run_id = v.run_id and operator_ordinal = v.operator_ordinal
+    )
+    order by operator_ordinal`,
 }
 
 export const listLatestDueRunIds: Operation<'listLatestDueRunIds'> = async (
