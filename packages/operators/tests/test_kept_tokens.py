@@ -8,6 +8,8 @@ import pytest
 
 from celeriac.artifacts import storage, uris
 from celeriac.artifacts.deployments import Deployment
+from celeriac.artifacts.tables import TableArtifact
+from celeriac.kept_tokens import find_kept_tokens
 from test_dataset_reading import read, uploaded
 from test_served_equals_trained import batch, scores_of
 
@@ -69,3 +71,13 @@ def test_a_bare_word_stays_missing_with_a_warning_if_training_had_it_both_ways(w
     scored = batch(workspace, uri, data_id)
     assert scores_of(scored) == trained
     assert [warning["code"] for warning in scored.raw["warnings"]] == ["category_read_as_missing"]
+
+
+@pytest.mark.parametrize(("below", "kept"), [(500, {}), (501, {"region": ["NA"]})])
+def test_a_view_keeps_only_the_words_of_its_own_rows(workspace, monkeypatch, below, kept):
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    table = workspace.table({"row": list(range(600)), "region": ["EU"] * 500 + ["NA"] + ["None"] * 99})
+    split = {"split_type": 2, "ext1": "row", "ext2": below}
+    view = TableArtifact(workspace.run("algo_local_split_data", split, table, view_ports=[0]).out()["uri"])
+    assert view.is_view
+    assert find_kept_tokens(view, [{"name": "region"}]) == kept

@@ -24,14 +24,21 @@ def find_kept_tokens(raw: TableArtifact, inputs: list[dict[str, Any]]) -> dict[s
         return {}
     tokens = pa.array([token for token in reading["null_tokens"] if token], pa.string())
     found: dict[str, set[str]] = {name: set() for name in texts.names}
-    with_nulls = set()
-    for batch in raw.batches(texts.names):
+    for batch in raw.batches_after([], texts, keeps_codes=True):
         for name, held in found.items():
-            column = batch.column(name).cast(pa.string())
-            held.update(pc.unique(column.filter(pc.is_in(column, value_set=tokens))).to_pylist())
-            if column.null_count:
-                with_nulls.add(name)
+            for chunk in batch.column(name).chunks:
+                held.update(_find_tokens(chunk, tokens))
     # A file that quotes "NA" may have written its missing values as a bare NA, as R does.
+    with_nulls = {column["name"] for column in raw.sidecar["columns"] if column["nulls"] and column["name"] in found}
     for name in with_nulls.difference(reading["verbatim"]):
         found[name].difference_update(reading["kept"].get(name, []))
     return {name: sorted(held) for name, held in found.items() if held}
+
+
+def _find_tokens(chunk: pa.Array, tokens: pa.Array) -> list[str]:
+    """A dictionary may list values of other rows, so its codes decide if it has a token."""
+    if pa.types.is_dictionary(chunk.type) and not _find_tokens(chunk.dictionary, tokens):
+        return []
+    text = chunk.cast(pa.string())
+    found: list[str] = pc.unique(text.filter(pc.is_in(text, value_set=tokens))).to_pylist()
+    return found

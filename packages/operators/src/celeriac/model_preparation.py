@@ -121,20 +121,25 @@ def read_raw_table(model: ModelArtifact) -> TableArtifact:
 
 
 def reading_steps(
-    raw: TableArtifact, inputs: list[dict[str, Any]], *, with_tokens: bool = True
+    raw: TableArtifact, inputs: list[dict[str, Any]], kept_tokens: dict[str, list[str]] | None
 ) -> tuple[AsTrained, list[FillMissing]]:
-    """The steps that read the cells of the model's inputs as those of its raw table were read."""
+    """The steps that read the cells of the model's inputs as those of its raw table were read.
+
+    Without `kept_tokens`, no step turns a token into a missing value.
+    """
     reading = raw.sidecar.get("reading")
     rules = AsTrained.fit(raw.schema, [spec["name"] for spec in inputs], (reading or {}).get("trimmed", []))
-    return rules, serving_steps(reading, inputs, find_kept_tokens(raw, inputs)) if reading and with_tokens else []
+    return rules, [] if kept_tokens is None or not reading else serving_steps(reading, inputs, kept_tokens)
 
 
 def _find_reading_steps(table: TableArtifact, model: ModelArtifact, chain: list[Transform]) -> list[Transform]:
     """The reading steps that can change a cell of this table."""
     try:
         raw = read_raw_table(model)
-        is_read_alike = table.sidecar.get("reading") == raw.sidecar.get("reading")
-        rules, tokens = reading_steps(raw, signature(model, chain)["inputs"], with_tokens=not is_read_alike)
+        reading, inputs = raw.sidecar.get("reading"), signature(model, chain)["inputs"]
+        is_read_alike = table.sidecar.get("reading") == reading
+        kept = None if is_read_alike or not reading else find_kept_tokens(raw, inputs)
+        rules, tokens = reading_steps(raw, inputs, kept)
     except (ArtifactNotFound, KeyError):
         return []
     types = dict(zip(table.schema.names, table.schema.types, strict=True))

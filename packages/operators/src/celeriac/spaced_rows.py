@@ -41,8 +41,8 @@ class SpacedRows:
         # The steps of a view work row by row, so the rows are taken from its base and only they are transformed.
         view, schema = source.sidecar["view"], pa.schema(map(source.schema.field, names))
         steps: list[views.Step] = []
-        for stored in reversed(views.read_definition(source.uri, view)):
-            if isinstance(step := views.load_step(source.uri, stored), views.Mask):
+        for step in reversed(source.steps):
+            if isinstance(step, views.Mask):
                 remaining = np.flatnonzero(unpack_flags(step.keep))
                 chosen, later = remaining[chosen], remaining[later]
             else:

@@ -11,13 +11,14 @@ from ..answerable import answerable_rows
 from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
-from ..artifacts.tables import read_sidecar
+from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
 from ..compat import zip
 from ..context import Context
 from ..drift.reference import build_input_reference, build_score_reference
 from ..errors import OperatorError
 from ..extras import import_extra
+from ..kept_tokens import find_kept_tokens
 from ..model_preparation import read_raw_table, reading_steps
 from ..score_histogram import Sampler
 from ..serving_check.report import announce, build_report
@@ -45,8 +46,8 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     if ctx.has_input(1):
         metrics |= ctx.report_input(1)["metrics"]
         warn_of_other_threshold(ctx, ctx.report_input(1), threshold.get("threshold"))
-    accepted = signature(model, chain)
-    sample = sample_rows(ctx, model, chain, accepted, sampler)
+    accepted, raw = signature(model, chain), read_raw_table(model)
+    sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
     stepped = [each.state["versions"] for each in chain if isinstance(each, PythonStep)]
     versions = {
@@ -67,11 +68,11 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "transforms": chain_uris,
         "tolerance": ctx.params["tolerance"],
         "score_histogram": build_score_reference(ctx, model, sampler),
-        "input_histograms": build_input_reference(model, chain, read_raw_table(model), accepted["inputs"], sampler),
+        "input_histograms": build_input_reference(model, chain, raw, accepted["inputs"], sampler),
     }
     verify(model, chain, sample)
     answers: list[dict[str, Any]] = []
-    uri = ctx.write_deployment(0, lambda place: answers.extend(write(ctx, place, model, chain_uris, lineage, sample)))
+    uri = ctx.write_deployment(0, lambda place: answers.extend(write(ctx, place, model, raw, lineage, sample)))
     report = check_serving(ctx, model, chain, sample, answers)
     checked: dict[str, Any] = {"serving_check": report}
     if announce(ctx, report):
@@ -126,18 +127,19 @@ def write(
     ctx: Context,
     place: str,
     model: ModelArtifact,
-    chain_uris: list[str],
+    raw: TableArtifact,
     lineage: dict[str, Any],
     sample: pa.Table,
 ) -> list[dict[str, Any]]:
     names = ("run_id", "operator_id", "attempt", "algo_name")
     created_by = {"created_by": {key: getattr(ctx, key) for key in names}}
-    raw = read_raw_table(model)
-    rules, steps = reading_steps(raw, lineage["signature"]["inputs"])
+    chain_uris, inputs = lineage["transforms"], lineage["signature"]["inputs"]
+    kept_tokens = find_kept_tokens(raw, inputs)
+    rules, steps = reading_steps(raw, inputs, kept_tokens)
     first = [ctx.outputs.place(f"reading-{index}") for index in range(len(steps))]
     for staged, step in zip(first, steps, strict=True):
         write_transform(staged, step, created_by)
-    sidecar = lineage | created_by | {"reading": raw.sidecar.get("reading")}
+    sidecar = lineage | created_by | {"reading": raw.sidecar.get("reading"), "kept_tokens": kept_tokens}
     if any(read_sidecar(uri)["kind"] == PythonStep.kind for uri in chain_uris):
         sidecar["isolated"] = True
     if rules.columns:
@@ -149,6 +151,7 @@ def sample_rows(
     ctx: Context,
     model: ModelArtifact,
     chain: list[Transform],
+    raw: TableArtifact,
     accepted: dict[str, Any],
     sampler: Sampler,
 ) -> pa.Table:
@@ -156,8 +159,7 @@ def sample_rows(
     required = [spec["name"] for spec in accepted["inputs"] if not spec["nullable"]]
     # Workers read the sample whenever they load the model.
     most = min(ctx.params["sample_rows"], max(1, SAMPLE_CELLS // max(1, len(names))))
-    table = read_raw_table(model)
-    return answerable_rows(model, chain, lambda count: sampler(table, names, required, count), most)
+    return answerable_rows(model, chain, lambda count: sampler(raw, names, required, count), most)
 
 
 def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, tolerance: float = ANSWER_TOLERANCE) -> None:

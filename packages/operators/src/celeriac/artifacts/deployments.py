@@ -21,7 +21,6 @@ import pyarrow as pa
 
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, OperatorError
-from ..kept_tokens import find_kept_tokens
 from ..long_integers import LONG, find_long_inputs, is_long, mark_long_inputs, read_integer
 from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
@@ -312,10 +311,6 @@ def write_deployment(
         "created_at": commit.utc_now(),
         **sidecar,
     }
-    if "reading" in sidecar:  # Only a model that was trained here has a raw table.
-        from ..model_preparation import read_raw_table
-
-        whole["kept_tokens"] = find_kept_tokens(read_raw_table(model), sidecar["signature"]["inputs"])
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
     rows = request_rows(sample)
     long = [spec["name"] for spec in whole["signature"]["inputs"] if spec.get("long")]
