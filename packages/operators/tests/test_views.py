@@ -22,6 +22,7 @@ import pytest
 from celeriac.artifacts import batches, local_copies, materialize, storage, uris, view_writer
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.artifacts.tables import TableArtifact
+from celeriac.artifacts.views import Mask
 from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound, InvalidInput, OperatorError
 from celeriac.learning.processors import share_cores
@@ -404,3 +405,12 @@ def test_a_view_fills_text_without_nulls_only_if_blanks_are_missing(
     result = run(workspace, "fill_missing", {"match": match}, workspace.table({"text": [" ", "a", "a"]}))
     assert result.columns()["text"] == filled
     assert len(result.json("_view/steps.json")[0]["state"]["columns"]) == len(match) - 1
+
+
+def test_a_mask_gives_the_same_rows_in_every_pass_however_the_batches_are_cut(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(batches, "MOST_KNOWN_BATCHES", 5)
+    table, keep = make_table(), pa.chunked_array([np.random.default_rng(0).random(ROWS) < 0.5])
+    mask = Mask(keep)
+    for first in (7, 7, 7, 3, 3, 7):
+        parts = [table.slice(0, first), *batches.rebatch([table.slice(first)], 7)]
+        assert pa.concat_tables(mask.apply(parts, table.column_names)) == table.filter(keep)

@@ -17,6 +17,10 @@ BATCH_BYTES = 8 << 20
 COLUMN_BYTES = 64 << 10
 MOST_BATCH_ROWS = 131_072
 CODE_BYTES = 2
+MOST_KNOWN_BATCHES = 64  # Their row numbers take up to 32 MiB.
+
+# For the start and the length of a batch, the numbers of its rows that a mask keeps.
+KeptRows = dict[tuple[int, int], pa.Array]
 
 
 def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table]:
@@ -74,11 +78,20 @@ def rebatch(batches: Iterable[pa.Table], rows: int) -> Iterator[pa.Table]:
         yield waiting
 
 
-def filter_batches(batches: Iterable[pa.Table], keep: pa.ChunkedArray) -> Iterator[pa.Table]:
-    """The rows where `keep` is true. It has a value for each row of all the batches."""
+def filter_batches(
+    batches: Iterable[pa.Table], keep: pa.ChunkedArray, known: KeptRows | None = None
+) -> Iterator[pa.Table]:
+    """The rows where `keep` is true. It has a value for each row of all the batches.
+
+    `known` saves the search in the next call with the same `keep`, if its batches are cut in the same way.
+    """
     start = 0
     for batch in batches:
-        indexes = _find_true(keep.slice(start, batch.num_rows))
+        span = start, batch.num_rows
+        if known is None or (indexes := known.get(span)) is None:
+            indexes = _find_true(keep.slice(*span))
+            if known is not None and batch.num_rows == MOST_BATCH_ROWS and len(known) < MOST_KNOWN_BATCHES:
+                known[span] = indexes.cast(pa.uint32(), safe=False)
         start += batch.num_rows
         if len(indexes):
             yield pc.take(batch, indexes, boundscheck=False) if batch.num_columns else batch.slice(0, len(indexes))

@@ -27,7 +27,7 @@ import pyarrow.compute as pc
 from ..errors import ArtifactNotFound, OperatorError
 from ..transforms import Transform, load
 from . import storage, uris
-from .batches import filter_batches, unpack_flags
+from .batches import KeptRows, filter_batches, unpack_flags
 from .columns import normalised
 from .tables import VIEW_FOLDER, read_parquet
 
@@ -81,6 +81,7 @@ class Mask(Step):
 
     def __init__(self, keep: pa.ChunkedArray | Callable[[], pa.ChunkedArray]) -> None:
         self._keep = keep
+        self._known: KeptRows | None = None
 
     @cached_property
     def keep(self) -> pa.ChunkedArray:
@@ -90,7 +91,11 @@ class Mask(Step):
         return names
 
     def apply(self, batches: Iterable[pa.Table], names: list[str]) -> Iterator[pa.Table]:
-        return filter_batches(batches, self.keep)
+        # A fit reads one column after another. A single pass should not pay for the memory.
+        known = self._known
+        if known is None:
+            self._known = {}
+        return filter_batches(batches, self.keep, known)
 
     def derive_schema(self, schema: pa.Schema) -> pa.Schema:
         return schema
