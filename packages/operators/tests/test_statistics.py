@@ -140,3 +140,12 @@ def test_residuals_are_charted(pairs):
     truth, predicted = np.array(pairs).T / 4  # a difference of the largest numbers is none
     charts = regression_metrics.charts(truth, predicted, 10)
     assert sum(bar[1] for bar in charts[0]["bars"]) == len(pairs)
+
+
+@pytest.mark.parametrize("row", [0, 9_999, 10_000, 19_999])
+def test_a_nan_anywhere_in_a_long_column_becomes_null(row):
+    values = np.arange(20_005.0)
+    values[5 + row] = np.nan
+    whole = pa.array(values)
+    column = normalised(pa.table({"a": pa.chunked_array([whole[5:10_005], whole[10_005:]])})).column("a")
+    assert np.flatnonzero(column.is_null()).tolist() == [row]

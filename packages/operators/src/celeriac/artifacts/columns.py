@@ -196,12 +196,21 @@ def normalised(table: pa.Table) -> pa.Table:
             column = table.column(index)
             if field.type == pa.float16():
                 column = pc.cast(column, pa.float32())
-            if pc.any(pc.is_nan(column)).as_py():
+            if _may_have_nan(column) and pc.any(pc.is_nan(column)).as_py():
                 column = pc.if_else(pc.is_nan(column), pa.scalar(None, column.type), column)
             made[field.name] = column
         elif pa.types.is_null(field.type):
             made[field.name] = pc.cast(table.column(index), pa.string())
     return (with_columns(table, made) if made else table).replace_schema_metadata(None)
+
+
+def _may_have_nan(column: pa.ChunkedArray) -> bool:
+    """NumPy's minimum finds a NaN several times as fast as Arrow. It also sees whatever is stored under a null."""
+    if len(column) < STRETCH_ROWS * column.num_chunks or column.type != pa.float64():
+        return True
+    chunks = filter(len, column.chunks)
+    stored = (np.frombuffer(chunk.buffers()[1], np.float64, len(chunk), 8 * chunk.offset) for chunk in chunks)
+    return any(np.isnan(values.min()) for values in stored)
 
 
 def with_columns(table: pa.Table, made: dict[str, pa.Array]) -> pa.Table:
