@@ -1,4 +1,5 @@
-export { callConfigSchema, clientConfigSchema, taskClientConfigSchema } from './config.ts'
+export { callConfigSchema, taskClientConfigSchema } from './broker-config.ts'
+export { clientConfigSchema } from './config.ts'
 export { commandHelp, commandsOf } from './command-help.ts'
 export { exitCodes, exitReasonOf, type ExitReason } from './exit-codes.ts'
 export { jsonOutputs, type JsonOutput } from './json-output.ts'

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 
 const connectTimeoutMs = 10_000
@@ -57,7 +58,10 @@ async function get(
     sent.end()
   })
   const chunks: Buffer[] = []
-  for await (const chunk of response) chunks.push(chunk as Buffer)
+  await once(
+    response.on('data', (chunk: Buffer) => chunks.push(chunk)),
+    'end',
+  )
   const { statusCode: status = 0, headers: received } = response
   if (status >= 300 && status < 400) return null
   const body = Buffer.concat(chunks)

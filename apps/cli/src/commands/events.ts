@@ -1,5 +1,5 @@
 import { withJson, type AddCommands, untilAborted } from '../cli.ts'
-import { taskClientConfigSchema } from '../config.ts'
+import { taskClientConfigSchema } from '../broker-config.ts'
 import { withSettings } from '../setting-options.ts'
 import { countOption } from '../tasks/target-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'

@@ -1,7 +1,8 @@
 import { createAmqpBroker } from '@celeriac/broker'
 import type { ReplicatedQueue } from '@celeriac/broker'
 import { withJson, type AddCommands, printResult } from '../cli.ts'
-import { amqpClientConfigSchema, readSettings } from '../config.ts'
+import { amqpClientConfigSchema } from '../broker-config.ts'
+import { readSettings } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
 import { withBroker } from '../tasks/task-end.ts'
 

@@ -2,7 +2,7 @@ import type { RequestOptions } from '@celeriac/tasks'
 import { InvalidArgumentError, Option, type Command } from 'commander'
 import { withJson } from '../cli.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
-import { taskClientConfigSchema } from '../config.ts'
+import { taskClientConfigSchema } from '../broker-config.ts'
 import { withSettings } from '../setting-options.ts'
 
 export interface TargetFlags {

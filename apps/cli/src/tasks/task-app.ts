@@ -1,5 +1,6 @@
 import { Celeriac, type CeleriacOptions } from '@celeriac/tasks'
-import { readSettings, requireBrokerUrl, taskClientConfigSchema } from '../config.ts'
+import { requireBrokerUrl, taskClientConfigSchema } from '../broker-config.ts'
+import { readSettings } from '../config.ts'
 
 /** Lets `work` talk to the workers that flags, environment or file name, and disconnects. */
 export async function withTaskApp<Result>(
