@@ -20,7 +20,7 @@ const workspaceFile = /^(apps|packages)[\\/][^\\/]+[\\/]dist[\\/].*\.js$/
 
 /**
  * Builds the bundles that are missing or stale.
- * @param {string} [destination] gets a folder for each bundle
+ * @param {string} [destination] gets a folder for each bundle, and the launcher
  */
 export async function bundleCli(destination = join(root, 'apps', 'cli', 'dist', 'bundles')) {
   const inputs = [
@@ -46,6 +46,28 @@ export async function bundleCli(destination = join(root, 'apps', 'cli', 'dist', 
     for (const old of readdirSync(folder))
       if (!old.startsWith(file) && !old.startsWith('bundle.json')) rmSync(join(folder, old), { force: true })
   }
+  const launcher = join(destination, 'launch.cjs')
+  if (inputs.some((input) => changedAt(input) > changedAt(launcher))) {
+    const startedAt = new Date(Date.now() + 1)
+    replaceFile(launcher, await bundleLauncher(), startedAt)
+  }
+}
+
+/** One CommonJS file for `bin/celeriac.cjs`. It is as deep as `launch.js`, so relative paths keep their meaning. */
+async function bundleLauncher() {
+  const { outputFiles } = await build({
+    absWorkingDir: root,
+    entryPoints: ['./apps/cli/dist/launch/launch.js'],
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'cjs',
+    target: 'node20.19',
+    tsconfigRaw: '{}',
+    external: ['../run-process.js', './commands/*'],
+    define: { 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
+  })
+  return outputFiles[0].text
 }
 
 const changedAt = (file) => (existsSync(file) ? statSync(file).mtimeMs : 0)

@@ -11,7 +11,7 @@ const python = await ensurePython({ log: console.error })
 process.on('SIGINT', () => {})
 const { status } = spawnSync(
   process.execPath,
-  [join(root, 'apps', 'cli', 'bin', 'celeriac.mjs'), 'demo', ...process.argv.slice(2)],
+  [join(root, 'apps', 'cli', 'bin', 'celeriac.cjs'), 'demo', ...process.argv.slice(2)],
   {
     cwd: root,
     stdio: 'inherit',

@@ -9,7 +9,7 @@ build()
 const python = await ensurePython({ root, log: console.error })
 const child = spawn(
   process.execPath,
-  [join(root, 'apps', 'cli', 'bin', 'celeriac.mjs'), 'standalone', ...process.argv.slice(2)],
+  [join(root, 'apps', 'cli', 'bin', 'celeriac.cjs'), 'standalone', ...process.argv.slice(2)],
   {
     cwd: root,
     stdio: 'inherit',

@@ -5,7 +5,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..', '..')
-export const cliPath = join(root, 'apps', 'cli', 'bin', 'celeriac.mjs')
+export const cliPath = join(root, 'apps', 'cli', 'bin', 'celeriac.cjs')
 
 export interface Finished {
   readonly code: number | null

@@ -1,14 +1,15 @@
 /** The built command, as `npm run build` leaves it, against its modules. */
 import { isAscii } from 'node:buffer'
 import { execFile } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { beforeAll, expect, onTestFinished, test } from 'vitest'
 import { stubServer } from './cli-harness.ts'
 
 const root = join(import.meta.dirname, '../../..')
-const command = join(root, 'apps/cli/bin/celeriac.mjs')
+const command = join(root, 'apps/cli/bin/celeriac.cjs')
 // An unknown CELERIAC_ variable, such as the test runner's, would load the library that suggests a spelling.
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !/^(CELERIAC_|NODE_OPTIONS$)/.test(name)),
@@ -39,16 +40,18 @@ async function observe(args: string[], preamble = '') {
     const { Script } = require('node:vm')
     const run = Script.prototype.runInThisContext
     Script.prototype.runInThisContext = function () { console.log('from a bundle'); return run.call(this) }
-    import(require('node:url').pathToFileURL(process.argv[1]))`
+    require(process.argv[1])`
   const { stdout, stderr } = await node('--eval', program, ...args)
   return { stdout, loaded: JSON.parse(stderr) as string[] }
 }
 
-test('listing runs starts from a bundle, and loads neither a library nor fetch', async () => {
+test('listing runs starts from a bundle, and loads no library, no ES module and no fetch', async () => {
   const { stdout, loaded } = await observe(await serveRuns())
   expect(stdout).toBe('from a bundle\nno runs\n')
   expect(
-    loaded.filter((name) => /node_modules|undici|^NativeModule (crypto|child_process)$/.test(name)),
+    loaded.filter((name) =>
+      /node_modules|undici|esm\/module_job|^NativeModule (crypto|child_process)$/.test(name),
+    ),
   ).toEqual([])
 })
 
@@ -61,9 +64,29 @@ test.for(['runs --stat failed', 'validate examples/demo.yaml --json', 'rnus'])(
   'celeriac %s prints and exits as it does from its modules',
   async (line) => {
     const args = line.split(' ')
-    expect(await node(command, ...args)).toEqual(await node('apps/cli/dist/main.js', ...args))
+    const expected = await node('apps/cli/dist/main.js', ...args)
+    expect(await node(command, ...args)).toEqual(expected)
+    expect(await node('apps/cli/bin/celeriac.mjs', ...args)).toEqual(expected)
   },
 )
+
+/** A copy of the command's first files, whose `runProcess` has this body and which has no bundles. */
+function copyLauncher(body: string): string {
+  const folder = mkdtempSync(join(tmpdir(), 'celeriac-launch-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  for (const path of ['package.json', 'bin', 'dist/launch', 'dist/client-commands.js'])
+    cpSync(join(root, 'apps/cli', path), join(folder, path), { recursive: true })
+  writeFileSync(join(folder, 'dist/run-process.js'), `export const runProcess = async () => ${body}`)
+  return join(folder, 'bin/celeriac.cjs')
+}
+
+test('without bundles, the modules run and set the exit code', async () => {
+  expect(await node(copyLauncher('5'), 'runs')).toMatchObject({ code: 5, stderr: '' })
+})
+
+test('a command that can never finish does not exit as a success', async () => {
+  expect(await node(copyLauncher('new Promise(() => {})'), 'runs')).toMatchObject({ code: 13 })
+})
 
 function readBundle(name: string): Buffer {
   const folder = join(root, 'apps/cli/dist/bundles', name)

@@ -11,5 +11,12 @@ const choice = chooseBundle(args, process.env, process.execArgv)
 const bundle =
   choice &&
   loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache, choice.bundle === 'full')
-const { runProcess } = (bundle ?? (await import('../run-process.ts'))) as typeof Program
-process.exitCode = await runProcess()
+
+async function run(): Promise<void> {
+  const { runProcess } = (bundle ?? (await import('../run-process.ts'))) as typeof Program
+  process.exitCode = await runProcess()
+}
+
+// CommonJS has no top-level await. As with one, a command that can never finish exits with 13, and not as a success.
+process.once('beforeExit', () => void (process.exitCode ??= 13))
+void run()

@@ -1,6 +1,7 @@
 /** Starts the embedded platform of a checkout on a data directory that is kept, and measures it. Linux only. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -22,7 +23,11 @@ export interface StartedPlatform {
   readonly measureMemory: () => { readonly pss: number; readonly anonymous: number }
 }
 
-export const commandOf = (checkout: string): string => join(checkout, 'apps/cli/bin/celeriac.mjs')
+/** The file that npm links as `celeriac`. */
+export function commandOf(checkout: string): string {
+  const manifest: unknown = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'))
+  return join(checkout, z.object({ bin: z.object({ celeriac: z.string() }) }).parse(manifest).bin.celeriac)
+}
 
 const csv = ['x,label', ...Array.from({ length: 100 }, (_, row) => `${row},${row % 2}`)].join('\n')
 // It uses pandas, Arrow and scikit-learn, so imports that were merely put off would show.
