@@ -29,12 +29,14 @@ export function watchYoungGeneration(busyGapMs = 750): () => void {
   let streak = 0
   const onScavenge = ({ startTime }: PerformanceEntry): void => {
     const bytes = measureYoungGeneration()
-    streak = startTime - lastAt < busyGapMs * Math.max(1, bytes / 2 / 2 ** 20) ? streak + 1 : 0
+    const isBusy = startTime - lastAt < busyGapMs * Math.max(1, bytes / 2 / 2 ** 20)
+    // Success resets the count, because V8's memory reducer can shrink the generation again while traffic continues.
+    streak = isBusy && bytes < wantedBytes ? streak + 1 : 0
     lastAt = startTime
     survivors.length = 0
     if (streak < busyScavenges || streak >= busyScavenges + mostTries) return
     // oxlint-disable-next-line unicorn/no-new-array -- only its size matters: 8 bytes an element, one semi-space in all
-    if (bytes < wantedBytes) survivors.push(new Array(bytes / 2 / 8))
+    survivors.push(new Array(bytes / 2 / 8))
   }
   const observer = new PerformanceObserver((list) => list.getEntries().filter(isScavenge).forEach(onScavenge))
   observer.observe({ type: 'gc' })
