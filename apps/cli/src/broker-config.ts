@@ -26,7 +26,7 @@ export const taskClientConfigSchema = {
   queuePrefix: serviceSettings.queuePrefix,
 } as const
 
-/** Of `call`, which may wait for a result. */
+/** Settings of `celeriac call`, which needs a result backend to wait for a result. */
 export const callConfigSchema = {
   ...taskClientConfigSchema,
   resultBackend: optionalSetting({
