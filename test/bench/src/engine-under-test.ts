@@ -78,8 +78,10 @@ export async function startEngineUnderTest(options: {
   const finished = new Map<string, string>()
   const waiters = new Set<() => void>()
   const metrics = createEngineMetrics(createMetrics({ processMetrics: false }))
+  let isCreatingRuns = false
   const deps: EngineDeps = {
-    store,
+    // The engine's scan would otherwise start the stored runs before the clock does.
+    store: { ...store, listQueuedRuns: async (query) => (isCreatingRuns ? [] : store.listQueuedRuns(query)) },
     broker,
     topology,
     artifacts: artifactLayout(options.artifactUrl),
@@ -124,6 +126,7 @@ export async function startEngineUnderTest(options: {
         contentHash: content,
       })
       const ids: string[] = []
+      isCreatingRuns = true
       for (let index = 0; index < count; index++) {
         const { head } = await store.createRun({
           id: newId(),
@@ -143,6 +146,7 @@ export async function startEngineUnderTest(options: {
         waiters.add(waiter)
         waiter()
       })
+      isCreatingRuns = false
       const startedAt = performance.now()
       await broker.publish(
         ids.map((id) =>
