@@ -1,26 +1,35 @@
-import type {
-  Instant,
-  OperatorTask,
-  OperatorTaskState,
-  TaskFailure,
-  TaskItem,
-  TaskProgress,
-  TaskResult,
-  TaskWait,
+import {
+  newOperatorTask,
+  type Instant,
+  type OperatorTask,
+  type OperatorTaskState,
+  type TaskFailure,
+  type TaskItem,
+  type TaskProgress,
+  type TaskResult,
+  type TaskWait,
 } from '@celeriac/core'
 
-/** An operator task as one JSON array, in a hand-written statement; the table must be called `t`. */
+/**
+ * An operator task as one JSON array, in a hand-written statement; the table must be called `t`. A task that is still as it
+ * was created is only its ordinal. Every run starts with those, and building the array is most of what loading it costs.
+ */
 export const taskArray = `
-  json_build_array(
+  case when (t.state, t.attempt, t.retries, t.losses, t.is_leased) = ('pending', 0, 0, 0, false) and num_nonnulls(
+    t.attempt_id, t.ready_at, t.started_at, t.finished_at, t.retry_at,
+    t.worker, t.error, t.result, t.progress, t.wait, t.item
+  ) = 0 then to_json(t.ordinal) else json_build_array(
     t.ordinal, t.state, t.attempt, t.attempt_id, t.retries,
     round(date_part('epoch', t.ready_at) * 1000),
     round(date_part('epoch', t.started_at) * 1000),
     round(date_part('epoch', t.finished_at) * 1000),
     round(date_part('epoch', t.retry_at) * 1000),
     t.worker, t.error, t.result, t.progress, t.losses, t.is_leased, t.wait, t.item
-  )`
+  ) end`
 
-export type TaskRow = readonly [
+export type TaskRow = number | FullRow
+
+type FullRow = readonly [
   ordinal: number,
   state: OperatorTaskState,
   attempt: number,
@@ -40,7 +49,10 @@ export type TaskRow = readonly [
   item: TaskItem | null,
 ]
 
-export const toTask = (row: TaskRow): OperatorTask => ({
+export const toTask = (row: TaskRow): OperatorTask =>
+  typeof row === 'number' ? newOperatorTask(row) : fromFullRow(row)
+
+const fromFullRow = (row: FullRow): OperatorTask => ({
   ordinal: row[0],
   state: row[1],
   attempt: row[2],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { RunHead } from '@celeriac/core'
+import type { OperatorTask, RunHead } from '@celeriac/core'
 import {
   aBatch,
   aRun,
@@ -39,6 +39,29 @@ export function exerciseCommitBatch(use: () => StoreUnderTest): void {
     expect(found?.head).toEqual(heads[0]?.head)
     expect(found?.tasks).toEqual([running, pendingTask(1), pendingTask(2)])
     expect((await store.findRun(b.head.id))?.tasks[0]).toEqual(ready)
+  })
+
+  test('a pending task keeps each field in which it differs from a new one', async () => {
+    const { store } = use()
+    const changes: Partial<OperatorTask>[] = [
+      { attempt: 1 },
+      { attemptId: 'earlier' },
+      { retries: 1 },
+      { losses: 1 },
+      { isLeased: true },
+      { readyAt: 5 },
+      { startedAt: 5 },
+      { worker: 'w' },
+      { error: { code: 'TASK_FAILED', message: 'm' } },
+      { result: { outputs: {}, metrics: {}, compat: [] } },
+      { progress: { current: 1, total: 2, message: '' } },
+      { wait: { since: 5, until: 6 } },
+    ]
+    const { head, fence } = await aRun(store, { length: changes.length })
+    const tasks = changes.map((change, ordinal) => ({ ...pendingTask(ordinal), ...change }))
+    const writes = tasks.map((task) => aWrite(head.id, pendingTask(0), task))
+    await store.commitBatch(aBatch({ fences: [fence], tasks: writes }))
+    expect((await store.findRun(head.id))?.tasks).toEqual(tasks)
   })
 
   test('a batch adds the items of a for_each once, and the plan of the run gains them', async () => {
