@@ -53,6 +53,11 @@ export class Inbox {
     return this.#waiting.length
   }
 
+  /** Whether an item waits, or a batch is in progress. */
+  get isBusy(): boolean {
+    return this.#waiting.length + this.#inProgress.length > 0
+  }
+
   /** When the oldest uncommitted item arrived, or null if there is none. */
   get oldestAt(): Instant | null {
     let oldest: Instant | null = null

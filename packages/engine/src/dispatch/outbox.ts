@@ -8,6 +8,8 @@ import { taskOf, type DispatchDeps, type ReadyAttempt } from './ready-attempt.ts
 
 /** A confirmed task is written as `queued` only if nothing newer is known about it after this time. */
 const queuedAfterMs = 100
+/** A busy engine waits again up to this often. The result may be among its events, which saves the write. */
+const mostPostponements = 9
 const retryMs = 500
 const idsPerRevocation = 1_000
 
@@ -24,6 +26,7 @@ export class Outbox {
   readonly #onRetry: Retry
   readonly #publishing = new Set<Promise<void>>()
   #unconfirmed = 0
+  #handOvers = 0
   #isStopping = false
 
   constructor(deps: DispatchDeps, onRetry: Retry) {
@@ -55,6 +58,12 @@ export class Outbox {
     this.#publishing.add(publishing)
   }
 
+  /** Postpones no `queued` write until the returned function is called, because the next owner sends `ready` rows again. */
+  beginHandOver(): () => void {
+    this.#handOvers++
+    return () => void this.#handOvers--
+  }
+
   /** Ends the retries. The next owner sends what stays `ready`. */
   stop(): void {
     this.#isStopping = true
@@ -65,7 +74,7 @@ export class Outbox {
   }
 
   async #send(tasks: readonly ReadyAttempt[], revoked: readonly string[]): Promise<void> {
-    const { broker, topology, clock, metrics } = this.#deps
+    const { broker, topology, metrics } = this.#deps
     const encoded = tasks.flatMap((task) => this.#encode(task) ?? [])
     const messages = encoded.map(({ message }) => message)
     for (let from = 0; from < revoked.length; from += idsPerRevocation)
@@ -88,7 +97,7 @@ export class Outbox {
       else unsent.push(task)
     })
     for (const { executor } of confirmed) metrics.published(executor)
-    if (confirmed.length > 0) clock.after(queuedAfterMs, () => this.#confirm(confirmed))
+    this.#confirmLater(confirmed)
     // mutation point: no-resend
     if (unsent.length > 0) this.#retry(unsent, [])
   }
@@ -118,12 +127,17 @@ export class Outbox {
   }
 
   /** Tells the state machine that the broker has these messages, unless their tasks have moved on meanwhile. */
-  #confirm(tasks: readonly ReadyAttempt[]): void {
-    const { cache, inbox } = this.#deps
-    if (this.#isStopping) return
-    for (const task of tasks)
-      if (taskOf(task, cache)?.state === 'ready')
-        inbox.send(task.runId, { type: 'published', ordinal: task.ordinal, attempt: task.attempt })
+  #confirmLater(tasks: readonly ReadyAttempt[], postponements = 0): void {
+    const { cache, inbox, clock } = this.#deps
+    if (tasks.length === 0) return
+    clock.after(queuedAfterMs, () => {
+      if (this.#isStopping) return
+      const ready = tasks.filter((task) => taskOf(task, cache)?.state === 'ready')
+      if (inbox.isBusy && postponements < mostPostponements && this.#handOvers === 0)
+        return this.#confirmLater(ready, postponements + 1)
+      for (const { runId, ordinal, attempt } of ready)
+        inbox.send(runId, { type: 'published', ordinal, attempt })
+    })
   }
 
   /** The connection was lost or a queue is missing, so the messages are sent again once the broker is there. */

@@ -2,6 +2,7 @@ import { listenToBroadcasts } from '@celeriac/broker'
 import { encodeEngineMessage } from '@celeriac/contracts'
 import { messageOf, partitionCount, type Consumer, type Delivery, type RunHead } from '@celeriac/core'
 import { Loop, sleep } from '@celeriac/runtime'
+import type { Outbox } from '../dispatch/outbox.ts'
 import type { Pools } from '../dispatch/pools/pools.ts'
 import type { EngineState } from '../engine-state.ts'
 import { encodeSchedulerBeat, decodeSchedulerBeat, surplusPartition, SchedulerPeers } from './peers.ts'
@@ -10,6 +11,7 @@ type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'o
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
   readonly pools?: Pick<Pools, 'heard' | 'pause'>
+  readonly outbox?: Pick<Outbox, 'beginHandOver'>
   readonly onDelivery: (partition: number, delivery: Delivery) => void
   /** The consumer of the partition is gone, or about to be: someone else may be active now. */
   readonly onLost: (partition: number) => void
@@ -229,6 +231,7 @@ export class EventConsumers {
     const isOvertaken = (): boolean => this.#isSuspended || this.#isStopped !== wasStopped
     const endsAt = clock.now() + settleMs.atMost
     const resumePools = this.#deps.pools?.pause()
+    const endHandOver = this.#deps.outbox?.beginHandOver()
     try {
       while (clock.now() < endsAt && !isOvertaken() && partitions.some(hasUnsettled))
         await sleep(settleMs.lookEvery, clock)
@@ -239,6 +242,7 @@ export class EventConsumers {
       for (const partition of partitions) this.#consumers.delete(partition)
     } finally {
       resumePools?.()
+      endHandOver?.()
       for (const partition of partitions) {
         const held = this.#held.get(partition) ?? []
         this.#held.delete(partition)

@@ -24,6 +24,7 @@ export class Partitions {
     this.#consumers = new EventConsumers({
       ...state,
       pools: dispatcher.pools,
+      outbox: dispatcher.outbox,
       onDelivery: (partition, delivery) =>
         inbox.add({ kind: 'delivery', partition, delivery, term: ownership.termOf(partition) }),
       onLost: (partition) => this.#giveUpWithDeliveries(partition),

@@ -47,6 +47,44 @@ test('an attempt that placement gives up on is published at once, and is not rep
   expect(inbox.empty()).toMatchObject([{ event: { type: 'published' } }])
 })
 
+const keepBusy = (inbox) => {
+  inbox.send('another run', { type: 'run_created' })
+  inbox.take(1)
+}
+
+test('a busy engine stores a confirmed attempt as queued after a second', async () => {
+  const { inbox, pass } = setup('confirmed')
+  keepBusy(inbox)
+  for (let wait = 0; wait < 9; wait++) await pass(100)
+  expect(inbox.size).toBe(0)
+  await pass(100)
+  expect(inbox.empty()).toMatchObject([{ event: { type: 'published' } }])
+})
+
+test('an attempt that ends while the engine is busy is never stored as queued', async () => {
+  const { run, inbox, pass } = setup('confirmed')
+  keepBusy(inbox)
+  await pass(100)
+  run.tasks[0] = { ...run.tasks[0]!, state: 'succeeded' }
+  inbox.settle()
+  await pass(1_000)
+  expect(inbox.size).toBe(0)
+})
+
+test.each([
+  ['has caught up', ({ inbox }) => inbox.settle()],
+  ['hands a partition over', ({ dispatcher }) => dispatcher.outbox.beginHandOver()],
+])('a busy engine stores a confirmed attempt as queued once it %s', async (_, change) => {
+  const subject = setup('confirmed')
+  const { inbox, pass } = subject
+  keepBusy(inbox)
+  await pass(100)
+  expect(inbox.size).toBe(0)
+  change(subject)
+  await pass(100)
+  expect(inbox.empty()).toMatchObject([{ event: { type: 'published' } }])
+})
+
 test('an unconfirmed attempt is sent again, but not its successor, which may not be stored yet', async () => {
   const { run, queues, dispatcher, pass } = setup('unroutable')
   await pass(500)

@@ -30,7 +30,14 @@ async function setup() {
   const lost: number[] = []
   const scans: boolean[] = []
   const unsettled = new Set<number>()
+  const handOvers: string[] = []
   const consumers = new EventConsumers({
+    outbox: {
+      beginHandOver: () => {
+        handOvers.push('begun')
+        return () => void handOvers.push('ended')
+      },
+    },
     store: { listQueuedRuns: async () => [] } as unknown as Store,
     broker,
     topology,
@@ -78,24 +85,24 @@ async function setup() {
     ])
   const peerBeats = () =>
     peer.publish([encodeSchedulerBeat(topology.liveExchange, { name: 's2', partitions: [] })])
-  return { consumers, broker, received, lost, scans, unsettled, pass, send, peerBeats, ofPeer }
+  return { consumers, broker, received, lost, scans, unsettled, handOvers, pass, send, peerBeats, ofPeer }
 }
 
 const surplus = partitionCount - 1
 
 test('a partition is handed over once what was sent is stored as sent; what arrives meanwhile is for the peer', async () => {
-  const { consumers, received, lost, unsettled, pass, send, peerBeats, ofPeer } = await setup()
+  const { consumers, received, lost, unsettled, handOvers, pass, send, peerBeats, ofPeer } = await setup()
   unsettled.add(surplus)
   await peerBeats()
   await pass(1_100)
-  expect(lost).toEqual([])
+  expect([lost, handOvers]).toEqual([[], ['begun']])
   await send(surplus)
   await send(0)
   await pass(200)
   expect([received, lost, ofPeer]).toEqual([[0], [], []])
   unsettled.clear()
   await pass(40)
-  expect(lost).toEqual([surplus])
+  expect([lost, handOvers]).toEqual([[surplus], ['begun', 'ended']])
   expect(ofPeer.map(({ partition }) => partition)).toEqual([surplus])
   await consumers.stop()
 })
