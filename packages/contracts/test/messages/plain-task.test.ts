@@ -1,3 +1,4 @@
+import { afterRevoked, bodyOf, readTask } from '@celeriac/celery'
 import {
   decodeResultMessage,
   decodeTaskCallback,
@@ -8,6 +9,7 @@ import {
 } from '@celeriac/contracts'
 import type { Delivery, JsonValue } from '@celeriac/core'
 import { expect, test } from 'vitest'
+import { deliveryOf, golden } from './golden-messages.ts'
 
 const nothing = (): void => {}
 
@@ -170,6 +172,26 @@ test('callbacks tell of the end by its task, with the value in front', () => {
     taskId: 'attempt-1',
     event: { status: 'FAILURE', failure: { code: 'TASK_FAILED' }, retryable: true },
   })
+})
+
+test('the callback of a revoked task is read and written as in the golden message', () => {
+  const message = golden('revoked-call')['task failed']!
+  expect(decodeTaskCallback(deliveryOf(message))).toEqual({
+    taskId: 'attempt-1',
+    event: { status: 'REVOKED', reason: 'terminated' },
+  })
+  const call = readTask(sent, JSON.parse(new TextDecoder().decode(sent.body)))
+  const exception = {
+    exc_type: 'TaskRevokedError',
+    exc_message: ['terminated'],
+    exc_module: 'celery.exceptions',
+  }
+  const [step] = afterRevoked(
+    { call, children: [], storesResult: false, priority: null },
+    { exception, traceback: null },
+    { newId: () => 'callback-1', replyTo: null },
+  )
+  expect(bodyOf(step.call)).toEqual(message.body)
 })
 
 test('results and other tasks are no callbacks, and one without a task id is malformed', () => {
