@@ -4,7 +4,10 @@ from __future__ import annotations
 
 import hashlib
 import io
+import os
 import shutil
+import time
+import uuid
 from typing import Any
 
 import pyarrow as pa
@@ -15,6 +18,7 @@ from celeriac import columnar_copy, dataset_reading
 from celeriac.algorithms import algo_local_read_file as read_file
 from celeriac.artifacts import port_statistics, row_groups, storage, uris
 from celeriac.cache import code
+from celeriac.cache.contents import Contents
 from celeriac.errors import ArtifactNotFound, InvalidInput
 from celeriac.learning.processors import share_cores
 from celeriac.reading import NULL_TOKENS
@@ -168,6 +172,49 @@ def test_a_damaged_copy_is_replaced(workspace, monkeypatch, damage):
     assert outcome(read(workspace)) == expected
     forbid_parsing(monkeypatch)
     assert outcome(read(workspace)) == expected
+
+
+def select_cached(workspace: Workspace) -> tuple[list[str], pa.Table]:
+    """Reads the data set and makes a view of it. Returns what the cache did for each, and the view's rows."""
+    run_id = str(uuid.uuid4())
+
+    def run(name: str, params: dict[str, Any], *inputs: Any) -> Result:
+        place = uris.join(workspace.uri, "runs", run_id, name, "1")
+        task = {"run_id": run_id, "operator_id": name, "cache": {"dag": "d", "refresh": False}, "output_prefix": place}
+        return workspace.run(f"algo_local_{name}", params, *inputs, **task, view_ports=[0])
+
+    table = run("read_file", {"data_id": 1})
+    view = run("select_columns", {"include": ["x"]}, table.out())
+    assert "view" in view.sidecar()
+    return [result.raw["reuse"]["kind"] for result in (table, view)], view.table()
+
+
+def test_the_cache_takes_a_table_from_the_copy_for_the_parsed_one(workspace, monkeypatch):
+    upload(workspace, HEADER + PLAIN)
+    parsed = read(workspace)
+    forbid_parsing(monkeypatch)
+    digests = [Contents(workspace.uri, with_steps=False).digest_of([each.out()]) for each in (parsed, read(workspace))]
+    assert digests[0] == digests[1]
+
+
+@pytest.mark.parametrize("keeps_time", [False, True])
+def test_the_cache_does_not_reuse_a_damaged_copy(workspace, monkeypatch, capsys, keeps_time):
+    monkeypatch.setenv("CELERIAC_LARGE_TABLE_ROWS", "1")
+    monkeypatch.setattr(code, "_STARTED_AT", time.time() + 3600)
+    copies = uris.to_path(upload(workspace, HEADER + PLAIN)) / "columnar"
+    _, expected = select_cached(workspace)
+    [file] = copies.glob("*.parquet")
+    os.utime(file)  # A restore may do this.
+    assert select_cached(workspace) == (["hit", "hit"], expected)
+    with file.open("r+b") as damaged:
+        damaged.seek(pq.read_metadata(file).row_group(0).column(1).data_page_offset + 99)
+        damaged.write(b"A" * 8)
+    if keeps_time:  # A failing disk leaves the time alone, so only a read without the cache notices.
+        os.utime(file, (0, 0))
+        read(workspace)
+    assert select_cached(workspace) == (["miss", "miss"], expected)
+    assert capsys.readouterr().out.count("is damaged, so it is computed again") == 2
+    assert select_cached(workspace) == (["hit", "hit"], expected)
 
 
 def test_a_copy_that_cannot_be_written_fails_no_run(workspace, capsys):

@@ -10,6 +10,7 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import json
+import os
 import re
 from typing import Any
 
@@ -120,6 +121,10 @@ class ColumnarCopy:
                 if f"sha256:{found}" == entry["sidecar"]["data_hash"]:
                     return entry
             print("the columnar copy of the data set is damaged, so the file is read again")
+            if uris.is_local(self._table):
+                # Cached outputs are links to this file. A new modification time makes the cache check them.
+                with contextlib.suppress(OSError):
+                    os.utime(uris.to_path(self._table))
             self._delete(self._name)
         return None
 

@@ -60,7 +60,8 @@ class Contents:
 
     def _describe(self, uri: str) -> str:
         sidecar = read_sidecar(uri)
-        facts = {key: value for key, value in sidecar.items() if key not in _INCIDENTAL}
+        # The order of the fields depends on the writer, such as a parser or the columnar copy.
+        facts = {key: sidecar[key] for key in sorted(sidecar) if key not in _INCIDENTAL}
         if str(facts.get("data_hash")).startswith("spark:"):  # That hash ignores the order of rows.
             facts["preview"] = sidecar.get("preview")
         if isinstance(facts.get("metrics"), dict):

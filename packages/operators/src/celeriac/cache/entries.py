@@ -13,8 +13,9 @@ from typing import Any, NamedTuple
 
 from ..artifacts import references, storage, strict_json, uris
 from ..artifacts.commit import Outputs, require_committed
-from ..artifacts.tables import SIDECAR_FILE
-from ..compat import zip
+from ..artifacts.tables import SIDECAR_FILE, TableArtifact
+from ..artifacts.view_writer import has_file_hash
+from ..compat import file_digest, zip
 from .code import Modules
 from .contents import digest
 
@@ -73,10 +74,26 @@ def take(entry: Entry, outputs: Outputs, reached: list[str]) -> dict[str, Any]:
         if store.head(key) != size:
             raise ValueError(f"{source} was changed")
         if name.rpartition("/")[2] == SIDECAR_FILE:
-            storage.write_bytes(target, strict_json.dumps(references.map_strings(references.read_json(source), move)))
+            sidecar = references.read_json(source)
+            if sidecar.get("type") == "Table" and uris.is_local(source):
+                _require_intact(TableArtifact(uris.parent(source), sidecar), entry)
+            storage.write_bytes(target, strict_json.dumps(references.map_strings(sidecar, move)))
         else:
             storage.copy(source, target, size)
     return references.map_strings(entry.result, move)
+
+
+def _require_intact(table: TableArtifact, entry: Entry) -> None:
+    """Hashes only a file that was modified after the entry, so that a hit on a large table stays quick."""
+    if table.content is None or not has_file_hash(table):
+        return
+    path = uris.to_path(table.stored_files[0])
+    if path.stat().st_mtime_ns < uris.to_path(uris.join(entry.prefix, ENTRY_FILE)).stat().st_mtime_ns:
+        return
+    with path.open("rb") as file:
+        if f"sha256:{file_digest(file, 'sha256').hexdigest()}" != table.content[0]:
+            print(f"the cached table of run {entry.run} is damaged, so it is computed again")
+            raise ValueError(f"{path} was changed")
 
 
 def _pointer(artifact_root: str, folder: str, name: Any) -> str:
