@@ -95,6 +95,14 @@ def test_a_rare_label_is_counted_and_unique_text_has_no_frequent_values():
     assert "top" not in describe_both("name")[0]
 
 
+@pytest.mark.parametrize("values", [ROW / 4, ROW * 5_000, ROW.astype(str), ROW.astype("datetime64[us]")])
+def test_a_nearly_empty_column_is_exact(values):
+    table = pa.table({"sparse": pa.array(values, mask=ROW % 1_500 != 7)})
+    [found], [exact] = summarise(table), statistics.describe(table)
+    assert found["distinct"] == 14 and "approximate" not in found
+    assert [found.get(key) for key in ("top", "histogram")] == [exact.get(key) for key in ("top", "histogram")]
+
+
 @pytest.mark.parametrize("rows", [0, 1_000])
 def test_a_small_table_is_exact_also_in_parts(rows):
     table, summary = TABLE.slice(0, rows), PortStatistics(TABLE.schema)

@@ -178,6 +178,13 @@ def test_a_chain_shares_one_file_and_outlives_its_inputs(workspace: Workspace) -
     assert TableArtifact(uris.from_path(moved / "0")).read() == rows
 
 
+@pytest.mark.parametrize("values", [1.7e9 + np.arange(ROWS) ** 2 / 1e6, np.arange(ROWS) * 1e-200, np.full(ROWS, 0.1)])
+def test_a_scaled_view_does_not_magnify_the_rounding_of_its_input(workspace: Workspace, values: np.ndarray) -> None:
+    source = workspace.table(pa.table({"x": values}))
+    written, view = (run(workspace, "scale", {"method": "min_max"}, source, view_ports=ports) for ports in ([], [0]))
+    assert "view" in view.sidecar() and view.sidecar()["columns"] == written.sidecar()["columns"]
+
+
 def test_statistics_of_a_view_are_those_of_its_rows(workspace: Workspace) -> None:
     source = workspace.table(make_table())
     written, derived = (prepare(workspace, source, view_ports=ports).sidecar()["columns"] for ports in ([], [0]))

@@ -16,6 +16,8 @@ from .distribution import histogram, merge_moments, quick_moments
 
 # Whole numbers within a range this narrow are all counted: a sample would miss a rare label.
 COUNTED_RANGE = 1_024
+# A sample would miss most values of a nearly empty column, so these are all kept.
+FEW_VALUES, FEW_BYTES = 1_024, 32 << 10
 # A value that the sample holds less often may just as well be unique.
 LEAST_TOP_COUNT = 5
 Figures = dict[str, Any]
@@ -29,6 +31,7 @@ class ColumnSummary:
         self.rows = self.nulls = 0
         self._is_described = is_numeric(self._kind) or self._dtype in ("datetime", "string")
         self.sample: list[pa.Array] = []
+        self._few_values: list[pa.Array] | None = []
         self._low: float = math.inf
         self._high: float = -math.inf
         self._moments: list[tuple[int, float, float]] = []
@@ -51,6 +54,7 @@ class ColumnSummary:
             else:
                 self._times += pc.min_max(column).values()
             self.sample += column.take(picks).chunks
+            self._keep_if_few(column)
         except statistics.UNDESCRIBABLE as problem:
             self._give_up(problem)
 
@@ -69,13 +73,13 @@ class ColumnSummary:
         except statistics.UNDESCRIBABLE as problem:
             self._give_up(problem)
             return exact
-        is_exact = self._counts is not None or self.nulls == self.rows
+        is_exact = self._counts is not None or self._few_values is not None or self.nulls == self.rows
         return out if is_exact else out | {"approximate": list(counted)}
 
     def describe_as_sample_of(self, rows: int, nulls: int) -> Figures:
         """The figures of a longer column, if the rows that were added are a sample of it."""
         factor = (rows - nulls) / max(1, self.rows - self.nulls)
-        self.rows, self.nulls, self._counts = rows, nulls, None
+        self.rows, self.nulls, self._counts, self._few_values = rows, nulls, None, None
         self._moments = [(round(count * factor), mean, deviation) for count, mean, deviation in self._moments]
         out = self.describe()
         figures = [key for key in out if key not in ("name", "dtype", "nulls", "approximate")]
@@ -84,6 +88,14 @@ class ColumnSummary:
     def _give_up(self, problem: Exception) -> None:
         statistics.log.warning('column "%s" has no statistics: %s', self._name, problem)
         self._is_described, self.sample = False, []
+
+    def _keep_if_few(self, column: pa.ChunkedArray) -> None:
+        if self._few_values is None or self.rows - self.nulls > FEW_VALUES:
+            self._few_values = None
+            return
+        self._few_values += column.drop_null().chunks
+        if sum(chunk.nbytes for chunk in self._few_values) > FEW_BYTES:
+            self._few_values = None
 
     def _add_numbers(self, present: pa.ChunkedArray) -> None:
         if len(present) == 0:
@@ -155,9 +167,9 @@ class ColumnSummary:
             values = sorted(self._counts)
             typed = list(map(bool, values)) if pa.types.is_boolean(self._kind) else values
             return pa.array(typed, self._kind), np.array([self._counts[value] for value in values], np.int64)
-        if not self.sample:
+        if not (chunks := self._few_values or self.sample):
             return pa.array([], self._kind), np.zeros(0, np.int64)
-        present = pa.chunked_array(self.sample).drop_null()
+        present = pa.chunked_array(chunks).drop_null()
         if self._kind == pa.float64():  # Sorting them takes a tenth of the time of Arrow's hash table.
             distinct, counts = np.unique(present.to_numpy(), return_counts=True)
             return pa.array(distinct), counts

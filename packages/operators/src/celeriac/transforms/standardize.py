@@ -13,6 +13,9 @@ from ..compat import zip
 from ..errors import InvalidInput
 from .by_column import Column, ColumnTransform, Spec
 
+# Up to this ratio, statistics that are derived from the input's are right to nine digits.
+MOST_MEAN_BY_STD = 1e6
+
 
 class Moments(NamedTuple):
     """Of the values that a column has. Mean and deviation count only where they are finite and more than ddof."""
@@ -78,6 +81,9 @@ class Standardize(ColumnTransform):
         top = before.get("top", [])
         given = [before.get(key) for key in ("min", "max", "mean", "std")] + [value for value, _ in top]
         if not all(isinstance(value, (int, float)) for value in given):  # Long numbers are text there.
+            return None
+        # The rounding error of the mean would show in the result, so such a column is measured instead.
+        if abs(before["mean"]) > before["std"] * MOST_MEAN_BY_STD:
             return None
 
         def move(value: float) -> float:
