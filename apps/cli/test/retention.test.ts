@@ -77,6 +77,19 @@ test('a dry run says what would go, and starts nothing', async () => {
   expect(server?.asked.map(({ method }) => method)).toEqual(['GET'])
 })
 
+test.each([
+  [3_600, '1 hour'],
+  [5_400, '1.5 hours'],
+  [86_400, '1 day'],
+])('a retention of %i seconds is shown as %s', async (seconds, text) => {
+  const body = { ...counts, policy: { ...policy, runs_s: seconds }, bytes: 0, measured_runs: 0 }
+  const { out } = await run(
+    () => ({ body: { runs_kept_for_models: 0, files_waiting: 0, ...body } }),
+    '--dry-run',
+  )
+  expect(out).toContain(`runs        kept ${text}: 3 to delete`)
+})
+
 test('a pass is waited for, and what it deleted is told', async () => {
   const { code, out } = await run(aPass())
   expect(code).toBe(0)

@@ -60,8 +60,11 @@ function* previewLines(preview: RetentionPreviewView): Generator<string> {
   yield `files       ${files}${preview.files_waiting > 0 ? `; of ${preview.files_waiting} runs from earlier passes` : ''}`
 }
 
-const keptText = (seconds: number | null): string =>
-  seconds === null ? 'kept forever' : `kept ${Number((seconds / 86_400).toFixed(2))} days`
+function keptText(seconds: number | null): string {
+  if (seconds === null) return 'kept forever'
+  const [amount, unit] = seconds < 86_400 ? [seconds / 3_600, 'hour'] : [seconds / 86_400, 'day']
+  return `kept ${Number(amount.toFixed(2))} ${unit}${amount === 1 ? '' : 's'}`
+}
 
 function sizeText(bytes: number): string {
   const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB']

@@ -123,24 +123,25 @@ export class Retention implements Service {
     const { store, history } = this.#deps
     const limits = await this.#limits()
     const counts = await store.countExpired(limits)
-    let [bytes, measuredRuns] = [0, 0]
+    let bytes = 0
+    const measured = new Map<string, FileRemovalKind>()
     const seenLinks = new Map<string, Set<string>>()
     const measure = async (kind: FileRemovalKind, finishedBefore: number | null): Promise<void> => {
-      if (finishedBefore === null || measuredRuns >= mostMeasured) return
-      const query = { kind, finishedBefore, limit: mostMeasured - measuredRuns }
-      for (const runId of await store.listExpiredRuns(query)) {
+      if (finishedBefore === null) return
+      for (const runId of await store.listExpiredRuns({ kind, finishedBefore, limit: mostMeasured })) {
+        // A run that is deleted has been measured with its logs and artifacts.
+        if (measured.has(runId) ? measured.get(runId) === 'run' : measured.size >= mostMeasured) continue
         bytes += await measureRunFiles({ runId, kind }, this.#deps, this.#loop.signal, seenLinks)
-        measuredRuns += 1
+        measured.set(runId, kind)
       }
     }
     await measure('run', limits.runs)
-    // What goes with its run has been measured; of others there are any only where their time is shorter.
     if (counts.logs > 0) await measure('logs', limits.logs)
     if (counts.artifacts > 0) await measure('artifacts', limits.artifacts)
     const dagVersions = limits.runs === null ? 0 : await store.countUnusedDagVersions(limits.runs)
     const expiry = limits.taskCalls && (await history?.findCallExpiry(limits.taskCalls))
     const taskCalls = (expiry && (await history?.countExpiredCalls(expiry))) ?? 0
-    return { limits, counts, dagVersions, taskCalls, bytes, measuredRuns }
+    return { limits, counts, dagVersions, taskCalls, bytes, measuredRuns: measured.size }
   }
 
   async #look(): Promise<void> {

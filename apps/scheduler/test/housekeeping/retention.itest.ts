@@ -358,8 +358,8 @@ test('a preview counts and measures, and removes nothing', async () => {
   const [old, silent] = [await harness.aRun(91), await harness.aRun(31)]
   const { counts, bytes, measuredRuns } = await harness.retention().preview()
   expect(counts).toMatchObject({ runs: 1, operatorTasks: 3, logs: 1, artifacts: 0, runsKeptForModels: 0 })
-  // Twelve files of the one, six logs of both: each of ten bytes.
-  expect([bytes, measuredRuns]).toEqual([120 + 60 + 60, 3])
+  // Twelve files of the old run, including its logs, and six logs of the other. Each has ten bytes.
+  expect([bytes, measuredRuns]).toEqual([120 + 60, 2])
   for (const run of [old, silent]) expect(await harness.hasFiles(run)).toBe(true)
 })
 
