@@ -39,6 +39,14 @@ test.for(['import', 'executor'] as const)(
   },
 )
 
+test.for(['/ci/C#', '/ci/feature%2Fx', '/ci/why?'])(
+  'a service that is installed in %s uses no bundle',
+  (folder) => {
+    expect(chooseBundle(['standalone'], {}, [], folder)).toBeNull()
+    expect(chooseBundle(['runs'], {}, [], folder)).not.toBeNull()
+  },
+)
+
 test('loaders and debuggers get the modules themselves', () => {
   expect(chooseBundle(['runs'], { NODE_OPTIONS: '--import tsx' }, [])).toBeNull()
   expect(chooseBundle(['runs'], {}, ['--inspect-brk'])).toBeNull()

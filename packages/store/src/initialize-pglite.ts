@@ -1,7 +1,9 @@
-import { execFile } from 'node:child_process'
+import { AppError } from '@celeriac/core'
+import { execFile, type ExecFileException } from 'node:child_process'
 import { mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
 const draftPrefix = 'initdb-'
@@ -9,7 +11,8 @@ const draftPrefix = 'initdb-'
 const versionFile = 'PG_VERSION'
 const program = `
 const [library, dataDir] = process.argv.slice(1)
-require(library).PGlite.create(dataDir).then((database) => database.close())`
+import(library).then(({ PGlite }) => PGlite.create(dataDir)).then((database) => database.close())`
+const stopSignals: ReadonlySet<unknown> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
 
 /**
  * Creates the database in an empty folder, which the caller has locked. A child process does it, because initdb takes
@@ -38,13 +41,18 @@ const removeDraft = (draft: string): Promise<void> =>
   rm(draft, { recursive: true, force: true }).catch(() => undefined)
 
 async function runInitdb(dataDir: string): Promise<boolean> {
-  const library = createRequire(import.meta.url).resolve('@electric-sql/pglite')
+  // The CommonJS build fails in a folder with # or % in its path.
+  const folder = dirname(createRequire(import.meta.url).resolve('@electric-sql/pglite'))
+  const library = pathToFileURL(join(folder, 'index.js')).href
   // Code that runs once is not worth optimizing.
   const args = ['--liftoff-only', '--eval', program, library, dataDir]
   try {
     await promisify(execFile)(process.execPath, args, { env: {} })
     return true
-  } catch {
+  } catch (error) {
+    // Ctrl-C reaches the child too. Starting over in this process would delay the exit by seconds.
+    if (stopSignals.has((error as ExecFileException).signal))
+      throw new AppError('STORE_UNAVAILABLE', 'the creation of the database was interrupted')
     return false
   }
 }

@@ -1,7 +1,8 @@
-import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { processTree } from '@celeriac/runtime'
 import { createPgliteStore, migrate, migrationStatus } from '@celeriac/store'
 import { copyEmbeddedDatabase } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
@@ -71,6 +72,21 @@ test('a child process creates the database, and a folder with other files is lef
   await rm(join(folder, 'PG_VERSION'))
   await initializeInChild(folder)
   expect(await readdir(folder)).toEqual(made.filter((name) => name !== 'PG_VERSION'))
+})
+
+test('an interrupted creation is not started over, and leaves the folder empty', async () => {
+  const outcome = initializeInChild(folder).catch((error) => error)
+  const findChildren = async () => {
+    const pids = await processTree(process.pid)
+    const lines = await Promise.all(
+      pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')),
+    )
+    return pids.filter((_, index) => lines[index].includes(folder))
+  }
+  await expect.poll(findChildren).toHaveLength(1)
+  for (const pid of await findChildren()) process.kill(pid, 'SIGINT')
+  expect(await outcome).toMatchObject({ message: 'the creation of the database was interrupted' })
+  expect(await readdir(folder)).toEqual([])
 })
 
 test('a data directory in use is refused to a second store; a stale lock is not', async () => {

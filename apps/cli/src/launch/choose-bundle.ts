@@ -14,11 +14,15 @@ const moduleOptions =
 const userModuleFlags = /^--(import|executor|config)(=|$)/
 const userModuleVariables = /^CELERIAC_(IMPORT|EXECUTOR_MODULES|CONFIG)(_FILE)?$/
 
+/** A bundle loads PGlite's CommonJS build, which puts its own path into a URL without escaping it. */
+const urlSyntax = /[#%?]/
+
 /** The bundle that can run this command line, or null if it needs the modules themselves. */
 export function chooseBundle(
   args: readonly string[],
   env: Readonly<Record<string, string | undefined>>,
   nodeOptions: readonly string[],
+  installedIn = '',
 ): BundleChoice | null {
   if (moduleOptions.test([...nodeOptions, env['NODE_OPTIONS'] ?? ''].join(' '))) return null
   const [command = ''] = args
@@ -27,6 +31,6 @@ export function chooseBundle(
   const mayLoadUserModules =
     args.some((arg) => userModuleFlags.test(arg)) ||
     Object.keys(env).some((name) => userModuleVariables.test(name))
-  if (mayLoadUserModules) return null
+  if (mayLoadUserModules || urlSyntax.test(installedIn)) return null
   return { bundle: 'full', cache: command === 'standalone' && !isHelp ? command : 'other' }
 }

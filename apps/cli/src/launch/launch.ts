@@ -7,7 +7,7 @@ import { chooseBundle } from './choose-bundle.ts'
 import { loadBundle } from './load-bundle.ts'
 
 const args = process.argv.slice(2)
-const choice = chooseBundle(args, process.env, process.execArgv)
+const choice = chooseBundle(args, process.env, process.execArgv, import.meta.dirname)
 const bundle =
   choice &&
   loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache, choice.bundle === 'full')
