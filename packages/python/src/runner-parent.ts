@@ -34,6 +34,7 @@ const lastWordsGraceMs = 200
  */
 export class RunnerParent {
   readonly #process: ChildProcess
+  readonly #command: string
   readonly #logger: Logger
   readonly #clock: Clock
   readonly #listener: ParentListener
@@ -47,6 +48,7 @@ export class RunnerParent {
     socket: { readonly path: string; readonly token: string },
     options: { readonly clock: Clock; readonly logger: Logger; readonly listener: ParentListener },
   ) {
+    this.#command = python.command
     this.#logger = options.logger
     this.#clock = options.clock
     this.#listener = options.listener
@@ -142,8 +144,13 @@ export class RunnerParent {
     if (this.#isLost) return
     this.#isLost = true
     void this.#end()
+    const missing = /^ModuleNotFoundError: No module named '(.+)'$/.exec(this.#lastLines.at(-1) ?? '')?.[1]
+    const advice = missing !== undefined && {
+      reason: `${this.#command} cannot import ${missing}`,
+      next: 'install it there, or unset CELERIAC_PYTHON and run `celeriac setup`',
+    }
     const error = new AppError('EXECUTOR_UNAVAILABLE', 'the Python parent process is not available', {
-      details: { ...details, output: this.#lastLines.slice(-5) },
+      details: { ...details, ...advice, output: this.#lastLines.slice(-5) },
     })
     this.#listener.onLost(error)
   }

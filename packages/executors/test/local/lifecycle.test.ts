@@ -23,6 +23,16 @@ test('start tells what the interpreter said before it ended', async () => {
   })
 })
 
+test('start names a module that the interpreter lacks, and what to do', async () => {
+  const executor = anExecutor({ python: { ...fakePython, args: ['-S', '-E', '-c', 'import pandas'] } })
+  await expect(executor.start()).rejects.toMatchObject({
+    details: {
+      reason: `${fakePython.command} cannot import pandas`,
+      next: expect.stringContaining('celeriac setup'),
+    },
+  })
+})
+
 test('start fails when the interpreter does not exist', async () => {
   const executor = anExecutor({ python: { command: '/no/such/python', env: {} } })
   await expect(executor.start()).rejects.toMatchObject({
