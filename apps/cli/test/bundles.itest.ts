@@ -55,6 +55,12 @@ test('listing runs starts from a bundle, and loads no library, no ES module and 
   ).toEqual([])
 })
 
+test('a user id without a home folder can list runs', async () => {
+  const preamble = `require('node:os').homedir = () => { throw new Error('uv_os_homedir returned ENOENT') }
+    delete process.env.XDG_CONFIG_HOME`
+  expect((await observe(await serveRuns(), preamble)).stdout).toContain('no runs')
+})
+
 test('a dispatcher, such as that of a proxy, gets the request', async () => {
   const preamble = `globalThis[Symbol.for('undici.globalDispatcher.1')] = { dispatch() { console.log('dispatched'); process.exit() } }`
   expect((await observe(await serveRuns(), preamble)).stdout).toContain('dispatched')

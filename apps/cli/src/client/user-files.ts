@@ -1,4 +1,4 @@
-import { homedir } from 'node:os'
+import { findHomeFolder } from '@celeriac/runtime/config'
 import { join, dirname } from 'node:path'
 import { chmod, mkdir, rename, writeFile } from 'node:fs/promises'
 import { processEnv } from '../config.ts'
@@ -9,7 +9,7 @@ import { processEnv } from '../config.ts'
  */
 export function userFolder(): string {
   const { XDG_CONFIG_HOME: xdg = '', APPDATA: windows = '' } = processEnv()
-  return join(xdg || windows || join(homedir(), '.config'), 'celeriac')
+  return join(xdg || windows || join(findHomeFolder(), '.config'), 'celeriac')
 }
 
 /** Writes a JSON file that only its owner can read. Readers see the old content or the new one, never a part of it. */

@@ -1,8 +1,7 @@
-import { builtinAlgorithmsDir } from '@celeriac/runtime'
+import { builtinAlgorithmsDir, findHomeFolder } from '@celeriac/runtime'
 import { createHash } from 'node:crypto'
 import { constants } from 'node:fs'
 import { access, mkdir, readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import path from 'node:path'
 import type { Extra } from './extras.ts'
 
@@ -42,7 +41,7 @@ export function environmentDirectories(
 ): readonly string[] {
   const cache = env['XDG_CACHE_HOME']
   // The specification has relative paths ignored.
-  const caches = cache !== undefined && path.isAbsolute(cache) ? cache : path.join(homedir(), '.cache')
+  const caches = cache !== undefined && path.isAbsolute(cache) ? cache : path.join(findHomeFolder(), '.cache')
   const versions = (hashes['requirements.lock'] ?? '').slice(0, 12)
   const shared = path.join(caches, 'celeriac', `python-${versions}`)
   const own = path.join(root, '.venv')
@@ -66,7 +65,7 @@ export async function firstWritable(directories: readonly string[]): Promise<str
 }
 
 /** A path as people write it who are in `cwd`. */
-export function shownPath(directory: string, cwd = process.cwd(), home = homedir()): string {
+export function shownPath(directory: string, cwd = process.cwd(), home = findHomeFolder()): string {
   const isIn = (parent: string): boolean => directory.startsWith(`${parent}${path.sep}`)
   if (isIn(cwd)) return path.relative(cwd, directory)
   return isIn(home) ? path.join('~', path.relative(home, directory)) : directory

@@ -1,5 +1,6 @@
 export * from './config-schema.ts'
 export * from './environment-names.ts'
+export * from './home-folder.ts'
 export * from './load-config.ts'
 export * from './postgres-url.ts'
 export * from './read-config-file.ts'
