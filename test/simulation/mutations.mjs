@@ -13,7 +13,7 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 682,
+    seed: 824,
     points: { 'no-fence': skip },
   },
   {
@@ -45,7 +45,7 @@ export const mutations = [
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 213,
+    seed: 626,
     points: { 'no-resend': skip },
   },
   {
@@ -63,7 +63,7 @@ export const mutations = [
   {
     name: 'no-wakes-at-takeover',
     what: 'retries and deadlines of loaded runs are not scheduled',
-    seed: 79,
+    seed: 92,
     points: { 'no-wakes-at-takeover': skip },
   },
   {
@@ -75,13 +75,13 @@ export const mutations = [
   {
     name: 'give-back-forgets',
     what: 'a delivery that is for another scheduler is acked instead of given back',
-    seed: 61,
+    seed: 236,
     points: { 'give-back-forgets': { instead: (delivery) => `${delivery}.ack()` } },
   },
   {
     name: 'older-attempt-accepted',
     what: 'results of an earlier attempt count for the current one',
-    seed: 328,
+    seed: 436,
     points: { 'older-attempt-accepted': skip, 'older-attempt-remembered': skip },
   },
   {
@@ -126,7 +126,7 @@ export const mutations = [
   {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
-    seed: 59,
+    seed: 122,
     points: {
       'lost-lease-keeps-attempt': {
         instead: (draft, task) => `${draft}.resend({ ...${task}, losses: ${task}.losses + 1 })`,
@@ -136,7 +136,7 @@ export const mutations = [
   {
     name: 'lease-judged-by-the-deaf',
     what: 'leases expire at once although their renewals could not be heard, or wait to be read',
-    seed: 1213,
+    seed: 4299,
     points: {
       'deafness-ignored': { before: () => 'return true' },
       'mark-not-awaited': {
@@ -149,7 +149,7 @@ export const mutations = [
   {
     name: 'leases-never-expire',
     what: 'nobody looks for overdue leases',
-    seed: 137,
+    seed: 207,
     points: { 'leases-never-expire': skip },
   },
   {
@@ -161,19 +161,19 @@ export const mutations = [
   {
     name: 'assignment-not-leased',
     what: 'a worker runs an assigned attempt without a lease',
-    seed: 4,
+    seed: 9,
     points: { 'assignment-not-leased': { before: () => 'return this.#execute()' } },
   },
   {
     name: 'declined-forgotten',
     what: 'an attempt that its worker has declined is not placed again',
-    seed: 94,
+    seed: 98,
     points: { 'declined-forgotten': skip },
   },
   {
     name: 'result-acked-first',
     what: 'a worker acks a task before the broker has its result',
-    seed: 4,
+    seed: 5,
     points: { 'result-acked-first': ackFirst },
   },
   {
@@ -185,7 +185,7 @@ export const mutations = [
   {
     name: 'lost-message-not-resent',
     what: 'an attempt whose message is gone is not sent again',
-    seed: 59,
+    seed: 80,
     points: { 'lost-message-not-resent': skip },
   },
   {
@@ -203,7 +203,7 @@ export const mutations = [
   {
     name: 'poll-without-pause',
     what: 'an operator that answers "not yet" is polled again at once',
-    seed: 12,
+    seed: 20,
     points: { 'poll-without-pause': { before: (afterMs) => `${afterMs} = 0` } },
   },
   {
@@ -233,7 +233,7 @@ export const mutations = [
   {
     name: 'rerun-keeps-outdated-items',
     what: 'items keep their results although what they read was run again',
-    seed: 24,
+    seed: 38,
     points: { 'rerun-keeps-outdated-items': skip },
   },
   {
@@ -257,13 +257,13 @@ export const mutations = [
   {
     name: 'no-recount-of-children',
     what: 'a parent that is loaded misses the children that ended meanwhile',
-    seed: 854,
+    seed: 1034,
     points: { 'no-recount-of-children': skip },
   },
   {
     name: 'orphan-keeps-running',
     what: 'a child whose cancel was lost in a crash goes on',
-    seed: 74,
+    seed: 876,
     points: { 'orphan-keeps-running': skip },
   },
   {
