@@ -103,7 +103,11 @@ def _read_token_file() -> str | None:
 
 
 def _user_folder() -> Path:
-    return Path(os.environ.get("XDG_CONFIG_HOME") or os.environ.get("APPDATA") or Path.home() / ".config", "celeriac")
+    try:
+        home = Path.home()
+    except RuntimeError:  # This user has no home folder. The command line then uses / too.
+        home = Path("/")
+    return Path(os.environ.get("XDG_CONFIG_HOME") or os.environ.get("APPDATA") or home / ".config", "celeriac")
 
 
 def _parse_origin(url: str) -> tuple[str, str, int] | None:
