@@ -1,7 +1,7 @@
 /** The built command, as `npm run build` leaves it, against its modules. */
 import { isAscii } from 'node:buffer'
 import { execFile } from 'node:child_process'
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -61,6 +61,14 @@ test('a user id without a home folder can list runs', async () => {
   expect((await observe(await serveRuns(), preamble)).stdout).toContain('no runs')
 })
 
+test('a user id without a name is asked for one at login', async () => {
+  const program = `require('node:os').userInfo = () => { throw new Error('uv_os_get_passwd returned ENOENT') }
+    process.argv.splice(1, 0, ${JSON.stringify(command)})
+    require(process.argv[1])`
+  const [, ...server] = (await serveRuns()).slice(0, 3)
+  expect((await node('--eval', program, 'login', ...server)).stderr).toContain('pass --username')
+})
+
 test('a dispatcher, such as that of a proxy, gets the request', async () => {
   const preamble = `globalThis[Symbol.for('undici.globalDispatcher.1')] = { dispatch() { console.log('dispatched'); process.exit() } }`
   expect((await observe(await serveRuns(), preamble)).stdout).toContain('dispatched')
@@ -77,8 +85,8 @@ test.for(['runs --stat failed', 'validate examples/demo.yaml --json', 'rnus'])(
 )
 
 /** A copy of the command's first files, whose `runProcess` has this body and which has no bundles. */
-function copyLauncher(body: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'celeriac-launch-'))
+function copyLauncher(body: string, prefix = 'celeriac-launch-'): string {
+  const folder = mkdtempSync(join(tmpdir(), prefix))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   for (const path of ['package.json', 'bin', 'dist/launch', 'dist/client-commands.js'])
     cpSync(join(root, 'apps/cli', path), join(folder, path), { recursive: true })
@@ -88,6 +96,18 @@ function copyLauncher(body: string): string {
 
 test('without bundles, the modules run and set the exit code', async () => {
   expect(await node(copyLauncher('5'), 'runs')).toMatchObject({ code: 5, stderr: '' })
+})
+
+test.for([
+  ['celeriac-plain-', 'bundle', 6],
+  ['celeriac-C#-', 'modules', 5],
+])('a service in a folder named %s starts from its %s', async ([prefix, , code]) => {
+  const launcher = copyLauncher('5', prefix)
+  const bundle = join(launcher, '../../dist/bundles/full')
+  mkdirSync(bundle, { recursive: true })
+  writeFileSync(join(bundle, 'bundle.json'), JSON.stringify({ file: 'code.cjs', inputs: [] }))
+  writeFileSync(join(bundle, 'code.cjs'), '(function (module) { module.exports.runProcess = async () => 6 })')
+  expect(await node(launcher, 'standalone')).toMatchObject({ code, stderr: '' })
 })
 
 test('a command that can never finish does not exit as a success', async () => {

@@ -30,12 +30,20 @@ function parsePort(text: string): number {
   throw new InvalidArgumentError('expected a port from 1024 to 65535')
 }
 
+function findUserName(): string {
+  try {
+    return userInfo().username
+  } catch {
+    throw usageFault('this user id has no name on this machine; pass --username')
+  }
+}
+
 /** At a terminal, single sign-on is the default if the server has it. Scripts that pipe a password keep working. */
 async function logIn(client: Client, flags: LoginFlags, cli: Cli): Promise<LoginView> {
   const isSso =
     flags.sso ?? (flags.username === undefined && isTyped() && (await client.getSession()).is_sso_on === true)
   if (isSso) return loginWithSso(client, cli.io, flags.port)
-  const username = flags.username ?? userInfo().username
+  const username = flags.username ?? findUserName()
   return client.login({ username, password: await passwordOf(cli, `password for ${username}: `) })
 }
 
