@@ -11,7 +11,7 @@ type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'o
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
   readonly pools?: Pick<Pools, 'heard' | 'pause'>
-  readonly outbox?: Pick<Outbox, 'beginHandOver'>
+  readonly outbox: Pick<Outbox, 'beginHandOver'>
   readonly onDelivery: (partition: number, delivery: Delivery) => void
   /** The consumer of the partition is gone, or about to be: someone else may be active now. */
   readonly onLost: (partition: number) => void
@@ -231,7 +231,7 @@ export class EventConsumers {
     const isOvertaken = (): boolean => this.#isSuspended || this.#isStopped !== wasStopped
     const endsAt = clock.now() + settleMs.atMost
     const resumePools = this.#deps.pools?.pause()
-    const endHandOver = this.#deps.outbox?.beginHandOver()
+    const endHandOver = this.#deps.outbox.beginHandOver()
     try {
       while (clock.now() < endsAt && !isOvertaken() && partitions.some(hasUnsettled))
         await sleep(settleMs.lookEvery, clock)
@@ -242,7 +242,7 @@ export class EventConsumers {
       for (const partition of partitions) this.#consumers.delete(partition)
     } finally {
       resumePools?.()
-      endHandOver?.()
+      endHandOver()
       for (const partition of partitions) {
         const held = this.#held.get(partition) ?? []
         this.#held.delete(partition)
