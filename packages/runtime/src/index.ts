@@ -1,4 +1,5 @@
 export * from './cached-reading.ts'
+export * from './churn-map.ts'
 export * from './clock-watch.ts'
 export * from './clock.ts'
 export * from './config/index.ts'

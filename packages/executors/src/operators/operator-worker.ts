@@ -80,7 +80,7 @@ export class OperatorWorker extends SlotConsumer<
 
   begin(running: RunningAttempt): void {
     running.state = 'active'
-    this.executing.add(running)
+    this.executing.set(running, running)
     this.track(this.execute(running))
   }
 
@@ -227,7 +227,7 @@ export class OperatorWorker extends SlotConsumer<
   }
 
   get #leases(): number {
-    return [...this.executing].filter(({ isLeased }) => isLeased).length
+    return this.executing.values().filter(({ isLeased }) => isLeased).length
   }
 
   #tick(): void {

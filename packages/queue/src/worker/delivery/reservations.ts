@@ -1,4 +1,4 @@
-import { RecentMap } from '@celeriac/runtime'
+import { ChurnMap, RecentMap } from '@celeriac/runtime'
 import type { ReceivedTask } from './received-task.ts'
 
 /** The line is copied without its used places when there are this many. */
@@ -10,7 +10,7 @@ export class Reservations<Task extends ReceivedTask, End> {
   readonly ends: Map<string, End>
   /** The number of tasks that wait for a slot. */
   reserved = 0
-  readonly #byKey = new Map<string, Task>()
+  readonly #byKey = new ChurnMap<string, Task>()
   /** These are further calls with the key of one that is here. */
   readonly #copies = new Map<string, Set<Task>>()
   /** Withdrawn tasks stay in it and are skipped. A Set would walk over all it has forgotten before it finds its first. */

@@ -1,4 +1,5 @@
 import type { Delivery } from '@celeriac/core'
+import { ChurnMap } from '@celeriac/runtime'
 import type { ReceivedTask } from './received-task.ts'
 import type { Reservations } from './reservations.ts'
 import { TaskConsumer, type ConsumerOptions } from './task-consumer.ts'
@@ -19,7 +20,7 @@ export abstract class SlotConsumer<
   readonly totals = new Map<string, number>()
   protected concurrency: number = this.options.concurrency
   /** The busy slots are these tasks. A count beside them could drift. */
-  protected readonly executing = new Set<Task>()
+  protected readonly executing = new ChurnMap<Task, Task>()
   #isPumping = false
 
   /** Runs a task that has got a slot. It leads to `free` and later to `ended`. */
@@ -34,7 +35,7 @@ export abstract class SlotConsumer<
   }
 
   override async stopTaking(): Promise<void> {
-    for (const task of this.executing) task.isWorkerStopping = true
+    for (const task of this.executing.values()) task.isWorkerStopping = true
     await super.stopTaking()
     this.giveBackWaiting()
   }
@@ -88,7 +89,7 @@ export abstract class SlotConsumer<
       while (this.executing.size < this.concurrency && this.isTaking) {
         const task = this.held.next()
         if (task === null) return
-        this.executing.add(task)
+        this.executing.set(task, task)
         const work = this.execute(task)
         if (work instanceof Promise) this.track(work)
       }
