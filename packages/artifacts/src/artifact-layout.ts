@@ -71,7 +71,8 @@ function segment(id: string): string {
     id !== '.' &&
     id !== '..' &&
     !forbidden.test(id) &&
-    encoder.encode(id).length <= longestSegmentBytes
+    // A UTF-16 unit takes at most three bytes, so short ids need no encoding.
+    (id.length * 3 <= longestSegmentBytes || encoder.encode(id).length <= longestSegmentBytes)
   if (!isSafe)
     throw new AppError('INTERNAL_ERROR', 'an id cannot be used as a path segment', { details: { id } })
   return encodeURIComponent(id)

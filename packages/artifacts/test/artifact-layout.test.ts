@@ -35,6 +35,15 @@ test.each(['', '.', '..', 'a/b', 'a\\b', 'a\0', 'a\nb', '\uD800', '读'.repeat(1
   },
 )
 
+test.each([
+  ['a', 255],
+  ['读', 85],
+  ['😀', 63],
+])('an id may have 255 bytes of %s, and no more', (letter, most) => {
+  expect(pathOf(layout.runPrefix(letter.repeat(most)))).toBe(`/data/artifacts/runs/${letter.repeat(most)}`)
+  expect(() => layout.runPrefix(letter.repeat(most + 1))).toThrow('an id cannot be used')
+})
+
 test.each([-1, 1.5, Number.NaN, 2 ** 60])('the number %d is refused', (attempt) => {
   expect(() => layout.attemptPrefix({ ...key, attempt })).toThrow('a number cannot be used')
 })
