@@ -20,7 +20,20 @@ const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 const looseDecoder = new TextDecoder()
 
-export const encodeJsonBody = (value: JsonValue | object): Uint8Array => encoder.encode(JSON.stringify(value))
+const blockBytes = 8_192
+let unused = new Uint8Array()
+
+/** Small bodies share a block, as the buffers of Node.js do, because allocating costs more than encoding them. @internal */
+export function encodeUtf8(text: string): Uint8Array {
+  const mostBytes = text.length * 3
+  if (mostBytes > blockBytes / 2) return encoder.encode(text)
+  if (mostBytes > unused.length) unused = new Uint8Array(blockBytes)
+  const bytes = unused.subarray(0, encoder.encodeInto(text, unused).written)
+  unused = unused.subarray(bytes.length)
+  return bytes
+}
+
+export const encodeJsonBody = (value: JsonValue | object): Uint8Array => encodeUtf8(JSON.stringify(value))
 
 /** Throws BROKER_MESSAGE_MALFORMED when the bytes are not UTF-8 JSON. */
 export function decodeJsonBody(body: Uint8Array): unknown {

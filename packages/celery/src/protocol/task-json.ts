@@ -1,5 +1,5 @@
 /** The bodies of operator tasks and predictions are plain JSON, which needs none of the serializers. */
-import { decodeJsonBody } from './json-body.ts'
+import { decodeJsonBody, encodeUtf8 } from './json-body.ts'
 import type { EncodedBody } from './write-task.ts'
 
 const noArgs = '[[],'
@@ -24,20 +24,7 @@ export function decodeTaskJson(body: Uint8Array): unknown {
 export const jsonContent = (text: string): EncodedBody => ({
   contentType: 'application/json',
   contentEncoding: 'utf-8',
-  body: utf8Of(text),
+  body: encodeUtf8(text),
 })
 
-const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
-const blockBytes = 8_192
-let unused = new Uint8Array()
-
-/** Small bodies share a block, as the buffers of Node.js do, because allocating costs more than encoding them. */
-function utf8Of(text: string): Uint8Array {
-  const mostBytes = text.length * 3
-  if (mostBytes > blockBytes / 2) return encoder.encode(text)
-  if (mostBytes > unused.length) unused = new Uint8Array(blockBytes)
-  const bytes = unused.subarray(0, encoder.encodeInto(text, unused).written)
-  unused = unused.subarray(bytes.length)
-  return bytes
-}

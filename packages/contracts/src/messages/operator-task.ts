@@ -1,6 +1,6 @@
 import type { JsonObject, OperatorAttempt } from '@celeriac/core'
 import { z } from 'zod'
-import { jsonObject, parseWith } from './json-body.ts'
+import { compileOnce, jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
 import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
@@ -88,7 +88,7 @@ export function operatorTaskMessage(
 /** Throws BROKER_MESSAGE_MALFORMED; `isUnknownVersion` tells whether newer code may understand it. */
 export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
   requireKnownVersion('operatorTask', { headers: { [versionHeader]: message.version ?? null } })
-  const kwargs = parseWith(kwargsSchema, message.kwargs, 'kwargs')
+  const kwargs = parseWith(compileOnce(kwargsSchema), message.kwargs, 'kwargs')
   return {
     attemptId: message.id,
     runId: kwargs.run_id,

@@ -11,7 +11,7 @@ import {
   type TaskResult,
 } from '@celeriac/core'
 import { z } from 'zod'
-import { decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
+import { compileOnce, decodePythonJson, encodeJson, jsonObject, parseWith } from './json-body.ts'
 import { celeryStates, returnedState } from './names.ts'
 import { datasetColumnTypes } from '../column-types.ts'
 import { operatorWarningSchema } from '../operator-warning.ts'
@@ -86,7 +86,7 @@ export function decodeResultMessage(
   isPlainTask: (taskId: string) => boolean = () => false,
 ): TaskEvent {
   requireKnownVersion('result', delivery)
-  const meta = parseWith(resultSchema, decodePythonJson(delivery.body), 'result')
+  const meta = parseWith(compileOnce(resultSchema), decodePythonJson(delivery.body), 'result')
   return {
     taskId: meta.task_id,
     event: isPlainTask(meta.task_id) ? plainTaskEvent(meta) : attemptEvent(meta),
@@ -107,7 +107,7 @@ function attemptEvent(meta: ResultMeta): ResultEvent {
     case 'RETRY':
       return { status: 'RETRY' }
     case 'SUCCESS': {
-      const result = taskResultSchema.safeParse(meta.result)
+      const result = compileOnce(taskResultSchema).safeParse(meta.result)
       if (result.success) return { status: 'SUCCESS', result: result.data as TaskResult, worker, startedAt }
       // The attempt did end, so the operator task must not wait for ever. It fails because of its result.
       const failure: TaskFailure = {

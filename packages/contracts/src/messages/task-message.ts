@@ -16,7 +16,7 @@ import {
   type RunTimes,
 } from '@celeriac/core'
 import { z } from 'zod'
-import { jsonObject, parseWith } from './json-body.ts'
+import { compileOnce, jsonObject, parseWith } from './json-body.ts'
 import { leaseHeader } from './names.ts'
 import { versionHeader } from './versions.ts'
 
@@ -86,15 +86,21 @@ export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMes
   return message
 }
 
+/** Most tasks have the same names as the one before, and thousands of them may wait for their confirms. */
+let lastKwargs = { names: [] as readonly string[], repr: '{}' }
+
 /** Shows the names only, because values may be large or private and monitors show the repr to everyone. */
-const kwargsRepr = (kwargs: JsonObject): string =>
-  `{${Object.keys(kwargs)
-    .map((key) => `'${key}': …`)
-    .join(', ')}}`.slice(0, reprLimit)
+function kwargsRepr(kwargs: JsonObject): string {
+  const names = Object.keys(kwargs)
+  const known = lastKwargs.names
+  if (names.length !== known.length || names.some((name, index) => name !== known[index]))
+    lastKwargs = { names, repr: `{${names.map((name) => `'${name}': …`).join(', ')}}`.slice(0, reprLimit) }
+  return lastKwargs.repr
+}
 
 /** Reads a delivery as a task. Throws BROKER_MESSAGE_MALFORMED with every problem. */
 export function decodeTaskMessage(delivery: Delivery): TaskMessage {
-  const headers = parseWith(ownHeadersSchema, delivery.headers ?? {}, 'headers')
+  const headers = parseWith(compileOnce(ownHeadersSchema), delivery.headers ?? {}, 'headers')
   if (delivery.contentType !== 'application/json')
     throw new AppError('BROKER_MESSAGE_MALFORMED', 'the content type of the task is not accepted', {
       details: { content_type: delivery.contentType ?? null, accepted: ['application/json'] },
