@@ -1,9 +1,10 @@
 """The chain benchmark on DBOS: a workflow enqueues each step and waits for its result.
 
-python chain_dbos.py DATABASE_URL LOG_FILE STEPS ROUNDS POLLING_S [wake]
+python chain_dbos.py DATABASE_URL LOG_FILE POLLING_S [wake]
 
 The queue and the wait for a result both poll every POLLING_S. With `wake`, the workflow also wakes the queue after each
-enqueue, which works only because both are in one process. Prints the seconds of each round as JSON.
+enqueue, which works only because both are in one process. For each line `{"steps": N}` of the input, it runs a chain
+and prints its seconds.
 """
 
 import json
@@ -41,7 +42,7 @@ def time_chain(steps: int, polling_s: float, wakes: bool) -> float:
 
 
 if __name__ == "__main__":
-    url, log_file, steps, rounds, polling_s, *flags = sys.argv[1:]
+    url, log_file, polling_s, *flags = sys.argv[1:]
     log.addHandler(logging.FileHandler(log_file))
     log.setLevel(logging.INFO)
     log.propagate = False
@@ -57,9 +58,7 @@ if __name__ == "__main__":
     queue = DBOS.register_queue(
         "steps", polling_interval_sec=float(polling_s), on_conflict="always_update"
     )
-    seconds = [
-        time_chain(int(steps), float(polling_s), "wake" in flags)
-        for _ in range(1 + int(rounds))
-    ]
-    print(json.dumps(seconds[1:]))  # The first round warms up.
+    for line in sys.stdin:
+        steps = json.loads(line)["steps"]
+        print(time_chain(steps, float(polling_s), "wake" in flags), flush=True)
     DBOS.destroy()

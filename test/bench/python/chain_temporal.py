@@ -1,9 +1,9 @@
 """The chain benchmark on Temporal's development server: a workflow runs one activity after the other.
 
-python chain_temporal.py TEMPORAL_PROGRAM FOLDER STEPS ROUNDS
+python chain_temporal.py TEMPORAL_PROGRAM FOLDER
 
-The server listens on the loopback interface and keeps its history in an SQLite file in FOLDER. Prints the seconds of
-each round as JSON.
+The server listens on the loopback interface and keeps its history in an SQLite file in FOLDER. For each line
+`{"steps": N}` of the input, it runs a chain and prints its seconds.
 """
 
 import asyncio
@@ -12,6 +12,7 @@ import logging
 import os
 import sys
 import time
+import uuid
 from datetime import timedelta
 
 from temporalio import activity, workflow
@@ -39,9 +40,10 @@ class Chain:
         return number
 
 
-async def time_chains(
-    program: str, folder: str, steps: int, rounds: int
-) -> list[float]:
+async def time_chains(program: str, folder: str) -> None:
+    # The server prints a banner, which must not end up among the answers.
+    answers = os.fdopen(os.dup(1), "w")
+    os.dup2(2, 1)
     server = await WorkflowEnvironment.start_local(
         dev_server_existing_path=program,
         dev_server_database_filename=f"{folder}/temporal.db",
@@ -53,7 +55,6 @@ async def time_chains(
         ip="127.0.0.1",
         ui=False,
     )
-    seconds = []
     runner = (
         UnsandboxedWorkflowRunner()
     )  # The sandbox would import this file again for every chain.
@@ -67,26 +68,25 @@ async def time_chains(
             workflow_runner=runner,
         ),
     ):
-        for index in range(rounds):
+        while line := await asyncio.to_thread(sys.stdin.readline):
+            steps = json.loads(line)["steps"]
             started = time.perf_counter()
             if (
                 await server.client.execute_workflow(
-                    Chain.run, steps, id=f"chain-{index}", task_queue="steps"
+                    Chain.run, steps, id=str(uuid.uuid4()), task_queue="steps"
                 )
                 != steps
             ):
                 raise RuntimeError("a step was lost")
-            seconds.append(time.perf_counter() - started)
-    return seconds
+            print(time.perf_counter() - started, file=answers, flush=True)
 
 
 if __name__ == "__main__":
-    program, folder, steps, rounds = sys.argv[1:]
+    program, folder = sys.argv[1:]
     os.environ["TEMPORAL_VERSION_CHECK_DISABLED"] = (
         "true"  # The server would report to its makers.
     )
     log.addHandler(logging.FileHandler(f"{folder}/temporal.log"))
     log.setLevel(logging.INFO)
     log.propagate = False
-    seconds = asyncio.run(time_chains(program, folder, int(steps), 1 + int(rounds)))
-    print(json.dumps(seconds[1:]))  # The first round warms up.
+    asyncio.run(time_chains(program, folder))

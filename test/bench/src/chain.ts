@@ -7,13 +7,15 @@
  *   results, so it is measured at several intervals. Its default of 1 s gets only 3 steps;
  * - temporal: activities on Temporal's development server, which stores its history in SQLite.
  *
+ * The subjects take turns, one chain each, and the ratio is the median of each round's ratio.
+ *
  *   --steps 40
- *   --rounds 9      the median is reported
+ *   --rounds 9      after one that warms up
  *   --no-peers      measures only Celeriac
  */
 import { createLogger } from '@celeriac/runtime'
-import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { createWriteStream } from 'node:fs'
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { loadavg, tmpdir } from 'node:os'
@@ -24,6 +26,8 @@ import pg from 'pg'
 import { z } from 'zod'
 import { planOf, startEngineUnderTest } from './engine-under-test.ts'
 import { forkWorker } from './fork-worker.ts'
+import { PeerProcess } from './tasks/peer-process.ts'
+import { median } from './tasks/report.ts'
 
 const { values } = parseArgs({
   options: {
@@ -45,86 +49,108 @@ const dbosSettings = [
   { polling_s: 1, wakes_queue: false, steps: Math.min(steps, 3), rounds: 1 },
 ]
 
-const median = (numbers: readonly number[]): number =>
-  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN
-const round = (value: number): number => Number(value.toFixed(3))
+interface Subject {
+  readonly name: string
+  readonly settings: { readonly steps: number; readonly rounds: number }
+  /** Runs one chain and returns its seconds. */
+  timeChain(): Promise<number>
+}
 
-async function timeCeleriac(directory: string): Promise<number[]> {
-  const artifacts = join(directory, 'artifacts')
+const round = (value: number): number => Number(value.toFixed(3))
+const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
+const artifacts = join(directory, 'artifacts')
+const cleanups: (() => unknown)[] = [() => rm(directory, { recursive: true, force: true })]
+
+async function startCeleriac(): Promise<Subject> {
   const artifactUrl = pathToFileURL(artifacts).href
   const destination = createWriteStream(join(directory, 'engine.log'))
   const logger = createLogger({ service: 'scheduler', level: 'info', destination })
-  const subject = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl, logger })
-  try {
-    const program = join(import.meta.dirname, 'python-worker.js')
-    const stopWorker = await forkWorker(
-      program,
-      amqpUrl,
-      subject.topology.prefix,
-      join(pythonFolder, 'chain'),
-    )
-    const plan = planOf(steps, (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]), 'algo_local_bench_step')
-    const seconds: number[] = []
-    try {
-      for (let index = 0; index <= rounds; index++) seconds.push(await subject.runAll(plan, 1))
-    } finally {
-      await stopWorker()
-    }
-    const files = await readdir(artifacts, { recursive: true, withFileTypes: true })
-    const logs = files.filter((file) => file.isFile()).length
-    if (logs !== steps * seconds.length) throw new Error(`${steps * seconds.length} steps left ${logs} logs`)
-    // The first round warms up, as it does for the peers.
-    return seconds.slice(1)
-  } finally {
-    await subject.close()
-    destination.end()
-  }
+  cleanups.push(() => destination.end())
+  const engine = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl, logger })
+  cleanups.push(() => engine.close())
+  const program = join(import.meta.dirname, 'python-worker.js')
+  cleanups.push(await forkWorker(program, amqpUrl, engine.topology.prefix, join(pythonFolder, 'chain')))
+  const plan = planOf(steps, (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]), 'algo_local_bench_step')
+  return { name: 'celeriac', settings: { steps, rounds }, timeChain: () => engine.runAll(plan, 1) }
 }
 
-function runPeer(script: string, ...args: readonly (string | number)[]): number[] {
+/** A peer's Python process is suspended between its turns, because its polling would slow down the others. */
+function startPeer(name: string, settings: Subject['settings'], args: readonly string[]): Subject {
   const python = z.string().parse(process.env['BENCH_PEER_PYTHON'])
-  const output = execFileSync(python, [join(pythonFolder, script), ...args.map(String)], { encoding: 'utf8' })
-  return z.array(z.number()).parse(JSON.parse(output.trim().split('\n').at(-1) ?? ''))
+  const peer = new PeerProcess(name, [python, join(pythonFolder, `chain_${name}.py`), ...args])
+  const { child } = peer
+  const ended = once(child, 'exit')
+  cleanups.push(() => {
+    child.kill('SIGCONT')
+    child.stdin?.end()
+    return ended
+  })
+  const timeChain = async (): Promise<number> => {
+    child.kill('SIGCONT')
+    const seconds = await peer.ask({ steps: settings.steps }, z.number())
+    child.kill('SIGSTOP')
+    return seconds
+  }
+  return { name, settings, timeChain }
 }
 
-async function withDatabase<Result>(use: (url: string) => Result): Promise<Result> {
+async function createDatabase(): Promise<string> {
   const url = new URL(databaseUrl)
   const name = `bench_${randomBytes(4).toString('hex')}`
   url.pathname = `/${name}`
   const admin = new pg.Client({ connectionString: databaseUrl })
   await admin.connect()
+  cleanups.push(() => admin.end())
   await admin.query(`CREATE DATABASE ${name}`)
-  try {
-    return use(url.href.replace(/^postgres:/, 'postgresql:'))
-  } finally {
-    await admin.query(`DROP DATABASE ${name} WITH (FORCE)`)
-    await admin.end()
-  }
+  cleanups.push(() => admin.query(`DROP DATABASE ${name} WITH (FORCE)`))
+  return url.href.replace(/^postgres:/, 'postgresql:')
 }
 
-const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
+async function startPeers(): Promise<Subject[]> {
+  const peers: Subject[] = []
+  for (const each of dbosSettings) {
+    const args = [await createDatabase(), join(directory, 'dbos.log'), String(each.polling_s)]
+    peers.push(startPeer('dbos', each, each.wakes_queue ? [...args, 'wake'] : args))
+  }
+  const temporal = z.string().parse(process.env['BENCH_TEMPORAL'])
+  return [...peers, startPeer('temporal', { steps, rounds }, [temporal, directory])]
+}
+
+/** Returns the seconds of each subject's chains. */
+async function takeTurns(subjects: readonly Subject[]): Promise<ReadonlyMap<Subject, readonly number[]>> {
+  const taken = new Map(subjects.map((subject) => [subject, [] as number[]]))
+  console.error('warming up')
+  for (const subject of subjects) await subject.timeChain()
+  for (let index = 1; index <= rounds; index++) {
+    console.error(`round ${index} of ${rounds}`)
+    for (const [subject, seconds] of taken)
+      if (index <= subject.settings.rounds) seconds.push(await subject.timeChain())
+  }
+  return taken
+}
+
+async function requireLogs(expected: number): Promise<void> {
+  const files = await readdir(artifacts, { recursive: true, withFileTypes: true })
+  const logs = files.filter((file) => file.isFile()).length
+  if (logs !== expected) throw new Error(`${expected} steps left ${logs} logs`)
+}
+
 try {
-  const own = await timeCeleriac(directory)
-  const print = (name: string, seconds: readonly number[], facts: { readonly steps: number }): void => {
-    const stepS = median(seconds) / facts.steps
+  const own = await startCeleriac()
+  // Celeriac goes last, so that no peer is still starting during its warm-up.
+  const taken = await takeTurns([...(values['no-peers'] ? [] : await startPeers()), own])
+  await requireLogs(steps * (1 + rounds))
+  const ownStepS = (taken.get(own) ?? []).map((seconds) => seconds / steps)
+  for (const [{ name, settings }, seconds] of taken) {
+    const stepS = seconds.map((each) => each / settings.steps)
     const figures = {
       seconds: round(median(seconds)),
-      step_ms: round(stepS * 1_000),
-      ratio: round(stepS / (median(own) / steps)),
+      step_ms: round(median(stepS) * 1_000),
+      ratio: round(median(stepS.map((each, index) => each / (ownStepS[index] ?? NaN)))),
       rounds: seconds.map(round),
     }
-    console.log(JSON.stringify({ bench: `chain/${name}`, ...facts, ...figures, load: loadavg()[0] }))
-  }
-  print('celeriac', own, { steps })
-  if (!values['no-peers']) {
-    for (const each of dbosSettings) {
-      const args = [each.steps, each.rounds, each.polling_s, ...(each.wakes_queue ? ['wake'] : [])]
-      const log = join(directory, 'dbos.log')
-      print('dbos', await withDatabase((url) => runPeer('chain_dbos.py', url, log, ...args)), each)
-    }
-    const temporal = z.string().parse(process.env['BENCH_TEMPORAL'])
-    print('temporal', runPeer('chain_temporal.py', temporal, directory, steps, rounds), { steps })
+    console.log(JSON.stringify({ bench: `chain/${name}`, ...settings, ...figures, load: loadavg()[0] }))
   }
 } finally {
-  await rm(directory, { recursive: true, force: true })
+  for (const cleanUp of cleanups.toReversed()) await cleanUp()
 }

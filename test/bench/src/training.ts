@@ -1,9 +1,10 @@
 /**
  * The training benchmark: `node scripts/bench.mjs training [options]`. A CSV file of 10 columns is uploaded to the
- * embedded platform, then split, prepared, trained on, evaluated and deployed. One JSON line has the time, memory and disk
- * space, and their ratios to pandas with scikit-learn, to DuckDB and to the file.
+ * embedded platform, then split, prepared, trained on, evaluated and deployed. One JSON line per round has the time, memory
+ * and disk space, and their ratios to pandas with scikit-learn, to DuckDB and to the file.
  *
  *   --rows 5000000      of the file; with --prepare a list, by default 500000,5000000,50000000
+ *   --rounds 3          each on a new platform and followed by the peers; a last line has the median of each ratio
  *   --model lbfgs       lbfgs or liblinear: logistic regression after filling, encoding and scaling; boosting: on the raw columns
  *   --prepare           only reads, splits, fills, encodes and scales: one line for each size, and one for the growth
  *   --command PATH      apps/cli/bin/celeriac.mjs of another built checkout, which is measured instead of this one
@@ -16,6 +17,7 @@ import { parseArgs } from 'node:util'
 import { z } from 'zod'
 import { exponentOf } from './exponent.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
+import { median } from './tasks/report.ts'
 import { timePeers, writeRows } from './training/peers.ts'
 import { followRun, measureArtifacts, timed, upload } from './training/platform-work.ts'
 import { measurePreparation } from './training/preparation.ts'
@@ -24,6 +26,7 @@ import { settledCpuSeconds, withPeaks } from './training/tree-usage.ts'
 const { values } = parseArgs({
   options: {
     rows: { type: 'string' },
+    rounds: { type: 'string', default: '3' },
     model: { type: 'string', default: 'lbfgs' },
     prepare: { type: 'boolean', default: false },
     command: { type: 'string' },
@@ -87,9 +90,8 @@ async function measureTraining(platform: Standalone, file: string) {
   })
 }
 
-async function benchTraining(file: string): Promise<void> {
-  const rows = rowsSchema.parse(values.rows ?? 5_000_000)
-  writeRows(file, rows)
+/** Prints the figures of one round, and returns its ratios. */
+async function measureRound(file: string, rows: number): Promise<Readonly<Record<string, number>>> {
   const fileMib = statSync(file).size / 2 ** 20
   const own = await withStandalone((platform) => measureTraining(platform, file), values.command)
   const peers = values['no-peer'] ? null : timePeers(file, model)
@@ -103,6 +105,19 @@ async function benchTraining(file: string): Promise<void> {
     peak_by_file: Math.max(own.node_peak_mib, own.python_peak_mib) / fileMib,
   }
   print({ bench: 'training', rows, model, ...ratios, file_mib: fileMib, ...own, ...peers })
+  return ratios
+}
+
+async function benchTraining(file: string): Promise<void> {
+  const rows = rowsSchema.parse(values.rows ?? 5_000_000)
+  const rounds = z.coerce.number().int().min(1).parse(values.rounds)
+  writeRows(file, rows)
+  const ratios: Record<string, number[]> = {}
+  for (let index = 0; index < rounds; index++)
+    for (const [name, ratio] of Object.entries(await measureRound(file, rows)))
+      (ratios[name] ??= []).push(ratio)
+  const medians = Object.entries(ratios).map(([name, each]) => [name, median(each)] as const)
+  print({ bench: 'training/median', rows, model, rounds, ...Object.fromEntries(medians) })
 }
 
 async function benchPreparation(file: string): Promise<void> {

@@ -1,11 +1,14 @@
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
+import { createInterface } from 'node:readline'
+import type { z } from 'zod'
 
 /** A worker or client of the benchmark in its process; what it writes to stderr is shown when it fails. */
 export class PeerProcess {
   readonly child: ChildProcess
   readonly #name: string
   #errors = ''
+  #answers: AsyncIterator<string> | null = null
 
   constructor(
     name: string,
@@ -37,6 +40,17 @@ export class PeerProcess {
       waiting.abort()
       ended.catch(() => undefined)
     }
+  }
+
+  /** Writes the request as a line of JSON, and reads the next line of the output as its answer. */
+  async ask<Answer>(request: object, schema: z.ZodType<Answer>): Promise<Answer> {
+    const { stdin, stdout } = this.child
+    if (stdin === null || stdout === null) throw new TypeError(`${this.#name} has no pipes`)
+    this.#answers ??= createInterface({ input: stdout })[Symbol.asyncIterator]()
+    stdin.write(`${JSON.stringify(request)}\n`)
+    const line = await this.during(this.#answers.next())
+    if (line.done === true) throw new Error(`${this.#name} ended without an answer:\n${this.#errors}`)
+    return schema.parse(JSON.parse(line.value))
   }
 
   /** Lets it finish, and waits for its end. */
