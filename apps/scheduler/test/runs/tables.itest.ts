@@ -2,6 +2,7 @@ import { pathOf } from '@celeriac/artifacts'
 import { encodeJson } from '@celeriac/contracts'
 import { creditDocument } from '@celeriac/testkit'
 import { parquetReadObjects } from 'hyparquet'
+import { randomUUID } from 'node:crypto'
 import { cp, writeFile } from 'node:fs/promises'
 import { join, relative } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -79,62 +80,89 @@ test.each<[string, (folder: string) => string]>([
     expect((await api.call('GET', `${table}/${what}`)).body.code).toBe('NOT_FOUND_OUTPUT')
 })
 
-test('a view is read once a worker has written its file', async () => {
+/** A view without a file, and stand-in workers that give these replies in turn, whichever of them is asked. */
+async function aView(replies = []) {
   const table = await aTable(() => [])
   const { uri } = (await api.call('GET', table)).body
   await writeFile(join(pathOf(uri), 'sidecar.json'), JSON.stringify({ type: 'Table', view: { version: 1 } }))
-  expect((await api.call('GET', table)).body.is_view).toBe(true)
-  const read = async (what = 'rows') => (await api.call('GET', `${table}/${what}`)).body
-
   const { deps, broker } = api
-  const queues = [deps.topology.executorQueue('local')]
-  const { workers } = deps
-  onTestFinished(() => void (deps.workers = workers))
-  deps.workers = () => [{ name: 'old', queues }]
-  for (const what of ['rows', 'download'])
-    expect(await read(what)).toMatchObject({
-      code: 'EXECUTOR_UNAVAILABLE',
-      detail: expect.stringMatching(/no worker/),
-    })
-
-  deps.workers = () => [
-    { name: 'old', queues },
-    { name: 'new', queues, readsViews: true },
-  ]
-  const replies = [
-    { state: 'working' },
-    { state: 'failed', code: 'TASK_FAILED', message: 'no space' },
-    { state: 'written' },
-  ]
-  const asked: unknown[] = []
+  const asked = []
   const answer = async ({ body }) => {
     const { reply_to: to, ticket, ...request } = JSON.parse(Buffer.from(body).toString())
-    asked.push(request)
-    const reply = replies.shift()
-    if (reply?.state === 'written')
+    const { leavesFile, ...reply } = replies[asked.push(request) - 1]
+    if (leavesFile || reply.state === 'written')
       await cp(join(samples, 'part-0.parquet'), join(pathOf(uri), 'table.parquet'))
     const address = { exchange: to.exchange, routingKey: to.routing_key, headers: { ticket } }
-    await broker.publish([{ ...address, contentType: 'application/json', body: encodeJson({ new: reply }) }])
+    const content = encodeJson({ [request.destination[0]]: reply })
+    await broker.publish([{ ...address, contentType: 'application/json', body: content }])
   }
+  const queue = `workers-${randomUUID()}`
   await broker.declarePrivateQueue({
-    name: 'new',
+    name: queue,
     bindings: [{ exchange: deps.topology.controlExchange, routingKey: '' }],
   })
-  await broker.consume({
-    queue: 'new',
-    prefetch: 0,
-    noAck: true,
-    onDelivery: (delivery) => void answer(delivery),
+  const onDelivery = (delivery) => void answer(delivery)
+  const consumer = await broker.consume({ queue, prefetch: 0, noAck: true, onDelivery })
+  const { workers } = deps
+  onTestFinished(() => {
+    deps.workers = workers
+    return consumer.cancel()
   })
+  const queues = [deps.topology.executorQueue('local')]
+  return {
+    table,
+    uri,
+    asked,
+    read: async (what = 'rows') => (await api.call('GET', `${table}/${what}`)).body,
+    setWorkers: (...list) => {
+      deps.workers = () => list.map((worker) => ({ queues, readsViews: true, ...worker }))
+    },
+  }
+}
+
+const stopped = { state: 'failed', code: 'TASK_CANCELLED', message: 'the executor was stopped' }
+const noSpace = { state: 'failed', code: 'TASK_FAILED', message: 'no space' }
+const unavailable = (detail) => ({ code: 'EXECUTOR_UNAVAILABLE', detail: expect.stringMatching(detail) })
+
+test('a view is read once a worker has written its file', async () => {
+  const { table, uri, asked, read, setWorkers } = await aView([
+    { state: 'working' },
+    noSpace,
+    { state: 'written' },
+  ])
+  expect((await api.call('GET', table)).body.is_view).toBe(true)
+  const old = { name: 'old', readsViews: undefined }
+  setWorkers(old)
+  for (const what of ['rows', 'download']) expect(await read(what)).toMatchObject(unavailable(/no worker/))
+
+  setWorkers(old, { name: 'new' })
   expect(await read()).toMatchObject({ status: 503, code: 'TABLE_PREPARING' })
-  expect(await read()).toMatchObject({
-    code: 'EXECUTOR_UNAVAILABLE',
-    detail: expect.stringMatching(/no space/),
-  })
+  expect(await read()).toMatchObject(unavailable(/no space/))
   const page = await read()
   expect(page).toMatchObject({ columns: ['n', 'text'] })
   expect(await read()).toEqual(page)
   expect(asked).toMatchObject([1, 2, 3].map(() => ({ destination: ['new'], arguments: { uri } })))
+})
+
+test.each([
+  ['stops', [stopped, { state: 'written' }], { columns: ['n', 'text'] }],
+  ['sends no readable answer', [{}, { state: 'written' }], { columns: ['n', 'text'] }],
+  ['stops after the file is there', [{ ...stopped, leavesFile: true }], { columns: ['n', 'text'] }],
+  ['stops, and so does the next', [stopped, stopped], unavailable(/was stopped/)],
+  ['cannot write it', [noSpace], unavailable(/no space/)],
+])('a second worker takes over a view only if needed: the first %s', async (_, replies, expected) => {
+  const { asked, read, setWorkers } = await aView(replies)
+  setWorkers({ name: 'a' }, { name: 'b' }, { name: 'c' })
+  expect(await read()).toMatchObject(expected)
+  expect(asked).toHaveLength(replies.length)
+  expect(new Set(asked.flatMap(({ destination }) => destination)).size).toBe(replies.length)
+})
+
+test('the request for a view says why its workers are paused', async () => {
+  const { asked, read, setWorkers } = await aView()
+  setWorkers({ name: 'w1', paused: 'the store is unreachable' })
+  expect(await read()).toMatchObject(unavailable(/is paused\. w1 reports: the store is unreachable/))
+  expect(asked).toEqual([])
 })
 
 test('the columns at a port are known as soon as the data set is, also in a document with errors', async () => {

@@ -18,7 +18,7 @@ export interface MaterializeDeps {
   readonly workers: () => readonly WorkerInfo[]
 }
 
-/** Together they stay below the 30 s after which clients give up. */
+/** The wait and two transits stay below the 30 s after which clients give up. */
 const [waitS, transitS] = [15, 5]
 
 export const isView = (sidecar: Readonly<Record<string, unknown>>): boolean =>
@@ -27,29 +27,51 @@ export const isView = (sidecar: Readonly<Record<string, unknown>>): boolean =>
 /**
  * Resolves when the table has its Parquet file, and at once for a table that is no view. Throws TABLE_PREPARING while a
  * worker is still writing it, EXECUTOR_UNAVAILABLE, BROKER_UNAVAILABLE, NOT_FOUND_OUTPUT and the failures of the store.
+ *
+ * @param table names the table in these errors
  */
-export async function materializeView(uri: string, deps: MaterializeDeps): Promise<void> {
+export async function materializeView(
+  uri: string,
+  deps: MaterializeDeps,
+  table = 'the table',
+): Promise<void> {
   if (!isView(await unlessUnreadable(readSidecar(uri, deps.artifacts), {}))) return
   const { store, key } = locateFile(uri, 'table.parquet', deps.artifacts)
   if ((await store.head(key)) !== null) return
-  const worker = chooseWorker(uri, deps)
-  if (worker === undefined)
-    throw new AppError(
-      'EXECUTOR_UNAVAILABLE',
-      'the table is a view, and no worker that can write its file is running; start one with `celeriac worker`',
-    )
-  const reply = await askWorker(worker, uri, deps)
+  const workers = rankWorkers(uri, deps)
+  const [first, second] = workers.filter(({ paused }) => paused === undefined).map(({ name }) => name)
+  if (first === undefined)
+    throw new AppError('EXECUTOR_UNAVAILABLE', `${table} is a view, and ${describeAbsence(workers[0])}`)
+  const dueAt = systemClock.now() + waitS * 1_000
+  let worker = first
+  let reply = await askWorker(worker, uri, waitS, deps)
+  if (hasStopped(reply)) {
+    if ((await store.head(key)) !== null) return
+    if (second !== undefined) {
+      worker = second
+      reply = await askWorker(worker, uri, Math.max(0, dueAt - systemClock.now()) / 1_000, deps)
+    }
+  }
   if (reply?.state === 'written') return
   if (reply?.state === 'working')
-    throw new AppError('TABLE_PREPARING', `the table is a view, and ${worker} is writing its file; try again`)
+    throw new AppError('TABLE_PREPARING', `${table} is a view, and ${worker} is writing its file; try again`)
   const isGone = reply?.state === 'failed' && reply.code === 'TASK_ARTIFACT_NOT_FOUND'
   if (isGone) throw new AppError('NOT_FOUND_OUTPUT', `${worker} cannot find the files of the view`)
   const why = reply?.state === 'failed' ? reply.message : 'it did not answer'
   throw new AppError(
     'EXECUTOR_UNAVAILABLE',
-    `the table is a view, and ${worker} could not write its file: ${why}`,
+    `${table} is a view, and ${worker} could not write its file: ${why}`,
   )
 }
+
+/** Only then is another worker asked. A view that cannot be written would otherwise pass between workers for ever. */
+const hasStopped = (reply: MaterializeReply | undefined): boolean =>
+  reply === undefined || (reply.state === 'failed' && reply.code === 'TASK_CANCELLED')
+
+const describeAbsence = (paused: WorkerInfo | undefined): string =>
+  paused === undefined
+    ? 'no worker that can write its file is running; start one with `celeriac worker`'
+    : `every worker that can write its file is paused. ${paused.name} reports: ${paused.paused}`
 
 /** A partial run may hand a table to an operator that its first run did not have. Throws as `materializeView` does. */
 export async function materializeTaken(
@@ -61,29 +83,27 @@ export async function materializeTaken(
   for (const { ordinal, result } of settled)
     for (const port of written[ordinal] ?? []) {
       const output = result.outputs[port]
-      if (output?.type === 'Table') await materializeView(output.uri, deps)
+      const table = `the output of ${plan.operators[ordinal]?.id}`
+      if (output?.type === 'Table') await materializeView(output.uri, deps, table)
     }
 }
 
-/** Every scheduler chooses the same worker for a view, so that it is written once. */
-function chooseWorker(uri: string, { workers, topology }: MaterializeDeps): string | undefined {
+/** Lists the workers that can write a view. Every scheduler gets the same order, so that the view is written once. */
+function rankWorkers(uri: string, { workers, topology }: MaterializeDeps): WorkerInfo[] {
   const queue = topology.executorQueue('local')
-  const rank = (name: string): string =>
+  const rank = ({ name }: WorkerInfo): string =>
     createHash('sha256')
       .update(name + uri)
       .digest('hex')
   return workers()
-    .filter(
-      ({ queues, paused, readsViews }) =>
-        readsViews === true && queues.includes(queue) && paused === undefined,
-    )
-    .map(({ name }) => name)
-    .toSorted((a, b) => rank(a).localeCompare(rank(b)))[0]
+    .filter(({ queues, readsViews }) => readsViews === true && queues.includes(queue))
+    .toSorted((a, b) => rank(a).localeCompare(rank(b)))
 }
 
 async function askWorker(
   worker: string,
   uri: string,
+  holdS: number,
   { broker, topology, logger, artifacts }: MaterializeDeps,
 ): Promise<MaterializeReply | undefined> {
   const requests = new ControlRequests({
@@ -94,10 +114,10 @@ async function askWorker(
     logger,
   })
   try {
-    const given = { uri, artifact_root: artifacts.root, wait_s: waitS }
+    const given = { uri, artifact_root: artifacts.root, wait_s: holdS }
     const replies = await requests.request(materializeCommand, given, {
       destination: [worker],
-      timeout: waitS + transitS,
+      timeout: holdS + transitS,
     })
     return materializeReplySchema.safeParse(replies.get(worker)).data
   } finally {
