@@ -26,6 +26,7 @@ import { closeNewFiles, dataDirectoryService } from '../services/data-directory.
 import { migrateConfigSchema } from '../services/migrate-config.ts'
 import { isUnderNohup, tolerateLostTerminal } from '../services/terminal.ts'
 import { preparePython } from '../services/prepare-python.ts'
+import { turnOffPretenuring } from '../services/pretenuring.ts'
 import { serviceLogger } from '../services/process-logger.ts'
 import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
@@ -131,6 +132,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       logger.info({ config: printable }, 'worker is starting')
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker')
+      if (config.import.length > 0) turnOffPretenuring()
       let worker: RunningWorker | null = null
       const service: Service = {
         name: 'worker',

@@ -1,3 +1,4 @@
+import { ChurnMap } from '@celeriac/runtime'
 import { runHandler } from '../plain/handler-outcome.ts'
 import { abortReason, jobContext } from './job-context.ts'
 import { JobSignal } from './job-signal.ts'
@@ -12,14 +13,14 @@ import type { Job, JobEnd, KillReason, RunningJob, TaskPool } from './task-pool.
 export class InlinePool implements TaskPool {
   readonly isolation = 'inline'
   readonly children: readonly number[] = []
-  readonly #kills = new Set<(reason: KillReason) => void>()
+  readonly #kills = new ChurnMap<JobSignal, RunningJob['kill']>()
 
   resize(): Promise<void> {
     return Promise.resolve()
   }
 
   stop(): Promise<void> {
-    for (const kill of this.#kills) kill('handed_back')
+    for (const kill of this.#kills.values()) kill('handed_back')
     return Promise.resolve()
   }
 
@@ -32,13 +33,13 @@ export class InlinePool implements TaskPool {
     let kill: RunningJob['kill'] = abort
     const end = new Promise<JobEnd>((resolve) => {
       kill = (reason) => {
-        this.#kills.delete(kill)
+        this.#kills.delete(aborter)
         resolve({ kind: 'killed', reason })
         abort(reason)
       }
-      this.#kills.add(kill)
+      this.#kills.set(aborter, kill)
       void outcome.then((ended) => {
-        this.#kills.delete(kill)
+        this.#kills.delete(aborter)
         resolve(ended)
       })
     })
