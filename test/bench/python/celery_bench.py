@@ -18,6 +18,8 @@ app.conf.update(
     worker_prefetch_multiplier=int(os.environ["BENCH_PREFETCH_MULTIPLIER"]),
     broker_connection_retry_on_startup=True,
 )
+if os.environ.get("BENCH_DURABLE_CELERY") == "1":
+    app.conf.update(broker_transport_options={"confirm_publish": True}, result_persistent=True)
 
 
 @app.task(name="bench.noop", ignore_result=True)

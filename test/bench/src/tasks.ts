@@ -8,6 +8,7 @@
  *   --only on_redis,…   parts (throughput, latency, on_redis, history), subjects (celeriac, celery_prefork, celery_solo,
  *                       raw, bullmq), or both
  *   --backends rpc,redis   result backends of the round trips
+ *   --durable-celery    Celery confirms its calls and persists `rpc://` results, as Celeriac does
  *   --skip history,…    parts
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our worker and this publisher
@@ -32,10 +33,13 @@ const { values } = parseArgs({
     only: { type: 'string' },
     backends: { type: 'string', default: 'rpc,redis' },
     skip: { type: 'string', default: '' },
+    'durable-celery': { type: 'boolean', default: false },
     save: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
   },
 })
+// Celery's client and workers inherit it.
+process.env['BENCH_DURABLE_CELERY'] = values['durable-celery'] ? '1' : '0'
 const rounds = Number(values.rounds)
 const tasks = Number(values.tasks)
 const calls = Number(values.calls)
