@@ -13,6 +13,7 @@ import type { MigrationStatus } from '@celeriac/store'
 import type { RunningWorker } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
 import { brokerUrlSetting, hideUrlSecrets, optionalSetting } from '@celeriac/runtime/config'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
@@ -26,7 +27,6 @@ import { closeNewFiles, dataDirectoryService } from '../services/data-directory.
 import { migrateConfigSchema } from '../services/migrate-config.ts'
 import { isUnderNohup, tolerateLostTerminal } from '../services/terminal.ts'
 import { preparePython } from '../services/prepare-python.ts'
-import { turnOffPretenuring } from '../services/pretenuring.ts'
 import { serviceLogger } from '../services/process-logger.ts'
 import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
@@ -132,7 +132,9 @@ export const serviceCommands: AddCommands = (program, cli) => {
       logger.info({ config: printable }, 'worker is starting')
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker')
-      if (config.import.length > 0) turnOffPretenuring()
+      // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
+      // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
+      if (config.import.length > 0) setFlagsFromString('--no-allocation-site-pretenuring')
       let worker: RunningWorker | null = null
       const service: Service = {
         name: 'worker',
