@@ -3,12 +3,14 @@ import {
   type MaterializeReply,
   type MaterializeRequest,
 } from '@celeriac/contracts/messages'
-import type { Clock, JsonObject } from '@celeriac/core'
+import type { Clock, Instant, JsonObject } from '@celeriac/core'
 import type { LocalExecutor } from '@celeriac/executors'
-import { newId, within } from '@celeriac/runtime'
+import { newId, RecentMap, within } from '@celeriac/runtime'
 
 /** A file server that hangs must not hold up all later views for ever. */
 const timeLimitS = 3_600
+/** Clients ask again within this time. A later request deserves a new try. */
+const keepFailureMs = 60_000
 const ignore = (): void => undefined
 
 /**
@@ -20,6 +22,8 @@ export function createMaterializeCommand(
   clock: Clock,
 ): (given: JsonObject) => Promise<MaterializeReply> {
   const open = new Map<string, Promise<MaterializeReply>>()
+  /** Failures between two requests. If they were dropped, a client would start the work again for ever. */
+  const unreported = new RecentMap<string, { readonly reply: MaterializeReply; readonly at: Instant }>(100)
   let turn: Promise<unknown> = Promise.resolve()
 
   async function write({ uri, artifact_root: artifactRoot }: MaterializeRequest): Promise<MaterializeReply> {
@@ -44,17 +48,24 @@ export function createMaterializeCommand(
       { onStarted: ignore, onProgress: ignore, onLog: ignore },
     ).outcome
     if (outcome.status === 'succeeded') return { state: 'written' }
-    if (outcome.status === 'revoked')
-      return { state: 'failed', code: 'TASK_CANCELLED', message: outcome.reason }
-    return { state: 'failed', code: outcome.failure.code, message: outcome.failure.message }
+    const { code, message } =
+      outcome.status === 'revoked' ? { code: 'TASK_CANCELLED', message: outcome.reason } : outcome.failure
+    const reply = { state: 'failed', code, message } as const
+    unreported.set(uri, { reply, at: clock.now() })
+    return reply
   }
 
   return async (given) => {
     const request = materializeRequestSchema.parse(given)
+    const missed = unreported.get(request.uri)
+    unreported.delete(request.uri)
+    if (missed !== undefined && clock.now() - missed.at < keepFailureMs) return missed.reply
     const writing =
       open.get(request.uri) ?? turn.then(() => write(request)).finally(() => open.delete(request.uri))
     if (!open.has(request.uri)) turn = writing.catch(ignore)
     open.set(request.uri, writing)
-    return (await within(request.wait_s * 1_000, writing, clock)) ?? { state: 'working' }
+    const reply = (await within(request.wait_s * 1_000, writing, clock)) ?? { state: 'working' }
+    if (reply.state === 'failed') unreported.delete(request.uri)
+    return reply
   }
 }

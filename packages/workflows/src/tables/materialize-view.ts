@@ -64,7 +64,7 @@ export async function materializeView(
   )
 }
 
-/** Only then is another worker asked. A view that cannot be written would otherwise pass between workers for ever. */
+/** Another worker is asked only after a stop. A view that cannot be written would otherwise pass between workers for ever. */
 const hasStopped = (reply: MaterializeReply | undefined): boolean =>
   reply === undefined || (reply.state === 'failed' && reply.code === 'TASK_CANCELLED')
 
