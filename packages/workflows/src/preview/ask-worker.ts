@@ -33,10 +33,7 @@ export async function askWorker(
   deps: PreviewWorkerDeps,
 ): Promise<readonly PreviewedOperator[] | Unchecked> {
   const worker = chooseWorker(request, deps)
-  if (worker === undefined) {
-    const message = 'no worker is running the executor local; start one with `celeriac worker`'
-    return { code: 'no_worker', message }
-  }
+  if (worker === undefined) return { code: 'no_worker', message: describeAbsence(deps) }
   const { broker, topology, logger } = deps
   const requests = new ControlRequests({
     broker: async () => broker,
@@ -60,6 +57,13 @@ export async function askWorker(
   } finally {
     await requests.stop()
   }
+}
+
+function describeAbsence({ workers, topology }: PreviewWorkerDeps): string {
+  const paused = workers().find(({ queues }) => queues.includes(topology.executorQueue('local')))
+  return paused === undefined
+    ? 'no worker is running the executor local; start one with `celeriac worker`'
+    : `every worker of the executor local is paused. ${paused.name} reports: ${paused.paused}`
 }
 
 /** Prefers the workers that have the most of the plan's connections. The choice among equals is random. */
