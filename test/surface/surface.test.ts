@@ -2,29 +2,41 @@ import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { releases } from '../upgrade/releases.ts'
 import { describeSurface, findBreaks } from './surface.ts'
 
 const current = await describeSurface(join(import.meta.dirname, '..', '..'))
 const folder = join(import.meta.dirname, 'released')
+const readSurface = (version) =>
+  readFileSync(join(folder, `${version}.txt`), 'utf8')
+    .trimEnd()
+    .split('\n')
 
-test.each(readdirSync(folder))('the public surface in %s still exists', (file) => {
-  const released = readFileSync(join(folder, file), 'utf8').trimEnd().split('\n')
+test('the list of releases and the recorded surfaces agree', () => {
+  expect(new Set(readdirSync(folder))).toEqual(new Set(releases.map(({ version }) => `${version}.txt`)))
+})
+
+test.each(releases)('the public surface of $version still exists', ({ version }) => {
+  const released = readSurface(version).filter((line) => !line.startsWith('python '))
   expect(findBreaks(released, current)).toEqual([])
 })
 
-test('workers of the last release are sent no default of a parameter that they would refuse', async () => {
-  const released = new Set(readFileSync(join(folder, readdirSync(folder).at(-1)), 'utf8').split('\n'))
-  const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
-    .all()
-    .filter(({ algo_name: name }) => released.has(`algorithm ${name}`))
-    .flatMap(({ algo_name: name, params }) =>
-      Object.entries(params.properties)
-        .filter(([, spec]) => spec.default !== undefined && !spec['x-omit-default'] && !spec['x-ui'])
-        .map(([param]) => `accepts ${name} params.${param}`),
-    )
-    .filter((line) => !released.has(line))
-  expect(unknown).toEqual([])
-})
+test.each(releases)(
+  'workers of $version are sent no default of a parameter that they would refuse',
+  async ({ version }) => {
+    const released = new Set(readSurface(version))
+    const unknown = (await loadAlgorithms([builtinAlgorithmsDir()]))
+      .all()
+      .filter(({ algo_name: name }) => released.has(`algorithm ${name}`))
+      .flatMap(({ algo_name: name, params }) =>
+        Object.entries(params.properties)
+          .filter(([, spec]) => spec.default !== undefined && !spec['x-omit-default'] && !spec['x-ui'])
+          .map(([param]) => `accepts ${name} params.${param}`),
+      )
+      .filter((line) => !released.has(line))
+    expect(unknown).toEqual([])
+  },
+)
 
 test.each([
   'export celeriac Celeriac#task',

@@ -1,9 +1,12 @@
 /**
  * The public surface of a checkout, as one sorted line per fact. A later release keeps its promise if it still has
- * every line, and requires no request field that the earlier one did not.
+ * every line, and requires no request field that the earlier one did not. The lines about Python come from
+ * packages/operators/tests/python_surface.py, and pytest checks them.
  *
  *   npm run surface -- CHECKOUT > test/surface/released/VERSION.txt
  */
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -32,6 +35,7 @@ export async function describeSurface(root: string): Promise<string[]> {
     ),
     ...Object.entries(errorCodes).map(([code, { status }]) => `error ${code} ${status}`),
     ...Object.entries(cli.exitCodes).map(([reason, { code }]) => `exit ${reason} ${code}`),
+    ...listMigrations(join(root, 'packages/store/migrations')),
     ...listAlgorithms(await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])),
   ]
   return [...new Set<string>(lines)].toSorted()
@@ -157,6 +161,14 @@ function listAlgorithms(algorithms) {
     ])
 }
 
+/** A database that has run a migration would never see an edit of it. */
+function* listMigrations(folder) {
+  for (const file of readdirSync(folder).filter((name) => name.endsWith('.sql'))) {
+    const sql = readFileSync(join(folder, file), 'utf8').replaceAll('\r\n', '\n')
+    yield `migration ${file} ${createHash('sha256').update(sql).digest('hex')}`
+  }
+}
+
 /** The released lines that `current` breaks, and its new demands on requests that were complete. */
 export function findBreaks(released: readonly string[], current: readonly string[]): string[] {
   const [before, now] = [new Set(released), new Set(current)]
@@ -177,5 +189,15 @@ export function findBreaks(released: readonly string[], current: readonly string
   ]
 }
 
-if (process.argv[1] === import.meta.filename)
-  process.stdout.write(`${(await describeSurface(resolve(process.argv[2] ?? '.'))).join('\n')}\n`)
+if (process.argv[1] === import.meta.filename) {
+  const root = resolve(process.argv[2] ?? '.')
+  const python = execFileSync(
+    process.env['CELERIAC_PYTHON'] ?? '.venv/bin/python',
+    ['packages/operators/tests/python_surface.py'],
+    {
+      env: { ...process.env, PYTHONPATH: join(root, 'packages/operators/src') },
+      encoding: 'utf8',
+    },
+  )
+  process.stdout.write(`${(await describeSurface(root)).join('\n')}\n${python}`)
+}

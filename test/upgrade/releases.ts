@@ -1,0 +1,6 @@
+/** Every release, oldest first. The tests of the surface and of upgrades cover each of them. */
+export const releases = [
+  { version: '0.1.0', commit: 'd37ee63' },
+  { version: '0.2.0', commit: 'cfd8826' },
+  { version: '0.3.0', commit: '304f33d8' },
+] as const
