@@ -1,18 +1,9 @@
 import { readFileSync } from 'node:fs'
 import type { Delivery, JsonObject } from '@celeriac/core'
-import {
-  decodeControlMessage,
-  decodeEngineMessage,
-  decodeResultMessage,
-  decodeRunsWatched,
-  decodeTaskMessage,
-  decodeWorkerEvent,
-  encodeJson,
-  operatorAttemptOf,
-} from '../../src/index.ts'
+import * as contracts from '../../src/index.ts'
 
 /** Messages as earlier versions wrote them, by commit: what lies in the queues while an installation is upgraded. */
-export const commits = ['9cd8366', '9afefee', 'e50da97', 'd37ee63'] as const
+export const commits = ['9cd8366', '9afefee', 'e50da97', 'd37ee63', '304f33d8'] as const
 export type GoldenMessage = JsonObject & { readonly body: JsonObject }
 
 export const golden = (commit: string): Readonly<Record<string, GoldenMessage>> =>
@@ -22,22 +13,60 @@ export const golden = (commit: string): Readonly<Record<string, GoldenMessage>> 
   >
 
 export const deliveryOf = ({ body, ...properties }: GoldenMessage): Delivery =>
-  ({ queue: 'q', redelivered: false, ...properties, body: encodeJson(body) }) as unknown as Delivery
+  ({ queue: 'q', redelivered: false, ...properties, body: contracts.encodeJson(body) }) as unknown as Delivery
+
+const requestOf = (schema) => (delivery: Delivery) =>
+  schema.parse(contracts.decodeControlMessage(delivery).arguments)
+const replyOf = (schema) => (delivery: Delivery) =>
+  schema.parse(Object.values(contracts.decodeJson(delivery.body))[0])
 
 export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>> = {
-  'run.created': decodeEngineMessage,
-  'run.cancel': decodeEngineMessage,
-  'run.rerun': decodeEngineMessage,
-  'partition.probe': decodeEngineMessage,
-  started: decodeResultMessage,
-  progress: decodeResultMessage,
-  succeeded: decodeResultMessage,
-  failed: decodeResultMessage,
-  revoked: decodeResultMessage,
-  'operator task': (delivery) => operatorAttemptOf(decodeTaskMessage(delivery)),
-  'worker heartbeat': decodeWorkerEvent,
-  revoke: decodeControlMessage,
+  'run.created': contracts.decodeEngineMessage,
+  'run.cancel': contracts.decodeEngineMessage,
+  'run.rerun': contracts.decodeEngineMessage,
+  'partition.probe': contracts.decodeEngineMessage,
+  started: contracts.decodeResultMessage,
+  progress: contracts.decodeResultMessage,
+  succeeded: contracts.decodeResultMessage,
+  failed: contracts.decodeResultMessage,
+  revoked: contracts.decodeResultMessage,
+  'operator task': (delivery) => contracts.operatorAttemptOf(contracts.decodeTaskMessage(delivery)),
+  'worker heartbeat': contracts.decodeWorkerEvent,
+  revoke: contracts.decodeControlMessage,
   // These came with e50da97.
-  returned: decodeResultMessage,
-  'runs watched': decodeRunsWatched,
+  returned: contracts.decodeResultMessage,
+  'runs watched': contracts.decodeRunsWatched,
+  // These were first recorded for 304f33d8.
+  'task failed': contracts.decodeTaskCallback,
+  'task succeeded': contracts.decodeTaskCallback,
+  'run.force_cancel': contracts.decodeEngineMessage,
+  'operator.decide': contracts.decodeEngineMessage,
+  'operator.skip': contracts.decodeEngineMessage,
+  assignment: contracts.assignmentTermsOf,
+  'plain task': contracts.decodeTaskMessage,
+  'explain call': contracts.decodeTaskMessage,
+  skipped: contracts.decodeResultMessage,
+  'not yet': contracts.decodeResultMessage,
+  'worker online': contracts.decodeWorkerEvent,
+  'worker offline': contracts.decodeWorkerEvent,
+  'heartbeat request': contracts.decodeControlMessage,
+  'pool report': contracts.decodePoolReport,
+  'task history': contracts.decodeHistoryBatch,
+  'model changed': contracts.decodeModelChanged,
+  'models routed': contracts.decodeModelsRouted,
+  'predict call': contracts.plainPredictCall,
+  'predict answer': contracts.decodePredictAnswer,
+  'models wanted': (delivery) => ({ replyTo: contracts.wantsModels(delivery) }),
+  'run changes': (delivery) => contracts.decodeRunChanges(delivery, () => true),
+  'materialize request': requestOf(contracts.materializeRequestSchema),
+  'materialize reply': replyOf(contracts.materializeReplySchema),
+  'connection check request': requestOf(contracts.connectionCheckRequestSchema),
+  'connection check reply': replyOf(contracts.connectionCheckReplySchema),
+  'preview request': requestOf(contracts.previewRequestSchema),
+  'preview reply': replyOf(contracts.previewReplySchema),
 }
+
+export const decodeAll = (messages: Readonly<Record<string, GoldenMessage>>): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(messages).map(([name, message]) => [name, decoders[name]!(deliveryOf(message))]),
+  )

@@ -1,19 +1,31 @@
 import { expect, test } from 'vitest'
-import { decodeEngineMessage, isUnknownVersion } from '../../src/index.ts'
-import { commits, decoders, deliveryOf, golden } from './golden-messages.ts'
+import { decodeEngineMessage, engineMessageSchema, isUnknownVersion } from '../../src/index.ts'
+import { writtenInFull } from './full-messages.ts'
+import { commits, decodeAll, decoders, deliveryOf, golden } from './golden-messages.ts'
 import { written } from './written-messages.ts'
 
 const later = ['returned', 'runs watched']
+const [early, full] = [commits.slice(0, 4), commits.slice(4)]
 
-test.each(commits)('every decoder that messages of %s need is tried with one', (commit) => {
-  const all = Object.keys(decoders)
+test.each(early)('every decoder that messages of %s need is tried with one', (commit) => {
+  const all = Object.keys(written)
   expect(Object.keys(golden(commit))).toEqual(
     ['9cd8366', '9afefee'].includes(commit) ? all.filter((name) => !later.includes(name)) : all,
   )
 })
 
-test('this version writes what the release before it wrote; else it needs a golden file of its own', () => {
-  expect(written).toEqual(golden(commits.at(-1)!))
+test('messages without later features are written as the first release wrote them', () => {
+  expect(written).toEqual(golden('d37ee63'))
+})
+
+test.each(full)('this version writes and reads every field that %s did', (commit) => {
+  expect(writtenInFull).toMatchObject(golden(commit))
+  expect(decodeAll(golden(commit))).toMatchObject(golden(`${commit}.read`))
+})
+
+test('the next release will record a message for every decoder and every event', () => {
+  const events = engineMessageSchema.options.map(({ shape }) => shape.event.value)
+  expect(new Set(Object.keys(writtenInFull))).toEqual(new Set([...Object.keys(decoders), ...events]))
 })
 
 test('an event that is not known is refused, and so parked: neither lost nor guessed at', () => {

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { commits, decoders, deliveryOf, golden, type GoldenMessage } from './golden-messages.ts'
 
 /** Keys whose values are maps: their keys are data, no fields. */
-const maps = new Set(['inputs', 'outputs', 'metrics', 'slots'])
+const maps = new Set(['inputs', 'outputs', 'metrics', 'slots', 'labels', 'conf', 'connections', 'counts'])
 type Fields = Record<string, JsonValue>
 
 /** Every object of the message that has fields: the message's headers, its body, and what is in them. */

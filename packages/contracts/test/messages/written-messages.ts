@@ -31,7 +31,7 @@ export const attempt: OperatorAttempt = {
   timeLimitS: 15,
 }
 
-/** What this version writes, each field filled in: the next release leaves it as its golden file. */
+/** What this version writes with the fields of the first release. full-messages.ts adds the rest. */
 const messages: Readonly<Record<string, OutgoingMessage>> = {
   'run.created': event({ event: 'run.created', run_id: 'r1' }),
   'run.cancel': event({ event: 'run.cancel', run_id: 'r1' }),

@@ -1,0 +1,264 @@
+import * as contracts from '../../src/index.ts'
+import { golden } from './golden-messages.ts'
+import { asGolden, attempt, runner, written } from './written-messages.ts'
+
+const at = '2026-01-31T01:00:00.000Z'
+const times = {
+  due_at: at,
+  due_date: '2026-01-31',
+  interval_start: '2026-01-30T01:00:00.000Z',
+  interval_end: at,
+  interval_date: '2026-01-30',
+}
+const context = { parameters: { region: 'eu' }, ...times }
+const resources = { milliCpu: 500, memoryMib: 256, gpu: 1, labels: { disk: 'ssd' } }
+const sender = { replyTo: 'q', origin: 's' }
+const progress = {
+  current: 1,
+  total: 2,
+  message: 'm',
+  job: { platform: 'ray', state: 'running', id: 'j', url: 'http://head/j' },
+}
+const reuse = { kind: 'miss', run: 'r0', changes: [{ field: 'params.a', was: '1', is: '2' }], why: 'w' }
+const model = { name: 'm', revision: 2, load: [{ version: 2, uri: 'file:///m2' }], unload: ['file:///m1'] }
+const prediction = {
+  id: 'p1',
+  modelUri: 'file:///m2',
+  rowTexts: ['{"a":1}'],
+  ...sender,
+  remainingMs: 500,
+  expiresAt: runner.startedAt,
+}
+const decision = { ordinal: 2, attempt: 1, by: 'risk' }
+const sha256 = 'a'.repeat(64)
+const heartbeat = { ...written['worker heartbeat'].body, ...golden('connections').heartbeat.body }
+const task = contracts.encodeTaskMessage(
+  contracts.operatorTaskMessage(
+    {
+      ...attempt,
+      context,
+      cache: { dag: 'd1', refresh: true },
+      viewPorts: [0],
+      resources,
+      jobResources: { ...resources, gpu: 2 },
+      conf: { 'spark.sql.shuffle.partitions': '64' },
+      connectionNames: ['shop'],
+      platform: 'ray',
+      workKey: '2.0',
+      stage: { id: 'read', next: ['train'] },
+    },
+    sender,
+  ),
+  'celeriac.local',
+)
+
+const event = (name, fields = {}) => ({
+  [name]: contracts.encodeEngineMessage({ event: name, run_id: 'r1', partition: 11, ...fields }, 'q'),
+})
+const succeed = (result) => contracts.encodeOutcome('a1', 'q', runner, { status: 'succeeded', result })
+const announce = (fields) =>
+  contracts.encodeWorkerEvent('celeryev', { hostname: runner.worker, ...fields }, runner.startedAt)
+const command = (name, method, request, reply) => ({
+  [`${name} request`]: {
+    ...contracts.encodeHeartbeatRequest('celery.pidbox'),
+    body: contracts.encodeJson({
+      method,
+      arguments: request,
+      destination: [runner.worker],
+      ticket: 't1',
+      reply_to: { exchange: 'reply.celery.pidbox', routing_key: 'q' },
+    }),
+  },
+  [`${name} reply`]: contracts.encodeControlReply(
+    { exchange: 'reply.celery.pidbox', routingKey: 'q' },
+    't1',
+    runner.worker,
+    reply,
+  ),
+})
+const revokedCall = golden('revoked-call')['task failed']
+
+/** Every kind of message with its optional fields. `npm run golden` records them for a release. */
+export const writtenInFull = {
+  ...written,
+  // Any Celery worker writes callbacks, so this package has no encoder for them.
+  'task failed': revokedCall,
+  'task succeeded': {
+    ...revokedCall,
+    headers: { ...revokedCall.headers, task: contracts.taskSucceededName },
+    body: [[42], { task_id: 'attempt-1' }, revokedCall.body[2]],
+  },
+  ...asGolden({
+    ...event('run.created'),
+    ...event('run.cancel'),
+    ...event('run.force_cancel'),
+    ...event('run.rerun', { from: 'o', only: true, version: 4, queued: true }),
+    ...event('operator.decide', { ...decision, approved: true, comment: 'fine' }),
+    ...event('operator.skip', { ...decision, queued: true }),
+    'operator task': task,
+    assignment: contracts.encodeAssignment(task, 'w', { id: 'as1', executor: 'local', wait_ms: 50 }),
+    'plain task': contracts.encodeTaskMessage(
+      contracts.plainTaskMessage(
+        { ...attempt, task: { name: 'tasks.add', args: [1], kwargs: { y: 2 } }, times },
+        { ...sender, answerExchange: 'celeriac.answers' },
+      ),
+      'celery',
+    ),
+    progress: contracts.encodeProgress('a1', 'q', runner, progress),
+    succeeded: succeed({
+      ...written.succeeded.body.result,
+      outputs: {
+        0: {
+          type: 'Table',
+          uri: 'file:///t',
+          rows: 3,
+          held: { worker: runner.worker, host: 'host', zone: 'a', bytes: 9 },
+        },
+      },
+      reuse,
+      warnings: [{ code: 'leakage', message: 'm' }],
+      values: { shops: ['a'] },
+      written_dataset: {
+        id: 8,
+        name: 'orders',
+        uri: `file:///datasets/${sha256}/data.parquet`,
+        sha256,
+        bytes: 9,
+        rows: 3,
+        columns: [{ name: 'a', type: 'string', nulls: 1 }],
+      },
+    }),
+    skipped: succeed({ outputs: {}, metrics: {}, compat: [], skipped: 'no rows' }),
+    'not yet': contracts.encodeOutcome('a1', 'q', runner, {
+      status: 'failed',
+      retryable: false,
+      failure: { code: 'TASK_NOT_YET', message: 'no rows', excType: 'NotYet', details: { after_ms: 5_000 } },
+    }),
+    'worker online': announce({ type: 'worker-online' }),
+    'worker heartbeat': announce({
+      ...heartbeat,
+      reads_views: true,
+      offer: { ...heartbeat.offer, queue: 'w' },
+    }),
+    'worker offline': announce({ type: 'worker-offline' }),
+    'heartbeat request': contracts.encodeHeartbeatRequest('celery.pidbox'),
+    'pool report': contracts.encodePoolReport('celeriac.live', golden('scheduling')['pool report'].body),
+    'task history': contracts.encodeHistoryBatch('celeriac.history', golden('task-history').batch.body),
+    'run changes': contracts.encodeRunChanges(
+      'celeriac.live',
+      contracts.encodeJson({
+        runs: [
+          {
+            run: {
+              id: 'r1',
+              state: 'running',
+              version: 4,
+              started_at: at,
+              finished_at: null,
+              timed_out: true,
+            },
+            operators: [
+              {
+                id: 'o',
+                state: 'running',
+                attempt: 2,
+                worker: runner.worker,
+                ready_at: at,
+                started_at: at,
+                finished_at: null,
+                retry_at: null,
+                progress,
+                metrics: { auc: 0.5 },
+                skipped: null,
+                reuse,
+                wait: {
+                  kind: 'approval',
+                  since: at,
+                  until: at,
+                  next_poll_at: at,
+                  polls: 1,
+                  note: 'Go on?',
+                  deadline_at: at,
+                  role: 'admin',
+                },
+                items: { total: 2, counts: { running: 2 }, max_active: 2 },
+                child_run_id: 'r2',
+                skipped_by: 'risk',
+                error: { code: 'TASK_FAILED', message: 'no', exc_type: 'ValueError' },
+              },
+            ],
+            partial: true,
+          },
+        ],
+      }),
+    ),
+    'model changed': contracts.encodeModelChanged('celeriac.models', model),
+    'models wanted': contracts.encodeModelsWanted('celeriac.models', 'q'),
+    'models routed': contracts.encodeModelsRouted('q', [model]),
+    'predict call': contracts.encodePredictCall(prediction, 'celeriac.predict'),
+    'explain call': contracts.encodePredictCall({ ...prediction, explain: true }, 'celeriac.predict'),
+    'predict answer': succeed({
+      predictions: [{ prediction: 'big' }],
+      timing: { queue_ms: 1, compute_ms: 2 },
+    }),
+    ...command(
+      'materialize',
+      contracts.materializeCommand,
+      { uri: 'file:///t', artifact_root: 'file:///', wait_s: 5 },
+      { state: 'failed', code: 'TASK_FAILED', message: 'no' },
+    ),
+    ...command('connection check', contracts.checkConnectionsCommand, { names: ['shop'], timeout_s: 5 }, [
+      { name: 'shop', ok: true, message: 'm' },
+    ]),
+    ...command(
+      'preview',
+      contracts.previewCommand,
+      {
+        id: 'v1',
+        plan: { operators: [{ id: 'o' }] },
+        context,
+        datasets: attempt.datasets,
+        artifact_root: 'file:///',
+        rows: 10,
+        runs_code: true,
+        timeout_s: 5,
+      },
+      {
+        operators: [
+          {
+            id: 'o',
+            skipped: 'doubtful',
+            failure: {
+              message: 'no',
+              is_real: false,
+              places: [
+                {
+                  path: ['columns', 0],
+                  is_key: true,
+                  message: 'm',
+                  word: 'b',
+                  occurrence: 1,
+                  position: { line: 1, column: 2 },
+                  suggestion: 'a',
+                },
+              ],
+            },
+            outputs: [
+              {
+                port: 0,
+                type: 'Table',
+                table: {
+                  columns: [{ name: 'a', type: 'string', nulls: 0 }],
+                  is_exact: true,
+                  is_sample: true,
+                  row_count: 1,
+                  rows: [['x']],
+                },
+              },
+            ],
+          },
+        ],
+      },
+    ),
+  }),
+}
