@@ -5,7 +5,9 @@ import { join } from 'node:path'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { cacheOldData } from './scheduling.ts'
-import { Service, thisVersion, type Version } from './version.ts'
+import { hasWorkflows, Service, thisVersion, type Version } from './version.ts'
+import { eagerViews } from './views.ts'
+import { leaveWaitingRun } from './waiting-run.ts'
 
 const token = 'test-token'
 const name = 'upgrade-directory'
@@ -60,7 +62,10 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
   const moved = `${directory}-moved`
   const env = { CELERIAC_DATA_DIR: directory, CELERIAC_LOG_LEVEL: 'warn', CELERIAC_API_TOKEN: token }
   const start = async (version: Version): Promise<{ service: Service; api: ApiClient }> => {
-    const service = await Service.start(version, ['standalone'], env)
+    const service = await Service.start(version, ['standalone'], {
+      ...env,
+      ...(version === old && hasWorkflows(old) && eagerViews),
+    })
     return { service, api: new ApiClient(service.url, token) }
   }
   let running: Service | null = null
@@ -71,6 +76,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     const { id } = await before.api.submit(document)
     await before.api.waitFor(id, ['succeeded'])
     const written = await contentsOf(before.api, id)
+    const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api) : null
     await running.stop()
     await rename(directory, moved)
     env.CELERIAC_DATA_DIR = moved
@@ -80,6 +86,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
       await contentsOf(api, id),
       JSON.parse(JSON.stringify(written).replaceAll(directory, moved)),
     )
+    await finishWaitingRun?.(api)
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')
     await until(async () => {

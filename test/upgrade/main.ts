@@ -16,10 +16,11 @@ import { until } from '../support/until.ts'
 import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
-import { command, oldVersion, Service, thisVersion, type Version } from './version.ts'
+import { command, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
-import { takeOverWaitingTask } from './waiting-task.ts'
-import { checkFanOut, refuseNewDocuments, registerFanOut, submitFanOut } from './workflows.ts'
+import { leaveWaitingRun } from './waiting-run.ts'
+import { leaveTaskCall, takeOverWaitingTask } from './waiting-task.ts'
+import { checkFanOut, checkRefusal, refuseNewDocuments, registerFanOut, submitFanOut } from './workflows.ts'
 
 const { values } = parseArgs({
   options: { from: { type: 'string' }, runs: { type: 'string', default: '12' } },
@@ -111,6 +112,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const table = ['a,b', ...Array.from({ length: 100 }, (_, row) => `${row},${row % 7}`), ''].join('\n')
   await apiOf(oldScheduler).json('POST', '/api/v1/datasets?id=7&name=numbers', table, 'text/csv')
   await untilOwned(oldScheduler, (owned) => owned === 8)
+  const checkTaskCall = hasWorkflows(old) ? await leaveTaskCall(old, apiOf(oldScheduler), start) : null
+  const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler)) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -126,16 +129,19 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))
   submitted.push(await runDraft(apiOf(oldScheduler), apiOf(newScheduler)))
   log('documents resubmitted to both, and a draft run')
-  await refuseNewDocuments(apiOf(oldScheduler))
+  if (!hasWorkflows(old)) await refuseNewDocuments(apiOf(oldScheduler))
   await registerFanOut(apiOf(newScheduler))
 
   log('the new scheduler is killed: its partitions go back to the old one')
   await newScheduler.stop('SIGKILL')
   await untilOwned(oldScheduler, (owned) => owned === 8)
   await submit(oldScheduler, 1)
-  const fanOut = await submitFanOut(apiOf(oldScheduler), () => oldScheduler.output)
+  const fanOut = await submitFanOut(apiOf(oldScheduler))
   submitted.push(fanOut)
-  log('the old scheduler refuses documents and runs that wait, fan out or pass values')
+  if (!hasWorkflows(old)) {
+    await checkRefusal(apiOf(oldScheduler), fanOut, () => oldScheduler.output)
+    log('the old scheduler refuses documents and runs that wait, fan out or pass values')
+  }
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
 
@@ -145,7 +151,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await submit(secondScheduler, 1)
   await checkFanOut(apiOf(secondScheduler), fanOut)
   // The old scheduler may have parked the announcement of the run that it refused.
-  await command(thisVersion, ['parked', 'replay', '--all', '--reason', 'INTERNAL_ERROR'], env)
+  if (!hasWorkflows(old))
+    await command(thisVersion, ['parked', 'replay', '--all', '--reason', 'INTERNAL_ERROR'], env)
   await newWorker.stop()
   submitted.push(await runWithScheduling(apiOf(secondScheduler)))
   log('the old worker alone has run a document with a pool, a parameter and the cache')
@@ -154,6 +161,8 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await oldWorker.stop()
   submitted.push(await runWithoutViews(apiOf(secondScheduler), old))
   log('no view was committed that the old worker could not read')
+  await checkTaskCall?.(apiOf(secondScheduler))
+  if (finishWaitingRun) submitted.push(...(await finishWaitingRun(apiOf(secondScheduler))))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 
@@ -184,7 +193,9 @@ async function restartOld(
 ): Promise<void> {
   const { output } = await command(old, ['migrate', '--status'], env)
   log(`to the old version the database is ${output.trim()}`)
-  if (/ahead of this version: [^;]*\(compatible\)/.test(output) && !output.includes('(breaking)')) {
+  const isCompatible =
+    /ahead of this version: [^;]*\(compatible\)/.test(output) && !output.includes('(breaking)')
+  if (isCompatible || /^current: /m.test(output)) {
     await (await start(old, ['scheduler'])).stop()
     return
   }

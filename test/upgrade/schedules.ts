@@ -84,7 +84,12 @@ export async function endSchedules(api: ApiClient): Promise<number> {
   await api.json('PATCH', `/api/v1/schedules/${ticking}`, JSON.stringify({ enabled: false }))
   const firings = await until(async () => {
     const path = `/api/v1/schedules/${ticking}/firings?limit=200`
-    const { items } = await api.json<{ items: readonly Firing[] }>('GET', path)
+    const items: Firing[] = []
+    for (let query: string | null = ''; query !== null;) {
+      const page = await api.json<{ items: Firing[]; next_cursor: string | null }>('GET', path + query)
+      items.push(...page.items)
+      query = page.next_cursor === null ? null : `&cursor=${encodeURIComponent(page.next_cursor)}`
+    }
     const open = items.filter(({ state }) => state !== 'started')
     if (open.length > 0) throw new Error(`firings not started: ${JSON.stringify(open.slice(0, 5))}`)
     return items

@@ -13,6 +13,10 @@ export interface Version {
 
 export const thisVersion: Version = { name: 'new', folder: root }
 
+/** Whether it has waits, items, child runs, approvals and the task history, as releases from 0.3.0 do. */
+export const hasWorkflows = ({ folder }: Version): boolean =>
+  existsSync(join(folder, 'packages/store/migrations/0034_run_annotations.sql'))
+
 const worktrees = join(root, '.cache', 'upgrade')
 
 /** Checks the commit out beside the project, installs and builds it. What is there already is used again. */

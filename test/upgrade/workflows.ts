@@ -34,21 +34,25 @@ export async function refuseNewDocuments(old: ApiClient): Promise<void> {
     notStrictEqual((await register(document)).ok, true, `the old scheduler accepted ${document}`)
 }
 
-/** Registers a DAG that only a new scheduler can run. */
+/** Registers a DAG that schedulers before 0.3.0 cannot run. */
 export async function registerFanOut(api: ApiClient): Promise<void> {
   const document = documentOf('fan-out', `{${sleep}, params: {seconds: 0}, for_each: [1, 2, 3]}`)
   await api.json('POST', '/api/v1/dags', document, 'application/yaml')
 }
 
-/** Submits that DAG while the old scheduler owns every partition. It has to leave the run alone. */
-export async function submitFanOut(old: ApiClient, output: () => string): Promise<string> {
+/** Submits that DAG while the old scheduler owns every partition. */
+export async function submitFanOut(old: ApiClient): Promise<string> {
   const { id } = await old.json<{ id: string }>('POST', '/api/v1/dags/fan-out/runs', '{}')
+  return id
+}
+
+/** A scheduler that cannot fan out has to leave the run alone. */
+export async function checkRefusal(old: ApiClient, id: string, output: () => string): Promise<void> {
   await until(() => {
     if (!output().includes('needs a newer scheduler'))
       throw new Error('the old scheduler has not refused the run')
   })
   deepStrictEqual((await old.run(id)).state, 'queued')
-  return id
 }
 
 export async function checkFanOut(api: ApiClient, id: string): Promise<void> {
