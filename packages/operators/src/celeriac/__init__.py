@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from .sdk.runs import Run
     from .steps.step_context import StepContext
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
 __all__ = [
     "ApiError",
     "Approval",
