@@ -3,6 +3,7 @@
 import json
 import ssl
 import subprocess
+import sys
 
 import fsspec
 import pytest
@@ -132,3 +133,15 @@ def test_a_python_without_obstore_uses_the_s3_driver_of_fsspec(monkeypatch):
     monkeypatch.setattr(fsspec.core, "url_to_fs", lambda uri: asked.append(uri) or (None, "bucket/a b"))
     store, key = storage.locate("s3://bucket/a%20b")
     assert (type(store), key, asked) == (FsspecStore, "bucket/a b", ["s3://bucket/a b"])
+
+
+def test_missing_system_certificates_are_reported_by_name(configure, server, tmp_path):
+    (tmp_path / "no-certificates").mkdir()
+    (tmp_path / "empty.pem").touch()
+    trust = {"SSL_CERT_FILE": tmp_path / "empty.pem", "SSL_CERT_DIR": tmp_path / "no-certificates"}
+    configure(**KEYS, **trust, AWS_ENDPOINT_URL=server.url)
+    if sys.platform == "linux":
+        with pytest.raises(StoreRefused, match="install the package ca-certificates"):
+            storage.read_bytes("s3://bucket/key")
+    else:  # Other systems verify certificates themselves, and ignore these variables.
+        assert find_signer(server)[0] == "env-key"

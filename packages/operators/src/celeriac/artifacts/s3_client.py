@@ -174,6 +174,9 @@ def _translate(problem: Exception, uri: str) -> Exception:
     if status in ("401", "403") or code == "AccessDenied":
         advice = "the worker's credentials must allow listing the bucket, and reading, writing and deleting its objects"
         return StoreRefused(f"access to {uri} is denied ({said}); {advice}")
+    if "No CA certificates" in debug:
+        advice = "install the package ca-certificates, or point SSL_CERT_FILE at a certificate bundle"
+        return StoreRefused(f"the system has no CA certificates, which {uri} needs even over plain http; {advice}")
     if "InvalidCertificate" in debug:
         return StoreRefused(f"the TLS certificate for {uri} is not trusted; name its authority in AWS_CA_BUNDLE")
     if not status and re.search(r"HttpError|reqwest::Error|URLError|TimeoutError|Connection\w+Error", debug):
