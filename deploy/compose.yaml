@@ -21,7 +21,6 @@ x-celeriac: &celeriac
 x-scheduler: &scheduler
   <<: *celeriac
   image: celeriac-scheduler
-  build: { context: .., dockerfile: deploy/docker/scheduler.Dockerfile }
 
 x-celeriac-environment: &celeriac-environment
   CELERIAC_AMQP_URL: amqp://celeriac:${RABBITMQ_PASSWORD:?set it in deploy/.env}@rabbitmq:5672
@@ -35,6 +34,7 @@ services:
   # Runs to its end before a scheduler starts, at every `up`: once, and after each upgrade.
   migrate:
     <<: *scheduler
+    pull_policy: never # `scheduler` builds the image; two builds of one tag can collide
     command: [migrate]
     restart: 'no'
     healthcheck: { disable: true }
@@ -45,6 +45,7 @@ services:
 
   scheduler:
     <<: *scheduler
+    build: { context: .., dockerfile: deploy/docker/scheduler.Dockerfile }
     command: [scheduler]
     environment:
       <<: [*celeriac-environment, *database-environment]
@@ -98,7 +99,8 @@ services:
     networks: [services]
     stop_grace_period: 60s
     healthcheck:
-      test: [CMD, rabbitmq-diagnostics, --quiet, check_port_connectivity]
+      # As root, an early check would create an Erlang cookie that the server cannot read.
+      test: [CMD, gosu, rabbitmq, rabbitmq-diagnostics, --quiet, check_port_connectivity]
       interval: 10s
       timeout: 10s
       retries: 6
@@ -120,7 +122,8 @@ services:
     networks: [services]
     stop_grace_period: 60s
     healthcheck:
-      test: [CMD, pg_isready, --username=celeriac, --dbname=celeriac]
+      # At the first start, a temporary server answers on the Unix socket only.
+      test: [CMD, pg_isready, --host=127.0.0.1, --username=celeriac, --dbname=celeriac]
       interval: 5s
       timeout: 5s
       retries: 12

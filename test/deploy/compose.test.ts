@@ -1,0 +1,23 @@
+import { CORE_SCHEMA, load, mergeTag } from 'js-yaml'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { root } from '../support/processes.ts'
+
+const { services } = load(readFileSync(join(root, 'deploy', 'compose.yaml'), 'utf8'), {
+  schema: CORE_SCHEMA.withTags(mergeTag),
+})
+
+test('one service builds each image, and the migration uses that of the scheduler without pulling it', () => {
+  const built = Object.values(services).flatMap(({ build, image }) => (build ? [image] : []))
+  expect(built).toEqual(['celeriac-scheduler', 'celeriac-worker'])
+  expect(services.migrate).toMatchObject({ image: services.scheduler.image, pull_policy: 'never' })
+})
+
+test('PostgreSQL is healthy only once it answers over TCP', () => {
+  expect(services.postgres.healthcheck.test).toContain('--host=127.0.0.1')
+})
+
+test("RabbitMQ's health check runs as the owner of its cookie", () => {
+  expect(services.rabbitmq.healthcheck.test.slice(0, 3)).toEqual(['CMD', 'gosu', 'rabbitmq'])
+})
