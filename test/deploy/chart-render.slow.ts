@@ -1,7 +1,7 @@
 /** The chart's refusals, and its rules and KEDA query as promtool evaluates them. */
-import { dump } from 'js-yaml'
+import { dump, load } from 'js-yaml'
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -97,6 +97,44 @@ test('a group overrides a default with false or 0, and appends to the common lis
   const [{ resources, envFrom }] = spec.template.spec.containers
   expect([spec.replicas, resources.limits]).toEqual([2, { memory: '2Gi' }])
   expect(envFrom.map(({ secretRef }) => secretRef.name)).toEqual(['s3', 'own'])
+})
+
+const findPod = (rendered: Manifest[], name: string) =>
+  findManifest(rendered, 'Deployment', name).spec.template.spec
+
+test.each([
+  ['scheduler', {}, '21504Mi'],
+  ['scheduler', { scheduler: { resources: null } }, '21504Mi'],
+  ['worker-gpu', {}, '51200Mi'],
+  ['worker-gpu', gpu({ scratch: { data: '1Ti', tmp: '4Mi' } }), '1048580Mi'],
+  ['worker-gpu', gpu({ resources: { requests: { 'ephemeral-storage': 0 } } }), 0],
+  ['worker-gpu', gpu({ resources: { limits: { 'ephemeral-storage': '5Gi' } } }), undefined],
+])('the storage request of the %s with %j is %s', async (name, values, expected) => {
+  const [{ resources }] = findPod(await renderChart(values), name).containers
+  expect(resources.requests['ephemeral-storage']).toBe(expected)
+})
+
+test('only a group with sharedMemory gets a volume at /dev/shm', async () => {
+  const rendered = await renderChart(gpu({ sharedMemory: '2Gi' }))
+  const { volumes, containers } = findPod(rendered, 'worker-gpu')
+  const { name } = containers[0].volumeMounts.find(({ mountPath }) => mountPath === '/dev/shm')
+  expect(volumes).toContainEqual({ name, emptyDir: { medium: 'Memory', sizeLimit: '2Gi' } })
+  expect(JSON.stringify(findPod(rendered, 'worker-default'))).not.toContain(name)
+})
+
+test('a parent chart turns the chart on and off with celeriac.enabled', async () => {
+  const parent = join(directory, 'parent')
+  await cp(chartDir, join(parent, 'charts', 'celeriac'), { recursive: true, dereference: true })
+  const dependencies = [{ name: 'celeriac', version: '*', condition: 'celeriac.enabled' }]
+  await writeFile(
+    join(parent, 'Chart.yaml'),
+    dump({ apiVersion: 'v2', name: 'parent', version: '1.0.0', dependencies }),
+  )
+  const values = load(await readFile(join(import.meta.dirname, 'chart-values.yaml'), 'utf8'))
+  const render = (enabled) =>
+    runHelm(['template', 'ml', parent, '--values', '-'], { celeriac: { ...values, enabled } })
+  expect(await render(true)).toContain('ml-celeriac-scheduler')
+  expect(await render(false)).not.toContain('ml-celeriac-scheduler')
 })
 
 /** Series have one sample a minute. */

@@ -61,6 +61,7 @@ scheduler:
     requests: { cpu: 500m, memory: 768Mi }
     limits: { memory: 768Mi }
   # Size limits of the data directory and /tmp. With s3://, /tmp holds uploads of up to 4 GiB each, and a cache.
+  # The pod requests their sum as ephemeral-storage, unless `resources` sets that.
   scratch: { data: 1Gi, tmp: 20Gi }
 
 workerDefaults:
@@ -75,6 +76,9 @@ workerDefaults:
   memory: 4Gi
   gpus: 0
   gpuResource: nvidia.com/gpu
+  # The size of /dev/shm, such as 2Gi for PyTorch's data loaders. Its content counts towards `memory`.
+  # Default: that of the container runtime.
+  sharedMemory: ''
   # Labels that operators can ask for, such as { card: a100 }.
   labels: {}
   # name: { name, key } gives the group a connection whose URL is in that key of a Secret.
@@ -82,6 +86,7 @@ workerDefaults:
   # Merged over the container resources that follow from cpus, memory and gpus.
   resources: {}
   # Size limits of the data directory (Python environments and local copies) and /tmp. Beyond them the pod is evicted.
+  # The pod requests their sum as ephemeral-storage, unless `resources` sets that.
   scratch: { data: 30Gi, tmp: 20Gi }
   # A stopping pod exits as soon as its operators have finished, and waits this long at most.
   drainTimeoutSeconds: 86400

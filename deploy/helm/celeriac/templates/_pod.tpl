@@ -27,6 +27,22 @@
 {{- end }}
 {{- end }}
 
+{{/* A volume's sizeLimit reserves nothing. Only a request places the pod on a node that has the space. */}}
+{{- define "celeriac.resources" -}}
+{{- $component := index . 1 -}}
+{{- $resources := deepCopy ($component.resources | default dict) -}}
+{{- $requests := $resources.requests | default dict -}}
+{{- /* Kubernetes uses a limit as the default request, and refuses a request above it. */ -}}
+{{- if not (or (hasKey $requests "ephemeral-storage") (hasKey ($resources.limits | default dict) "ephemeral-storage")) -}}
+  {{- $mib := 0 -}}
+  {{- range $component.scratch -}}
+    {{- $mib = add $mib (mul (regexFind "[0-9]+" .) (get (dict "Mi" 1 "Gi" 1024 "Ti" 1048576) (trunc -2 .))) -}}
+  {{- end -}}
+  {{- $_ := set $resources "requests" (set $requests "ephemeral-storage" (printf "%dMi" $mib)) -}}
+{{- end -}}
+{{- toYaml $resources -}}
+{{- end }}
+
 {{/* The fields that a service shares with the migration. */}}
 {{- define "celeriac.container" -}}
 {{- $root := index . 0 -}}
@@ -35,7 +51,7 @@
 image: {{ printf "%s:%s" $component.image.repository $tag | quote }}
 imagePullPolicy: {{ $component.image.pullPolicy }}
 securityContext: {{- toYaml $root.Values.securityContext | nindent 2 }}
-resources: {{- toYaml $component.resources | nindent 2 }}
+resources: {{- include "celeriac.resources" . | nindent 2 }}
 terminationMessagePolicy: FallbackToLogsOnError
 env: {{- include "celeriac.env" . | trim | nindent 2 }}
 {{- with $component.envFrom }}
@@ -44,6 +60,9 @@ envFrom: {{- toYaml . | nindent 2 }}
 volumeMounts:
   - { name: data, mountPath: /var/lib/celeriac }
   - { name: tmp, mountPath: /tmp }
+  {{- if $component.sharedMemory }}
+  - { name: shared-memory, mountPath: /dev/shm }
+  {{- end }}
   - { name: secrets, mountPath: /etc/celeriac/secrets, readOnly: true }
   {{- if $root.Values.artifacts.existingClaim }}
   - { name: artifacts, mountPath: {{ trimPrefix "file://" $root.Values.artifacts.url | quote }} }
@@ -113,6 +132,10 @@ volumes:
     emptyDir: { sizeLimit: {{ $component.scratch.data }} }
   - name: tmp
     emptyDir: { sizeLimit: {{ $component.scratch.tmp }} }
+  {{- with $component.sharedMemory }}
+  - name: shared-memory
+    emptyDir: { medium: Memory, sizeLimit: {{ . }} }
+  {{- end }}
   - name: secrets
     projected:
       defaultMode: 288 # 0440
