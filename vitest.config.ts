@@ -1,13 +1,14 @@
 import { join } from 'node:path'
-import { defaultExclude, defineConfig } from 'vitest/config'
+import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { findTests } from './scripts/test/selection.mjs'
 
 // Unit tests never touch a service. Integration, end-to-end and chaos tests get their services' URLs from
-// scripts/test.mjs through the environment and fail loudly where one is missing.
+// scripts/test.mjs through the environment.
 const conditions = ['@celeriac/source']
 const shared = {
   clearMocks: true,
-  runner: join(import.meta.dirname, 'scripts/test/selecting-runner.mjs'),
+  runner: join(import.meta.dirname, 'scripts/test/vitest-runner.mjs'),
   // Each step of the suite would otherwise compile the same sources again.
   experimental: { fsModuleCache: true },
   // Files that run in one process share what they import, which is half of the processor time otherwise. No module of ours
@@ -37,9 +38,19 @@ const shared = {
 const sideBySide = {
   maxWorkers: 4,
 }
-const project = (name: string, include: string[], order: number, options: object = {}) => ({
+// These start servers of their own, and mostly wait for heartbeats and restarts.
+const long = { maxWorkers: 3, testTimeout: 600_000, hookTimeout: 600_000 }
+
+const tests = findTests(import.meta.dirname)
+const project = (name: string, order: number, options: object = {}) => ({
   extends: true as const,
-  test: { ...shared, ...options, name, include, sequence: { groupOrder: order } },
+  test: {
+    ...shared,
+    ...options,
+    name,
+    include: tests.filter(({ part }) => part === name).map(({ path }) => path),
+    sequence: { groupOrder: order },
+  },
 })
 
 /** The longest file first and small files last, so that no worker is left alone with a long file at the end. */
@@ -47,7 +58,7 @@ class SmallFilesLast extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const isSmall = ({ project: { name } }: TestSpecification): number => Number(name === 'integration')
     const isLongest = ({ moduleId }: TestSpecification): number =>
-      Number(moduleId.endsWith('/install.slow.ts'))
+      Number(moduleId.endsWith('/install.journey.ts'))
     const orderOf = ({ project: { config } }: TestSpecification): number => config.sequence.groupOrder
     const sorted = await super.sort(files)
     return sorted.toSorted(
@@ -62,47 +73,15 @@ export default defineConfig({
   test: {
     sequence: { sequencer: SmallFilesLast },
     projects: [
-      project(
-        'unit',
-        [
-          '{packages,apps}/*/test/**/*.test.ts',
-          'test/{chaos,compute,docs,deploy,interop,layers,model-check,runner,simulation,soak,surface}/**/*.test.ts',
-        ],
-        0,
-        { maxWorkers: 2 },
-      ),
-      project(
-        'integration',
-        [
-          '{packages,apps}/*/test/**/*.itest.ts',
-          'test/{deploy,runner}/**/*.itest.ts',
-          'examples/*/*.itest.ts',
-        ],
-        1,
-        sideBySide,
-      ),
-      project('e2e', ['test/{e2e,deploy}/**/*.e2e.ts'], 1, sideBySide),
-      project('interop', ['test/interop/**/*.interop.ts'], 1, sideBySide),
-      project('chaos', ['test/chaos/**/*.chaos.ts', 'test/outage/**/*.outage.ts'], 2, {
-        ...sideBySide,
-        // Servers of their own: most of it is waiting for heartbeats and restarts.
-        maxWorkers: 2,
-        testTimeout: 600_000,
-      }),
-      // Long tests. scripts/test/tiers.mjs names those that CI runs.
-      project('slow', ['test/**/*.slow.ts', '{packages,apps}/*/test/**/*.slow.ts'], 2, {
-        ...sideBySide,
-        maxWorkers: 2,
-        testTimeout: 600_000,
-        hookTimeout: 600_000,
-        exclude: [...defaultExclude, 'test/compute/**'],
-      }),
+      project('unit', 0, { maxWorkers: 2 }),
+      project('integration', 1, sideBySide),
+      project('e2e', 1, sideBySide),
+      project('interop', 1, sideBySide),
+      project('chaos', 2, long),
+      project('journey', 2, long),
+      project('slow', 2, long),
       // A cluster takes every core, which tests that depend on heartbeats would not bear beside them.
-      project('compute', ['test/compute/**/*.slow.ts'], 3, {
-        maxWorkers: 1,
-        testTimeout: 600_000,
-        hookTimeout: 600_000,
-      }),
+      project('compute', 3, { ...long, maxWorkers: 1 }),
     ],
   },
 })

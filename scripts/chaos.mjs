@@ -2,12 +2,12 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
-import { ensureOwnServices } from './own-services.mjs'
+import { ensureInstalled } from './requirements.mjs'
 import { ensurePython } from './python-env.mjs'
 
 ensurePackages()
 build()
-ensureOwnServices()
+ensureInstalled(['RabbitMQ', 'PostgreSQL', 'faketime'])
 const { python } = await ensurePython({ root, log: console.error })
 const { status } = spawnSync(
   process.execPath,

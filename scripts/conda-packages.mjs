@@ -5,12 +5,13 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { findProgram } from './debian-packages.mjs'
+import { findProgram } from './requirements.mjs'
 
 const sets = {
   minio: ['minio-server=2025.01.20'],
   rabbitmq: ['rabbitmq-server=4.2.5'],
   kubernetes: ['kubernetes-server=1.34.3', 'etcd=3.4.16', 'kubernetes-helm=4.2.0'],
+  actionlint: ['actionlint=1.7.12'],
   python39: ['python=3.9.23'],
   temporal: ['temporalio-cli=1.7.0'],
 }

@@ -1,13 +1,7 @@
-// Programs that tests need of the system: found on the PATH, or installed from Debian's packages.
+// Installs or unpacks Debian's packages for the tests.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-
-/** @returns {string | null} its path */
-export function findProgram(name) {
-  const { status, stdout } = spawnSync('/bin/sh', ['-c', 'command -v "$1"', 'sh', name], { encoding: 'utf8' })
-  return status === 0 ? stdout.trim() : null
-}
 
 /** Only root can, and only where there is apt. The caller looks afterwards whether it has what it needs. */
 export function tryToInstall(packages, log = console.error) {

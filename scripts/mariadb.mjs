@@ -1,9 +1,6 @@
-// Starts and queries the MariaDB of the tests. Queries use the command-line client, so Node needs no MySQL driver.
-import { execFileSync, spawn, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync } from 'node:fs'
-import { tmpdir, userInfo } from 'node:os'
-import { join } from 'node:path'
-import { findProgram } from './debian-packages.mjs'
+// Queries the MariaDB of the tests with the command-line client, so Node needs no MySQL driver.
+import { execFileSync } from 'node:child_process'
+import { findProgram } from './requirements.mjs'
 
 /** @returns {{ client: string, options: string[], env: NodeJS.ProcessEnv }} a client that reads SQL on standard input */
 export function mariadbCommand(url) {
@@ -40,21 +37,4 @@ export function probeMariadb(url) {
   } catch (error) {
     return error.stderr?.trim() || error.message
   }
-}
-
-/** The server gets a new data folder, so the accounts and data of an installed server stay as they are. */
-export function startMariadb(port, log) {
-  const server = findProgram('mariadbd') ?? ['/usr/sbin/mariadbd'].find(existsSync)
-  const installer = findProgram('mariadb-install-db')
-  if (!server || installer === null) return false
-  log('Starting MariaDB …')
-  const folder = mkdtempSync(join(tmpdir(), 'celeriac-mariadb-'))
-  const common = ['--no-defaults', `--datadir=${folder}`, `--user=${userInfo().username}`]
-  const setup = ['--auth-root-authentication-method=normal', '--skip-test-db', '--force']
-  if (spawnSync(installer, [...common, ...setup], { stdio: ['ignore', 'ignore', 2] }).status !== 0)
-    return false
-  const address = ['--bind-address=127.0.0.1', `--port=${port}`, `--socket=${join(folder, 'socket')}`]
-  const options = [...common, ...address, '--character-set-server=utf8mb4', '--log-error=error.log']
-  spawn(server, options, { detached: true, stdio: 'ignore' }).unref()
-  return true
 }

@@ -2,7 +2,8 @@
 // installed, so its service never starts. Only the libraries that it needs are installed.
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { findProgram, run, tryToInstall, unpackPackages } from './debian-packages.mjs'
+import { run, tryToInstall, unpackPackages } from './debian-packages.mjs'
+import { findProgram } from './requirements.mjs'
 
 const cache = join(homedir(), '.cache', 'celeriac-tests', 'pgbouncer')
 const unpacked = join(cache, 'usr', 'sbin', 'pgbouncer')

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { chromium } from 'playwright-core'
-import { ensureChromium } from './chromium.mjs'
+import { ensureChromium } from './requirements.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 

@@ -1,150 +1,100 @@
-// Finds or starts RabbitMQ, PostgreSQL, Redis and MariaDB: URLs in the environment, then localhost, then installed
-// binaries, then apt-get (root on Debian), else a message with the command to run. Prints nothing when all is there.
-import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync } from 'node:fs'
+// The servers of tests and benchmarks: those that the environment names, or else private ones in a temporary folder.
+// A service that happens to run on the machine is neither used nor changed.
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { createRequire } from 'node:module'
-import { connect } from 'node:net'
 import { join } from 'node:path'
-import { setTimeout as delay } from 'node:timers/promises'
+import { createInterface } from 'node:readline'
 import { root } from './install.mjs'
-import { probeMariadb, startMariadb } from './mariadb.mjs'
+import { probeMariadb } from './mariadb.mjs'
+import { ensureInstalled } from './requirements.mjs'
 
 const require = createRequire(join(root, 'packages', 'testkit', 'package.json'))
-const isRoot = process.getuid?.() === 0
-const hasApt = existsSync('/usr/bin/apt-get')
 
-const services = {
-  rabbitmq: {
-    title: 'RabbitMQ',
-    variable: 'TEST_AMQP_URL',
-    localhost: 'amqp://guest:guest@127.0.0.1:5672',
-    port: 5672,
-    package: 'rabbitmq-server',
-    probe: probeAmqp,
-    start: startRabbit,
-  },
-  postgres: {
-    title: 'PostgreSQL',
-    variable: 'TEST_DATABASE_URL',
-    localhost: 'postgres://postgres@127.0.0.1:5432/postgres',
-    port: 5432,
-    package: 'postgresql',
-    probe: probePostgres,
-    start: startPostgres,
-  },
-  redis: {
-    title: 'Redis',
-    variable: 'TEST_REDIS_URL',
-    localhost: 'redis://127.0.0.1:6379',
-    port: 6379,
-    package: 'redis-server',
-    probe: probeRedis,
-    start: startRedis,
-  },
+const servers = {
+  RabbitMQ: { variable: 'TEST_AMQP_URL', probe: probeAmqp },
+  PostgreSQL: { variable: 'TEST_DATABASE_URL', probe: probePostgres },
+  Redis: { variable: 'TEST_REDIS_URL', probe: probeRedis },
+  // Only the tests of the SQL operators use it.
+  MariaDB: { variable: 'TEST_MYSQL_URL', probe: probeMariadb },
 }
 
-/** The platform itself does not use MariaDB; only the tests of the SQL operators do. */
-const mariadb = {
-  title: 'MariaDB',
-  variable: 'TEST_MYSQL_URL',
-  localhost: 'mysql://root@127.0.0.1:3306',
-  port: 3306,
-  package: 'mariadb-server-core mariadb-client-core',
-  probe: probeMariadb,
-  start: (log) => startMariadb(3306, log),
-}
+export const serverNames = Object.keys(servers)
 
-/** @returns the environment variables that tell the tests where the services are */
-export async function ensureServices({ log = console.error, withMariadb = false } = {}) {
-  const environment = {}
-  for (const service of [...Object.values(services), ...(withMariadb ? [mariadb] : [])])
-    environment[service.variable] = await ensureService(service, log)
-  return environment
-}
+/** Whether the environment names a running server of this kind. */
+export const isGiven = (name) => name in servers && Boolean(process.env[servers[name].variable])
 
-async function ensureService(service, log) {
-  const given = process.env[service.variable]
-  if (given) {
-    const fault = await service.probe(given)
-    if (fault === null) return given
-    fail(`${service.variable} is set, but ${service.title} does not answer there: ${fault}`)
+/**
+ * Private servers stop with `stop`, or when this process ends. Their variables are also set in this process.
+ *
+ * @param {readonly string[]} names
+ * @param {{ isDurable?: boolean }} [options] `isDurable`: PostgreSQL syncs its commits, as a benchmark needs
+ * @returns {Promise<{ env: Record<string, string>, stop: () => Promise<void> }>}
+ */
+export async function openServers(names, { isDurable = false } = {}) {
+  const given = {}
+  for (const name of names.filter(isGiven)) {
+    const { variable, probe } = servers[name]
+    given[variable] = process.env[variable]
+    const fault = await probe(given[variable])
+    if (fault !== null) fail(`${variable} is set, but ${name} does not answer there: ${fault}`)
   }
-  if ((await service.probe(service.localhost)) === null) return service.localhost
-  if (await isPortTaken(service.port))
+  const toStart = names.filter((name) => !isGiven(name))
+  if (toStart.length === 0) return { env: given, stop: async () => {} }
+  console.error(`Starting private servers: ${toStart.join(', ')} …`)
+  const args = [
+    '--import',
+    'tsx',
+    'test/support/private-servers.ts',
+    ...toStart,
+    ...(isDurable ? ['--durable'] : []),
+  ]
+  // In a process group of its own, so that the servers are still there for the cleanup after Ctrl-C.
+  const keeper = spawn(process.execPath, args, {
+    cwd: root,
+    detached: true,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  })
+  const ended = once(keeper, 'exit')
+  const [line] = await Promise.race([once(createInterface(keeper.stdout), 'line'), ended])
+  if (typeof line !== 'string') fail('The private servers did not start.')
+  const { env, failures } = JSON.parse(line)
+  for (const [name, reason] of Object.entries(failures))
     fail(
-      `Something listens on port ${service.port}, but it does not answer as ${service.title} with the usual account ` +
-        `(${await service.probe(service.localhost)}). Set ${service.variable} to a ${service.title} that may be used for tests.`,
+      `${name} is installed, but does not start: ${reason}\n` +
+        `next: set ${servers[name].variable} to a running server, or run npm test -- --without ${name}`,
     )
-  if (!service.start(log)) {
-    if (!isRoot || !hasApt) fail(`${service.title} is neither running nor installed.`, service)
-    log(`Installing ${service.title} (apt-get install ${service.package}) …`)
-    apt(['update', '-qq'])
-    apt(['install', '-y', '-qq', '--no-install-recommends', ...service.package.split(' ')])
-    if ((await service.probe(service.localhost)) !== null && !service.start(log))
-      fail(`${service.title} was installed but cannot be started.`, service)
+  Object.assign(process.env, env)
+  const stop = async () => {
+    keeper.stdin.end()
+    await ended
   }
-  for (let attempt = 0; attempt < 120; attempt++) {
-    if ((await service.probe(service.localhost)) === null) return service.localhost
-    await delay(500)
-  }
-  fail(`${service.title} was started but does not answer: ${await service.probe(service.localhost)}`, service)
+  return { env: { ...given, ...env }, stop }
 }
 
-function apt(args) {
-  const { status } = spawnSync('apt-get', args, {
-    stdio: ['ignore', 2, 2],
-    env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' },
+/** @returns the variables that name the platform's servers, which last until this process ends */
+export async function ensureServices() {
+  const names = ['RabbitMQ', 'PostgreSQL', 'Redis']
+  ensureInstalled(names.filter((name) => !isGiven(name)))
+  return (await openServers(names, { isDurable: true })).env
+}
+
+/** Controls the private node if there is one, and otherwise the machine's. @returns {string} its output */
+export function rabbitmqctl(...args) {
+  // Erlang may run as its own user, and complains in its output about a configuration folder that it cannot read.
+  const { XDG_CONFIG_HOME: _unreadable, ...env } = process.env
+  const [program, ...options] = JSON.parse(env.TEST_RABBITMQCTL ?? '["rabbitmqctl"]')
+  return execFileSync(program, [...options, '-q', ...args], {
+    env,
+    encoding: 'utf8',
+    stdio: 'pipe',
+    maxBuffer: 1 << 26,
   })
-  if (status !== 0) fail(`apt-get ${args.join(' ')} failed.`)
 }
 
-function fail(message, service) {
+function fail(message) {
   console.error(message)
-  if (service)
-    console.error(
-      `Install it with:\n  sudo apt-get install ${service.package}\nor set ${service.variable} to a running one.`,
-    )
   process.exit(69)
-}
-
-function startRabbit(log) {
-  const server = ['/usr/sbin/rabbitmq-server', '/usr/lib/rabbitmq/bin/rabbitmq-server'].find(existsSync)
-  if (!server) return false
-  log('Starting RabbitMQ …')
-  return spawnSync(server, ['-detached'], { stdio: ['ignore', 2, 2] }).status === 0
-}
-
-/** Debian's cluster, with password-less local connections for the test account. */
-function startPostgres(log) {
-  const versions = existsSync('/etc/postgresql') ? readdirSync('/etc/postgresql').sort() : []
-  const version = versions.at(-1)
-  if (!version || !isRoot) return false
-  log(`Starting PostgreSQL ${version} …`)
-  const hba = `/etc/postgresql/${version}/main/pg_hba.conf`
-  execFileSync('sed', ['-i', '-E', 's#^(host +all +all +(127.0.0.1/32|::1/128) +).*#\\1trust#', hba])
-  const run = (action) =>
-    spawnSync('pg_ctlcluster', ['--skip-systemctl-redirect', version, 'main', action], {
-      stdio: ['ignore', 2, 2],
-    }).status
-  if (run('start') !== 0) run('reload')
-  return true
-}
-
-function startRedis(log) {
-  const server = ['/usr/bin/redis-server', '/usr/local/bin/redis-server'].find(existsSync)
-  if (!server) return false
-  log('Starting Redis …')
-  // Nothing of a test is worth a file.
-  const options = ['--bind', '127.0.0.1', '--daemonize', 'yes', '--save', '', '--appendonly', 'no']
-  return spawnSync(server, options, { stdio: ['ignore', 2, 2] }).status === 0
-}
-
-function isPortTaken(port) {
-  return new Promise((resolve) => {
-    const socket = connect({ host: '127.0.0.1', port })
-    socket.once('connect', () => resolve(true)).once('error', () => resolve(false))
-    socket.once('connect', () => socket.destroy())
-  })
 }
 
 async function probeAmqp(url) {

@@ -1,22 +1,26 @@
-// `npm test`: installs what is missing, finds or starts the services, runs the tests and says how many passed. Its options
-// are in test/plan.mjs; `--help` prints them. A skipped test counts as failed under CI.
-import { mkdirSync, rmSync } from 'node:fs'
+// `npm test`: installs the packages, starts private servers, runs the tests and says how many passed. Its options are in
+// test/plan.mjs; `--help` prints them.
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { dirname, delimiter, join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
+import { findMissing, findProgram } from './requirements.mjs'
+import { isGiven, openServers, serverNames } from './services.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { planOf } from './test/plan.mjs'
 import { runChecks } from './test/run-checks.mjs'
-import { runPytest } from './test/run-pytest.mjs'
 import { runVitest } from './test/run-vitest.mjs'
-import { ensureTools } from './test/tools.mjs'
+import { classify } from './test/selection.mjs'
+import { adviseOn, summarize } from './test/summary.mjs'
+import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
-const { files, onOtherNode, isWhole, isLarge, withChecks, minutes } = planOf(process.argv.slice(2))
-const parts = [...new Set(files.map(({ part }) => part)), ...(onOtherNode.length > 0 ? ['other-node'] : [])]
+const { files, without, isStrict, isLarge, withChecks, minutes } = await planOf(process.argv.slice(2))
+const parts = [...new Set(files.map(({ part }) => part))]
 const has = (...names) => names.some((name) => parts.includes(name))
-const isCi = process.env.CI === 'true'
 const seed = seedOf(process.env)
-const howLong = minutes ? `; about ${minutes} minutes on two cores, plus installing what is missing` : ''
+const howLong = minutes
+  ? `; up to about ${minutes} minutes on two cores, plus installing what is missing`
+  : ''
 console.log(
   `Tests: ${parts.toSorted().join(', ')}${howLong}.\n` +
     `Property tests have the seed ${seed} (TEST_SEED). Other parts and options: npm test -- --help\n`,
@@ -26,9 +30,14 @@ console.log(
 const noteEarlyEnd = (code) => code !== 0 && console.log('0 passed, 1 failed')
 process.on('exit', noteEarlyEnd)
 
-const reports = join(root, '.cache', 'reports')
-rmSync(reports, { recursive: true, force: true })
-mkdirSync(reports, { recursive: true })
+const tools = ensureTools(has, isStrict)
+const missing = [...new Set([...without, ...findMissing(optionalPrograms).filter((name) => !isGiven(name))])]
+if (missing.length > 0)
+  console.log([`Leaving out the tests that need ${missing.join(', ')}.`, ...adviseOn(missing), ''].join('\n'))
+
+mkdirSync(join(root, '.cache'), { recursive: true })
+const reports = mkdtempSync(join(root, '.cache', 'reports-'))
+process.on('exit', () => rmSync(reports, { recursive: true, force: true }))
 ensurePackages()
 build()
 
@@ -37,21 +46,25 @@ const steps = []
 let isInterrupted = false
 const checks = withChecks ? run('checks, beside the tests', runChecks) : null
 const python = await ensurePython({ root, log: console.error, test: true })
-const { ensureServices } = await import('./services.mjs')
+// These import packages, so they can be loaded only now.
 const { openTestRun } = await import('./test/leftovers.mjs')
-const services = parts.some((part) => part !== 'unit') ? await ensureServices({ withMariadb: true }) : null
-const tools = ensureTools(has)
-const testRun = services && openTestRun(services)
+const { runPytest } = await import('./test/run-pytest.mjs')
 const { createTemplateDatabase } = await import('./test/template-database.mjs')
-const template =
-  testRun && (await createTemplateDatabase(services.TEST_DATABASE_URL, testRun.env.TEST_RUN_ID))
+const wanted = parts.some((part) => part !== 'unit') ? serverNames : []
+const servers = await openServers(wanted.filter((name) => !missing.includes(name)))
+const testRun = openTestRun(servers.env)
+const databaseUrl = servers.env.TEST_DATABASE_URL
+const template = databaseUrl && (await createTemplateDatabase(databaseUrl, testRun.env.TEST_RUN_ID))
+// Backups start pg_dump, which Homebrew keeps out of the PATH.
+const dumper = findProgram('pg_dump')
 const env = {
   ...environmentOf(process.env),
-  ...services,
-  ...testRun?.env,
+  ...(dumper && { PATH: `${process.env.PATH}${delimiter}${dirname(dumper)}` }),
+  ...testRun.env,
   ...template?.env,
   ...tools.env,
   CELERIAC_PYTHON: python.python,
+  TEST_MISSING: missing.join(','),
   TEST_SEED: seed,
   ...(isLarge ? { LARGE_MB: '1024' } : {}),
 }
@@ -60,22 +73,29 @@ const env = {
 process.once('SIGINT', () => (isInterrupted = true))
 
 // A version of this one's own line takes its place in a whole run: the same tests on both would show nothing more.
-const standIn = isWhole ? tools.otherNodes.find(({ isNear }) => isNear) : undefined
+const standIn = isStrict ? tools.otherNodes.find(({ isNear }) => isNear) : undefined
 const inParts = (...names) => files.filter(({ part }) => names.includes(part))
 await vitest(inParts('unit'), standIn)
 await vitest(inParts('integration', 'e2e', 'interop'), standIn)
 // The long tests wait for much of their time, and Python's tests compute.
 const pythonTests = pytest('python', python.python, 2)
-// The checks read the compiled files, which the slow test of packing rewrites.
+// The checks read the compiled files, which the test of packing rewrites.
 await checks
-await Promise.all([pythonTests, vitest(inParts('chaos', 'slow'))])
+await Promise.all([pythonTests, vitest(inParts('chaos', 'journey', 'slow'))])
 await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
+const onOtherNode = inParts('other-node').map(({ path }) => classify(path))
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
 await template?.drop()
-const leftovers = (await testRun?.close()) ?? []
+const leftovers = await testRun.close()
+await servers.stop()
 if (isInterrupted) process.exit(130)
-finish()
+process.off('exit', noteEarlyEnd)
+// A test that found one server and lacked the next was stopped before it could clean up.
+const hadAllServers = !serverNames.some((name) => missing.includes(name))
+const { text, hasPassed } = summarize(steps, { isStrict, leftovers: hadAllServers ? leftovers : [] })
+console.log(text)
+process.exitCode = hasPassed ? 0 : 1
 
 async function vitest(chosen, node) {
   if (chosen.length === 0) return
@@ -84,8 +104,10 @@ async function vitest(chosen, node) {
   const report = join(reports, `${name.replace(/,? /g, '-')}.json`)
   // What a test starts as `node` is that version too.
   const PATH = node === undefined ? env.PATH : `${dirname(node.program)}${delimiter}${env.PATH}`
-  // Extra certificates double the time that Node.js needs to start, and only slow tests install npm packages.
-  const NODE_EXTRA_CA_CERTS = projects.includes('slow') ? env.NODE_EXTRA_CA_CERTS : undefined
+  // Extra certificates double the time that Node.js needs to start, and the default tests install no npm packages.
+  const NODE_EXTRA_CA_CERTS = chosen.some(({ tier }) => tier !== 'default')
+    ? env.NODE_EXTRA_CA_CERTS
+    : undefined
   const options = { files: chosen, report, env: { ...env, PATH, NODE_EXTRA_CA_CERTS }, node: node?.program }
   await run(name, () => runVitest(options))
 }
@@ -102,26 +124,4 @@ async function run(name, work) {
   const startedAt = performance.now()
   const result = await work()
   steps.push({ name, ...result, seconds: (performance.now() - startedAt) / 1_000 })
-}
-
-function finish() {
-  process.off('exit', noteEarlyEnd)
-  const sum = (key) => steps.reduce((total, step) => total + step[key], 0)
-  const skipped = sum('skipped')
-  const failed = sum('failed') + (isCi ? skipped : 0) + Number(leftovers.length > 0)
-  // What failed, said once more: who reads only the last lines of a log must find it there.
-  for (const { name, failures } of steps)
-    for (const failure of failures)
-      console.log(`FAILED ${failure.name} (${name})\n${failure.message.replace(/^/gm, '  ')}`)
-  if (leftovers.length > 0) console.log(['FAILED tests left behind, now deleted:', ...leftovers].join('\n  '))
-  console.log()
-  for (const step of steps) console.log(`${timeOf(step.seconds)}  ${step.name}: ${step.passed} tests`)
-  if (skipped > 0) console.log(`${skipped} skipped${isCi ? ' (counted as failed)' : ''}`)
-  console.log(`${sum('passed')} passed, ${failed} failed`)
-  process.exit(failed > 0 || sum('passed') === 0 ? 1 : 0)
-}
-
-function timeOf(seconds) {
-  const whole = Math.round(seconds)
-  return `${String(Math.floor(whole / 60)).padStart(3)}:${String(whole % 60).padStart(2, '0')}`
 }

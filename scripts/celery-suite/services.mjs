@@ -1,11 +1,12 @@
 // What Celery's integration suite must have for itself: a Redis server, because the tests use fixed keys of database 0, and
 // a virtual host of RabbitMQ, because they use the queue `celery` and the control exchange.
-import { spawn, spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createRequire } from 'node:module'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { root } from '../install.mjs'
+import { rabbitmqctl } from '../services.mjs'
 
 const require = createRequire(join(root, 'packages', 'testkit', 'package.json'))
 
@@ -55,12 +56,6 @@ export function openVhost(url, purpose = 'celery-suite') {
   const own = new URL(url)
   own.pathname = `/${name}`
   return { url: own.href, close: () => rabbitmqctl('delete_vhost', name) }
-}
-
-function rabbitmqctl(...args) {
-  const { status, stderr, error } = spawnSync('rabbitmqctl', ['-q', ...args], { encoding: 'utf8' })
-  if (status === 0) return
-  throw new Error(`rabbitmqctl ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`)
 }
 
 async function freePort() {

@@ -1,13 +1,13 @@
 // Finds the queues, exchanges, virtual hosts and databases that a run's tests leave behind. Others may use the same
 // servers, so only names that are provably the run's own are reported and deleted: the run has its own virtual host,
 // and tests put its id (TEST_RUN_ID) into the names of their databases and virtual hosts.
-import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import pg from 'pg'
 import { queryMariadb } from '../mariadb.mjs'
+import { rabbitmqctl } from '../services.mjs'
 
 /**
- * @param {{ TEST_AMQP_URL: string, TEST_DATABASE_URL: string, TEST_MYSQL_URL?: string }} services
+ * @param {{ TEST_AMQP_URL?: string, TEST_DATABASE_URL?: string, TEST_MYSQL_URL?: string }} services
  * @returns {{ env: Record<string, string>, close: () => Promise<string[]> }} `close` deletes and names the leftovers
  */
 export function openTestRun({
@@ -16,12 +16,12 @@ export function openTestRun({
   TEST_MYSQL_URL: mysqlUrl,
 }) {
   const id = `run${randomBytes(4).toString('hex')}`
-  const ownUrl = addVhost(amqpUrl, id)
+  const ownUrl = amqpUrl === undefined ? null : addVhost(amqpUrl, id)
   return {
     env: { TEST_RUN_ID: id, TEST_AMQP_URL: ownUrl ?? amqpUrl },
     close: async () => [
       ...(ownUrl === null ? [] : deleteVhosts(id)),
-      ...(await dropDatabases(databaseUrl, id)),
+      ...(databaseUrl === undefined ? [] : await dropDatabases(databaseUrl, id)),
       ...(mysqlUrl === undefined ? [] : dropMariadbDatabases(mysqlUrl, id)),
     ],
   }
@@ -89,15 +89,4 @@ function dropMariadbDatabases(url, id) {
   const names = queryMariadb(url, 'show databases').filter((name) => name.includes(id))
   for (const name of names) queryMariadb(url, `drop database \`${name.replaceAll('`', '``')}\``)
   return names.map((name) => `MariaDB database ${name}`)
-}
-
-function rabbitmqctl(...args) {
-  // Erlang runs as its own user, and complains in its output about a configuration folder that it cannot read.
-  const { XDG_CONFIG_HOME: _unreadable, ...env } = process.env
-  return execFileSync('rabbitmqctl', ['-q', ...args], {
-    env,
-    encoding: 'utf8',
-    stdio: 'pipe',
-    maxBuffer: 1 << 26,
-  })
 }

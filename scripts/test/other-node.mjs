@@ -26,7 +26,8 @@ export function ensureOtherNodes({ log = console.error } = {}) {
 }
 
 function ensureNode(version, log) {
-  const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`
+  const system = `${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`
+  const name = system === 'darwin-arm64' ? `node-bin-${system}` : `node-${system}`
   const folder = join(root, '.cache', 'node', version)
   const program = join(
     folder,

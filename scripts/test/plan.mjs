@@ -1,80 +1,85 @@
-// The options of `npm test`, the parts of the suite, and the tests that a call selects.
+// The options of `npm test`, and the tests that a call selects.
 import { existsSync } from 'node:fs'
 import { relative, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../install.mjs'
-import { assignTiers, listFiles, selectTiers } from './selection.mjs'
-import { otherNodeTiers, tiers } from './tiers.mjs'
+import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
+import { optionalPrograms } from './tools.mjs'
 
-/** `tier` applies to the files of a part that tiers.mjs does not name. */
-const parts = {
-  unit: { tier: 'quick', files: /\.test\.ts$/, what: 'pure code, no services' },
-  integration: {
-    tier: 'quick',
-    files: /\.itest\.ts$/,
-    what: 'packages against RabbitMQ, PostgreSQL and Redis',
-  },
-  e2e: { tier: 'quick', files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
-  interop: { tier: 'quick', files: /\.interop\.ts$/, what: 'with Python Celery' },
-  python: {
-    tier: 'quick',
-    files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/,
-    what: 'the operators',
-  },
-  chaos: {
-    tier: 'full',
-    files: /\.(chaos|outage)\.ts$/,
-    what: 'processes, servers and connections that break',
-  },
-  slow: {
-    tier: 'full',
-    files: /^(?!test\/compute\/).*\.slow\.ts$/,
-    what: 'whole journeys, browsers, images, fuzzing, large things: *.slow.ts',
-  },
-  compute: { tier: 'full', files: /^test\/compute\/.*\.slow\.ts$/, what: 'the executor dc on Ray and Spark' },
-  spark: { tier: 'full', files: /\/tests_spark\/test_\w+\.py$/, what: 'the operators that run on Spark' },
-  'other-node': { what: 'unit and integration tests on the oldest and the newest Node.js' },
-}
-const names = Object.keys(parts)
+/** On two cores, with every server installed. */
+const minutes = { default: 20, ci: 40, full: 115 }
 
-/** `minutes` are those on two cores. */
-const runs = {
-  quick: { tiers: ['quick'], minutes: 5 },
-  ci: { tiers: ['quick', 'ci'], minutes: 22 },
-  slow: { tiers: ['ci', 'full'], minutes: 110 },
-  all: { tiers: ['quick', 'ci', 'full'], minutes: 115 },
-}
-
-const usage = `npm test -- [options] [PATH…]   the quick tests; with paths, every test in those files
-npm run test:slow               the tests that npm test leaves out
+const usage = `npm test -- [options] [PATH…]   the default tests; with paths, every test in those files
+npm run test:slow               the tests that npm test does not run
 npm run test:full               every test; the same as --all
-  --ci           the tests of continuous integration: see scripts/test/tiers.mjs; also narrows paths and --only
+  --ci           the tests of continuous integration; also narrows paths and --only
   --checks       also check formatting, lint, types, unused code and links, beside the tests
   --only PART    every test of one part:
-${names.map((name) => `                   ${name.padEnd(12)} ${parts[name].what}`).join('\n')}
+${Object.entries(parts)
+  .map(([name, { what }]) => `                   ${name.padEnd(12)} ${what}`)
+  .join('\n')}
+  --shard NAME   one shard of test:full: ${Object.keys(shards).join(', ')}
+  --without A,B  leave out the tests that need these: ${optionalPrograms.join(', ')}
   --large        the tests of large things alone, with a file of a gigabyte
   --list         print the selected tests and run none
   --help
 
-Services: TEST_AMQP_URL, TEST_DATABASE_URL, TEST_REDIS_URL and TEST_MYSQL_URL name them; without these those on
-localhost are used, or installed and started.
+The tests start private servers from the installed programs. To use running ones, set TEST_AMQP_URL, TEST_DATABASE_URL,
+TEST_REDIS_URL or TEST_MYSQL_URL. With --ci, --all, --slow or --shard, a test that is left out counts as failed.
 TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new ones.`
 
 /**
  * Ends the process where the options ask for help or make no sense.
  *
- * @returns {{ files: Selected[], onOtherNode: Selected[], isWhole: boolean, isLarge: boolean, withChecks: boolean, minutes?: number }}
- *   `isWhole`: the quick tests and the other versions of Node.js are both part of the run
- * @typedef {import('./selection.mjs').Selected} Selected
+ * @returns {Promise<{ files: import('./selection.mjs').TestFile[], without: string[], isStrict: boolean, isLarge: boolean, withChecks: boolean, minutes?: number }>}
+ *   `isStrict`: nothing may be left out
  */
-export function planOf(args) {
-  let values, positionals
+export async function planOf(args) {
+  const { values, positionals } = parseOptions(args)
+  if (values.help) end(0, usage)
+  const { only, shard } = values
+  checkChoice('only', only, Object.keys(parts))
+  checkChoice('shard', shard, Object.keys(shards))
+  const without = values.without?.split(',') ?? []
+  for (const name of without) checkChoice('without', name, optionalPrograms)
+
+  const tests = findTests(root)
+  const paths = values.large ? ['test/e2e/large'] : positionals.map(inRoot)
+  const unknown = paths.find((path) => !tests.some((file) => file.path.includes(path)))
+  if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
+  const isNarrowed = paths.length > 0 || only !== undefined || shard !== undefined || values.slow
+  const tier = values.ci ? 'ci' : values.all || isNarrowed ? 'full' : 'default'
+  const chosenTiers = tiers.slice(values.slow ? 1 : 0, tiers.indexOf(tier) + 1)
+  const files = (shard === undefined ? tests : selectShard(tests, shard))
+    .filter((file) => chosenTiers.includes(file.tier))
+    .filter(({ part }) => (only === undefined ? paths.length === 0 || part !== 'other-node' : part === only))
+    .filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
+  if (files.length === 0) end(2, `no test matches all of: ${args.join(' ')}`)
+  if (values.list) {
+    // The list is longer than a pipe's buffer, so an immediate exit would cut it off.
+    const list = files.map(({ part, path }) => `${part.padEnd(12)} ${path}\n`).join('')
+    await new Promise((done) => process.stdout.write(list, done))
+    process.exit(0)
+  }
+  return {
+    files,
+    without,
+    isStrict: Boolean(values.ci || values.all || values.slow || shard),
+    isLarge: values.large === true,
+    withChecks: values.checks === true,
+    minutes: isNarrowed ? undefined : minutes[tier],
+  }
+}
+
+function parseOptions(args) {
   try {
-    ;({ values, positionals } = parseArgs({
+    return parseArgs({
       args,
       allowPositionals: true,
       options: {
         only: { type: 'string' },
+        shard: { type: 'string' },
+        without: { type: 'string' },
         slow: { type: 'boolean' },
         ci: { type: 'boolean' },
         checks: { type: 'boolean' },
@@ -83,65 +88,16 @@ export function planOf(args) {
         large: { type: 'boolean' },
         help: { type: 'boolean', short: 'h' },
       },
-    }))
+    })
   } catch (error) {
-    end(2, `${error.message}\n\n${usage}`)
-  }
-  if (values.help) end(0, usage)
-  if (values.only !== undefined && !names.includes(values.only))
-    end(2, `--only takes one of: ${names.join(', ')}`)
-  const plan = choose(values, values.large ? ['test/e2e/large'] : positionals.map(inRoot))
-  const selected = [...plan.files, ...plan.onOtherNode.map((file) => ({ ...file, part: 'other-node' }))]
-  if (selected.length === 0) end(2, `there are no such tests in ${positionals.join(', ')}`)
-  if (values.list) end(0, selected.map(describe).join('\n'))
-  return { ...plan, isLarge: values.large === true, withChecks: values.checks === true }
-}
-
-function choose(values, paths) {
-  const { tests, journeys } = findTests()
-  const unknown = paths.find((path) => !tests.some((file) => file.path.includes(path)))
-  if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
-  const inPaths = tests.filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
-  const everything = selectTiers(inPaths, runs[values.ci ? 'ci' : 'all'].tiers)
-  const inParts = (...chosen) => everything.filter(({ part }) => chosen.includes(part))
-  const packages = inParts('unit', 'integration')
-  const journeysInCi = selectTiers(journeys, ['ci'])
-  if (values.only === 'other-node')
-    return { files: [], onOtherNode: values.ci ? journeysInCi : packages, isWhole: false }
-  if (values.only !== undefined) return { files: inParts(values.only), onOtherNode: [], isWhole: false }
-  if (paths.length > 0) return { files: everything, onOtherNode: [], isWhole: false }
-  const name = ['all', 'ci', 'slow'].find((option) => values[option]) ?? 'quick'
-  const both = [...packages, ...selectTiers(journeys, ['ci', 'full'])]
-  return {
-    files: selectTiers(tests, runs[name].tiers),
-    onOtherNode: { quick: [], ci: journeysInCi, slow: both, all: both }[name],
-    isWhole: name === 'all' || name === 'ci',
-    minutes: runs[name].minutes,
+    return end(2, `${error.message}\n\n${usage}`)
   }
 }
 
-function findTests() {
-  const files = listFiles(root).flatMap((path) => {
-    const part = names.find((name) => parts[name].files?.test(path))
-    return part === undefined ? [] : [{ path, part, tier: parts[part].tier }]
-  })
-  try {
-    const unnamed = files.map((file) => ({ ...file, tier: 'none' }))
-    return {
-      tests: assignTiers(root, files, tiers),
-      journeys: assignTiers(root, unnamed, otherNodeTiers),
-    }
-  } catch (error) {
-    console.error(`scripts/test/tiers.mjs: ${error.message}`)
-    return end(2, '0 passed, 1 failed')
-  }
+function checkChoice(option, value, choices) {
+  if (value !== undefined && !choices.includes(value))
+    end(2, `--${option} takes one of: ${choices.join(', ')}`)
 }
-
-const describe = ({ part, path, only, except, titles = only ?? except ?? [] }) =>
-  [
-    `${part.padEnd(12)} ${path}`,
-    ...titles.map((title) => `${' '.repeat(15)}${only ? 'only' : 'not'}: ${title}`),
-  ].join('\n')
 
 /** As paths are written from the root of the repository, where they are those of something that is there. */
 const inRoot = (path) => (existsSync(path) ? relative(root, resolve(path)) : path)

@@ -33,5 +33,5 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
     log(status === 0 ? `passed: ${name}` : `FAILED ${name}\n${output}`)
     if (status !== 0) failures.push({ name, message: output.trim().split('\n').slice(-30).join('\n') })
   }
-  return { passed: scripts.length - failures.length, failed: failures.length, skipped: 0, failures }
+  return { passed: scripts.length - failures.length, failures, skipped: [], leftOut: [] }
 }

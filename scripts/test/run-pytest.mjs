@@ -2,26 +2,42 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
-import { relative } from 'node:path'
+import sax from 'sax'
 import { root } from '../install.mjs'
+import { failIfUnexplained } from './summary.mjs'
 
-/** @param {{ python: string, processes: number, files: readonly import('./selection.mjs').Selected[], seed: string, report: string, env: NodeJS.ProcessEnv }} run */
+/**
+ * @param {{ python: string, processes: number, files: readonly import('./selection.mjs').TestFile[], seed: string, report: string, env: NodeJS.ProcessEnv }} run
+ * @returns {Promise<import('./summary.mjs').Outcome>}
+ */
 export async function runPytest({ python, processes, files, seed, report, env }) {
-  const options = ['-q', '-rfEs', '--no-header', `--hypothesis-seed=${seed}`, `--junitxml=${report}`]
+  const options = ['-q', '-rfE', '--no-header', `--hypothesis-seed=${seed}`, `--junitxml=${report}`]
   if (processes > 1) options.push(`--numprocesses=${processes}`, '--dist=loadfile')
-  const tests = files.flatMap(({ path, only, except = [] }) => [
-    ...(only?.map((title) => `${path}::${title}`) ?? [path]),
-    // pytest's ids begin at the folder of pyproject.toml.
-    ...except.map((title) => `--deselect=${relative('packages/operators', path)}::${title}`),
-  ])
-  const pytest = spawn(python, ['-m', 'pytest', ...options, ...tests], { cwd: root, stdio: 'inherit', env })
+  const paths = files.map(({ path }) => path)
+  const pytest = spawn(python, ['-m', 'pytest', ...options, ...paths], { cwd: root, stdio: 'inherit', env })
   const [status] = await once(pytest, 'close')
-  if (!existsSync(report))
-    return { passed: 0, failed: 1, skipped: 0, failures: [{ name: 'pytest', message: 'left no report' }] }
-  const [suite = ''] = /<testsuite [^>]*>/.exec(readFileSync(report, 'utf8')) ?? []
-  const count = (name) => Number(new RegExp(`\\b${name}="(\\d+)"`).exec(suite)?.[1] ?? 0)
-  const [all, failures, errors, skipped] = ['tests', 'failures', 'errors', 'skipped'].map(count)
-  // pytest names them itself, in its last lines. A name that it does not find shows in its status alone.
-  const failed = failures + errors || Number(status !== 0)
-  return { passed: all - failures - errors - skipped, failed, skipped, failures: [] }
+  return failIfUnexplained(
+    'pytest',
+    status,
+    existsSync(report) ? readJunit(readFileSync(report, 'utf8')) : null,
+  )
+}
+
+/** A test that is skipped with the reason `needs NAME` counts as left out. */
+export function readJunit(xml) {
+  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [] }
+  const parser = sax.parser(true)
+  let name, hasPassed
+  parser.onopentag = ({ name: tag, attributes }) => {
+    if (tag === 'testcase') [name, hasPassed] = [`${attributes.classname} > ${attributes.name}`, true]
+    if (!['failure', 'error', 'skipped'].includes(tag)) return
+    hasPassed = false
+    const { message = '' } = attributes
+    if (tag !== 'skipped') outcome.failures.push({ name, message: message.split('\n', 10).join('\n') })
+    else if (message.startsWith('needs ')) outcome.leftOut.push(message.slice('needs '.length))
+    else outcome.skipped.push(name)
+  }
+  parser.onclosetag = (tag) => (outcome.passed += Number(tag === 'testcase' && hasPassed))
+  parser.write(xml).close()
+  return outcome
 }

@@ -1,16 +1,73 @@
-// Resolves the names in tiers.mjs to test files, and selects the tests of some tiers.
-import { readdirSync, readFileSync } from 'node:fs'
+// The parts of the suite, and the tier and shard of each test file. A file's suffix decides its tier.
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 /**
- * @typedef {'quick' | 'ci' | 'full'} Tier
- * @typedef {{ path: string, part: string, tier: Tier, titles?: Record<string, Tier> }} TestFile
- *   `titles`: the tests whose tier differs from their file's
- * @typedef {{ path: string, part: string, only?: string[], except?: string[] }} Selected
+ * @typedef {'default' | 'ci' | 'full'} Tier `npm test`, `.ci/run` and `npm run test:full`; each includes those before it
+ * @typedef {{ path: string, part: string, tier: Tier }} TestFile
  */
 
-/** Paths from `root` of all files in the folders that hold tests. */
-export function listFiles(root, folders = ['packages', 'apps', 'examples', 'test']) {
+export const tiers = ['default', 'ci', 'full']
+
+const tierSuffixes = {
+  full: /(\.slow\.ts|_slow\.py)$/,
+  ci: /(\.(journey|chaos|outage)\.ts|_journey\.py)$/,
+}
+
+/** Files that run together. The first match counts. `shards` keeps each shard below 20 minutes on two cores. */
+export const parts = {
+  unit: { files: /\.test\.ts$/, what: 'pure code, no servers' },
+  integration: { files: /\.itest\.ts$/, what: 'packages against real servers and processes' },
+  e2e: { files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
+  interop: { files: /\.interop\.ts$/, what: 'with Python Celery' },
+  python: { files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/, what: 'the Python package' },
+  chaos: { files: /\.(chaos|outage)\.ts$/, what: 'processes, servers and connections that break' },
+  compute: { files: /^test\/compute\/.*\.(journey|slow)\.ts$/, shards: 2, what: 'Ray and Spark clusters' },
+  journey: { files: /\.journey\.ts$/, shards: 2, what: 'browsers, object storage, installations, faults' },
+  slow: { files: /\.slow\.ts$/, shards: 4, what: 'images, upgrades, fuzzing, large inputs' },
+  spark: { files: /\/tests_spark\/test_\w+\.py$/, what: 'the operators that run on Spark' },
+  'other-node': { what: 'unit and integration tests on the oldest and the newest Node.js' },
+}
+
+/** @type {Record<string, { part: string, index: number, count: number }>} */
+export const shards = Object.fromEntries(
+  Object.entries(parts).flatMap(([part, { shards: count = 1 }]) =>
+    Array.from({ length: count }, (_, index) => [
+      count === 1 ? part : `${part}-${index + 1}`,
+      { part, index, count },
+    ]),
+  ),
+)
+
+/** @returns {TestFile | null} null if the file is no test */
+export function classify(path) {
+  const part = Object.keys(parts).find((name) => parts[name].files?.test(path))
+  const tier = Object.keys(tierSuffixes).find((name) => tierSuffixes[name].test(path)) ?? 'default'
+  return part === undefined ? null : { path, part, tier }
+}
+
+/** @returns {TestFile[]} sorted by path. A file that is repeated on other versions of Node.js is listed twice. */
+export function findTests(root) {
+  const tests = listFiles(root, ['packages', 'apps', 'examples', 'test'])
+    .toSorted()
+    .flatMap((path) => classify(path) ?? [])
+  const repeat = (pattern, tier) =>
+    tests.filter(({ path }) => pattern.test(path)).map(({ path }) => ({ path, part: 'other-node', tier }))
+  // The second of these covers the heartbeat thread, which depends on Node.js's sockets.
+  return [
+    ...tests,
+    ...repeat(/\/(canonical|task-faults)\.e2e\.ts$/, 'ci'),
+    ...repeat(/\.i?test\.ts$/, 'full'),
+  ]
+}
+
+/** Deals a part's files out in turn, so that each shard gets its share of a heavy folder. */
+export function selectShard(tests, name) {
+  const { part, index, count } = shards[name]
+  return tests.filter((file) => file.part === part).filter((_, position) => position % count === index)
+}
+
+function listFiles(root, folders) {
   return folders.flatMap((folder) =>
     readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
       const path = `${folder}/${entry.name}`
@@ -18,46 +75,4 @@ export function listFiles(root, folders = ['packages', 'apps', 'examples', 'test
       return /^(\.|node_modules$|dist$|build$)/.test(entry.name) ? [] : listFiles(root, [path])
     }),
   )
-}
-
-/**
- * @param {string} root
- * @param {readonly TestFile[]} files with the tier of their part
- * @param {Partial<Record<Tier, readonly string[]>>} names as in tiers.mjs
- * @returns {TestFile[]}
- * @throws {Error} for a name that matches no test, or several files
- */
-export function assignTiers(root, files, names) {
-  const assigned = files.map((file) => ({ ...file, titles: {} }))
-  for (const [tier, list] of Object.entries(names))
-    for (const name of list) {
-      const [ending, title] = name.split(' > ')
-      const [file, ...others] = assigned.filter(({ path }) => `/${path}`.endsWith(`/${ending}`))
-      if (file === undefined) throw new Error(`no test file is named ${ending}`)
-      if (others.length > 0)
-        throw new Error(`${ending} is ambiguous: ${[file, ...others].map(({ path }) => path).join(', ')}`)
-      if (title === undefined) file.tier = tier
-      else if (hasTitle(join(root, file.path), title)) file.titles[title] = tier
-      else throw new Error(`${file.path} has no test "${title}"`)
-    }
-  return assigned
-}
-
-/** pytest ignores an unknown name in --deselect, and vitest never loads a file that is not selected. */
-function hasTitle(path, title) {
-  return readFileSync(path, 'utf8').includes(path.endsWith('.py') ? `def ${title}(` : title)
-}
-
-/**
- * @param {readonly TestFile[]} files
- * @param {readonly Tier[]} tiers
- * @returns {Selected[]}
- */
-export function selectTiers(files, tiers) {
-  return files.flatMap(({ path, part, tier, titles = {} }) => {
-    const isIn = tiers.includes(tier)
-    const exceptions = Object.keys(titles).filter((title) => tiers.includes(titles[title]) !== isIn)
-    if (exceptions.length === 0) return isIn ? [{ path, part }] : []
-    return [{ path, part, [isIn ? 'except' : 'only']: exceptions }]
-  })
 }

@@ -1,21 +1,31 @@
 // Installs the programs that parts of the suite need. `.ci/run` starts it early, so that downloads overlap the build.
 import { pathToFileURL } from 'node:url'
-import { ensureChromium } from '../chromium.mjs'
-import { ensureComputePlatforms, ensureJdbcDriver } from '../compute-platforms.mjs'
-import { ensureOwnServices } from '../own-services.mjs'
-import { ensureTerminal } from '../terminal.mjs'
+import { ensureComputePlatforms } from '../compute-platforms.mjs'
+import { ensureCondaPackages } from '../conda-packages.mjs'
+import { ensureInstalled } from '../requirements.mjs'
+import { serverNames } from '../services.mjs'
 import { ensureOtherNodes } from './other-node.mjs'
 
-/** @param {(...parts: string[]) => boolean} has whether the run has any of these parts */
-export function ensureTools(has) {
-  if (has('e2e')) ensureTerminal()
-  if (has('slow')) ensureChromium()
-  if (has('chaos', 'slow')) ensureOwnServices()
-  if (has('spark')) ensureJdbcDriver()
+/** `npm test` installs none of these. It leaves out the tests that need a missing one. */
+export const optionalPrograms = [...serverNames, 'tmux', 'OpenSSL', 'ps', 'systemd']
+
+/**
+ * @param {(...parts: string[]) => boolean} has whether the run has any of these parts
+ * @param {boolean} isStrict whether nothing may be left out
+ */
+export function ensureTools(has, isStrict) {
+  ensureInstalled([
+    ...(isStrict ? optionalPrograms : []),
+    ...(has('journey', 'slow') ? ['Chromium'] : []),
+    ...(has('chaos') || isStrict ? ['faketime'] : []),
+    ...(has('spark') ? ['JDBC'] : []),
+  ])
+  // Tests that run side by side would each install it.
+  if (isStrict) ensureCondaPackages('minio')
   return {
     env: has('compute', 'spark') ? ensureComputePlatforms() : {},
-    otherNodes: has('other-node') ? ensureOtherNodes() : [],
+    otherNodes: has('other-node') || isStrict ? ensureOtherNodes() : [],
   }
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) ensureTools(() => true)
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) ensureTools(() => true, true)

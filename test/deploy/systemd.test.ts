@@ -1,4 +1,5 @@
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
+import { needs } from '@celeriac/testkit'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,7 +9,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { root } from '../support/processes.ts'
 
 const read = (file: string): string => readFileSync(join(root, 'deploy', 'systemd', file), 'utf8')
-const hasSystemd = spawnSync('systemd-analyze', ['--version']).status === 0
 const services = [
   ['scheduler', schedulerConfigSchema],
   ['worker', workerConfigSchema],
@@ -24,7 +24,8 @@ function complaintsAbout(unit: string): readonly string[] {
   return stderr.split('\n').filter((line) => line.includes('celeriac.service'))
 }
 
-test.runIf(hasSystemd).each(services)('systemd accepts the unit of the %s', (name) => {
+test.each(services)('systemd accepts the unit of the %s', (name) => {
+  needs('systemd')
   const unit = read(`celeriac-${name}.service`)
   expect(complaintsAbout(unit)).toEqual([])
   expect(complaintsAbout(unit.replace('KillMode=mixed', 'KillMode=gentle'))).not.toEqual([])

@@ -16,7 +16,6 @@ test('a check that fails or does not exist is counted with its output, and the o
   })
   expect(result).toMatchObject({
     passed: 1,
-    failed: 2,
     failures: [{ name: 'npm run bad', message: 'unused import' }, { name: 'npm run missing' }],
   })
 })

@@ -4,6 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { queryMariadb } from '../../scripts/mariadb.mjs'
 import { openTestRun } from '../../scripts/test/leftovers.mjs'
 import { openVhost } from '../soak/src/own-vhost.ts'
+import { testMysqlUrl } from '../support/user-databases.ts'
 
 test('a run reports and deletes its own leftovers, and nothing of other users of the servers', async () => {
   const [database, rabbit] = [await createTestDatabase({ isMigrated: false }), await useTestRabbit()]
@@ -11,7 +12,7 @@ test('a run reports and deletes its own leftovers, and nothing of other users of
   const foreign = await rabbit.connection.createChannel()
   await foreign.assertQueue(rabbit.topology.celeryQueue)
 
-  const mysqlUrl = process.env['TEST_MYSQL_URL'] ?? 'mysql://root@127.0.0.1:3306'
+  const mysqlUrl = testMysqlUrl()
   const run = openTestRun({
     TEST_AMQP_URL: testAmqpUrl(),
     TEST_DATABASE_URL: database.url,

@@ -1,36 +1,38 @@
-import { describe, expect, test } from 'vitest'
-import { assignTiers, selectTiers } from '../../scripts/test/selection.mjs'
+import { expect, test } from 'vitest'
+import { classify, findTests, selectShard, shards } from '../../scripts/test/selection.mjs'
 import { root } from '../support/processes.ts'
+import { projectCommand } from '../support/project-command.ts'
 
-const own = 'test/runner/selection.test.ts'
-const files = [
-  { path: own, part: 'unit', tier: 'quick' },
-  { path: 'a/test/runs.slow.ts', part: 'slow', tier: 'full' },
-  { path: 'b/test/runs.slow.ts', part: 'slow', tier: 'full' },
-]
-const select = (names, tiers) => selectTiers(assignTiers(root, files, names), tiers)
+const describeFile = ({ part, path }) => `${part.padEnd(12)} ${path}`
+const list = async (...args) => (await projectCommand('test.mjs', [...args, '--list'])).trimEnd().split('\n')
 
-describe('the tiers of tests', () => {
-  test('a file is named by the end of its path', () => {
-    expect(select({ ci: ['b/test/runs.slow.ts'] }, ['quick', 'ci'])).toEqual([
-      { path: own, part: 'unit' },
-      { path: 'b/test/runs.slow.ts', part: 'slow' },
-    ])
-  })
+test.each([
+  ['apps/cli/test/a.test.ts', 'default'],
+  ['test/e2e/a.e2e.ts', 'default'],
+  ['packages/operators/tests/test_a.py', 'default'],
+  ['packages/operators/tests/test_a_journey.py', 'ci'],
+  ['test/outage/a.outage.ts', 'ci'],
+  ['test/compute/a.journey.ts', 'ci'],
+  ['test/compute/a.slow.ts', 'full'],
+  ['packages/operators/tests_spark/test_a_slow.py', 'full'],
+])('%s is in the tier %s', (path, tier) => {
+  expect(classify(path).tier).toBe(tier)
+})
 
-  test('a named test leaves the tier of its file, and every run of all tiers has the whole file', () => {
-    const names = { ci: ['selection.test.ts > the tiers'] }
-    expect(select(names, ['quick'])).toEqual([{ path: own, part: 'unit', except: ['the tiers'] }])
-    expect(select(names, ['ci'])).toEqual([{ path: own, part: 'unit', only: ['the tiers'] }])
-    expect(select(names, ['quick', 'ci', 'full'])).toEqual(files.map(({ path, part }) => ({ path, part })))
-  })
+test('every test of the full run is in exactly one shard', async () => {
+  const tests = findTests(root)
+  const dealt = Object.keys(shards).flatMap((name) => selectShard(tests, name))
+  expect(dealt.map(describeFile).toSorted()).toEqual((await list('--all')).toSorted())
+  expect(await list('--all', '--shard', 'slow-2')).toEqual(selectShard(tests, 'slow-2').map(describeFile))
+})
 
-  test.each([
-    ['gone.test.ts', 'no test file is named gone.test.ts'],
-    ['lection.test.ts', 'no test file is named lection.test.ts'],
-    ['runs.slow.ts', 'is ambiguous: a/test/runs.slow.ts, b/test/runs.slow.ts'],
-    [`selection.test.ts > ${'ab'.repeat(3)}`, 'has no test'],
-  ])('the name %s is an error', (name, message) => {
-    expect(() => select({ ci: [name] }, ['quick'])).toThrow(message)
-  })
+test('CI runs every file that is not named as slow', async () => {
+  const inCi = new Set(await list('--ci'))
+  const outside = (await list('--all')).filter((line) => !inCi.has(line))
+  expect(outside.filter((line) => !/^other-node |[._]slow\.(ts|py)$/.test(line))).toEqual([])
+})
+
+test('npm test selects no part that installs a browser or a cluster', async () => {
+  const parts = new Set((await list()).map((line) => line.split(' ', 1)[0]))
+  expect(parts).toEqual(new Set(['unit', 'integration', 'e2e', 'interop', 'python']))
 })

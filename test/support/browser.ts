@@ -2,7 +2,7 @@
 import axe from 'axe-core'
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core'
 // @ts-expect-error a plain script
-import { findChromium } from '../../scripts/chromium.mjs'
+import { findChromium } from '../../scripts/requirements.mjs'
 
 export interface Look {
   readonly language?: 'en' | 'zh'

@@ -1,24 +1,15 @@
 import { execFile } from 'node:child_process'
-import { readdirSync } from 'node:fs'
 import { chown, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import pg from 'pg'
-import { accountOf, findProgram, ServiceProcess } from './own-service.ts'
+import { accountOf, requireProgram, ServiceProcess } from './own-service.ts'
 import { freePort } from './processes.ts'
 
 const run = promisify(execFile)
 
-/** Debian keeps the server's programs out of PATH, a directory per version. */
-const directories = (): readonly string[] => {
-  try {
-    const versions = readdirSync('/usr/lib/postgresql').toSorted((a, b) => Number(b) - Number(a))
-    return versions.map((version) => `/usr/lib/postgresql/${version}/bin`)
-  } catch {
-    return ['/opt/homebrew/bin', '/usr/local/pgsql/bin']
-  }
-}
+type Settings = Readonly<Record<string, string>>
 
 /** A PostgreSQL cluster of a test's own. */
 export class OwnPostgres {
@@ -27,13 +18,16 @@ export class OwnPostgres {
   readonly port: number
   readonly #directory: string
   readonly #account: { readonly uid: number; readonly gid: number } | undefined
+  readonly #settings: Settings
   #process: ServiceProcess
 
   private constructor(
     directory: string,
     port: number,
     account: { readonly uid: number; readonly gid: number } | undefined,
+    settings: Settings,
   ) {
+    this.#settings = settings
     this.#directory = directory
     this.#account = account
     this.port = port
@@ -42,9 +36,11 @@ export class OwnPostgres {
   }
 
   /** Resolves when it answers, after about two seconds. */
-  static start(): Promise<OwnPostgres> {
-    const flags = ['-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-locale']
-    return OwnPostgres.#create('initdb', flags)
+  static start(settings: Settings = {}): Promise<OwnPostgres> {
+    // With the character type C, searches would ignore the case of ASCII letters only.
+    const characters = process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8'
+    const flags = ['-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-locale', `--lc-ctype=${characters}`]
+    return OwnPostgres.#create('initdb', flags, settings)
   }
 
   /** A streaming standby. With `isSynchronous`, a commit waits until the standby has it. */
@@ -60,10 +56,7 @@ export class OwnPostgres {
   }
 
   /** Changes settings and writes files into the data directory, such as `pg_hba.conf`. New sessions have them. */
-  async configure(
-    settings: Readonly<Record<string, string>>,
-    files: Readonly<Record<string, string>> = {},
-  ): Promise<void> {
+  async configure(settings: Settings, files: Readonly<Record<string, string>> = {}): Promise<void> {
     for (const [name, text] of Object.entries(files)) {
       const path = join(this.#directory, 'data', name)
       await writeFile(path, text, { mode: 0o600 })
@@ -80,14 +73,18 @@ export class OwnPostgres {
     })
   }
 
-  static async #create(program: string, flags: readonly string[]): Promise<OwnPostgres> {
+  static async #create(
+    program: string,
+    flags: readonly string[],
+    settings: Settings = {},
+  ): Promise<OwnPostgres> {
     const directory = await mkdtemp(join(tmpdir(), 'celeriac-postgres-'))
     // The server refuses to run as root.
     const account = process.getuid?.() === 0 ? accountOf('postgres', 'nobody') : undefined
     if (account) await chown(directory, account.uid, account.gid)
     const args = ['-D', join(directory, 'data'), '--no-sync', ...flags]
-    await run(findProgram(program, directories(), 'postgresql'), args, { ...account, cwd: directory })
-    const postgres = new OwnPostgres(directory, await freePort(), account)
+    await run(requireProgram(program, 'PostgreSQL'), args, { ...account, cwd: directory })
+    const postgres = new OwnPostgres(directory, await freePort(), account, settings)
     await postgres.#untilUp().catch(async (error: unknown) => {
       await postgres.destroy()
       throw error
@@ -160,15 +157,18 @@ export class OwnPostgres {
       // Processes die here, machines do not: what is written is there after a crash.
       fsync: 'off',
       max_connections: 300,
+      timezone: 'UTC',
+      ...this.#settings,
     }
     return new ServiceProcess({
-      file: findProgram('postgres', directories(), 'postgresql'),
+      file: requireProgram('postgres', 'PostgreSQL'),
       args: [
         '-D',
         join(this.#directory, 'data'),
         ...Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]),
       ],
-      env: {},
+      // On macOS, the server refuses to start without a valid locale.
+      env: { LC_ALL: 'C' },
       logFile: join(this.#directory, 'server.log'),
       ...(this.#account ? { account: this.#account } : {}),
     })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { promisify } from 'node:util'
 import amqp from 'amqplib'
-import { findProgram, ServiceProcess } from './own-service.ts'
+import { requireProgram, ServiceProcess } from './own-service.ts'
 import { freePort } from './processes.ts'
 
 const run = promisify(execFile)
@@ -30,16 +30,13 @@ export interface OwnRabbitOptions {
   readonly programs?: string
 }
 
-/** Debian's scripts first: those in PATH there change the user and want the machine's own node. */
-const directories = ['/usr/lib/rabbitmq/bin', '/opt/homebrew/sbin', '/usr/local/sbin']
-
 /** A RabbitMQ node of a test's own: its name, ports, data, log and settings are not those of the machine's. */
 export class OwnRabbit {
   readonly url: string
   readonly port: number
   readonly #directory: string
   readonly #env: Readonly<Record<string, string>>
-  readonly #programs: readonly string[]
+  readonly #programs: string | undefined
   #process: ServiceProcess
 
   private constructor(
@@ -48,7 +45,7 @@ export class OwnRabbit {
     programs: string | undefined,
     env: Readonly<Record<string, string>>,
   ) {
-    this.#programs = programs === undefined ? directories : [programs]
+    this.#programs = programs
     this.#directory = directory
     this.#env = env
     this.port = port
@@ -153,10 +150,16 @@ export class OwnRabbit {
     return new Map(rows.map((line) => line.split('\t')).map(([name = '', count]) => [name, Number(count)]))
   }
 
+  /** The command that runs rabbitmqctl on this node. */
+  get ctlCommand(): readonly string[] {
+    const variables = Object.entries(this.#env).map(([name, value]) => `${name}=${value}`)
+    return ['env', ...variables, this.#findProgram('rabbitmqctl')]
+  }
+
   /** rabbitmqctl on this node: its output. */
   async ctl(...args: readonly string[]): Promise<string> {
-    const file = findProgram('rabbitmqctl', this.#programs, 'rabbitmq-server')
-    const { stdout } = await run(file, ['-q', ...args], { env: { ...process.env, ...this.#env } })
+    const [file, ...options] = this.ctlCommand
+    const { stdout } = await run(file, [...options, '-q', ...args])
     return stdout
   }
 
@@ -171,9 +174,13 @@ export class OwnRabbit {
     await rm(this.#directory, { recursive: true, force: true })
   }
 
+  #findProgram(name: string): string {
+    return this.#programs === undefined ? requireProgram(name, 'RabbitMQ') : join(this.#programs, name)
+  }
+
   #spawn(): ServiceProcess {
     return new ServiceProcess({
-      file: findProgram('rabbitmq-server', this.#programs, 'rabbitmq-server'),
+      file: this.#findProgram('rabbitmq-server'),
       args: [],
       env: this.#env,
       logFile: join(this.#directory, 'output.log'),

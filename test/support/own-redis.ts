@@ -1,10 +1,12 @@
+import assert from 'node:assert/strict'
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, vi } from 'vitest'
+import { requireProgram } from './own-service.ts'
 import { freePort } from './processes.ts'
+import { until } from './until.ts'
 
 /** A Redis server or sentinel on the loopback address, which a test may kill. It keeps nothing on disk. */
 export class OwnRedis {
@@ -16,7 +18,10 @@ export class OwnRedis {
   private constructor(port: number, folder: string, args: readonly string[]) {
     this.port = port
     this.#folder = folder
-    this.#child = spawn('redis-server', args, { cwd: folder, stdio: ['ignore', 'pipe', 'pipe'] })
+    this.#child = spawn(requireProgram('redis-server', 'Redis'), args, {
+      cwd: folder,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => (this.#output += text))
   }
@@ -42,7 +47,7 @@ export class OwnRedis {
 
   /** Waits for a line of the server's log. */
   logs(line: RegExp): Promise<void> {
-    return vi.waitFor(() => expect(this.#output).toMatch(line), { timeout: 60_000, interval: 50 })
+    return until(() => assert.match(this.#output, line), { timeoutMs: 60_000, intervalMs: 50 })
   }
 
   async kill(): Promise<void> {

@@ -1,30 +1,23 @@
 import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { accessSync, constants, openSync, closeSync, readFileSync } from 'node:fs'
+import { openSync, closeSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { findProgram, installCommand } from '../../scripts/requirements.mjs'
 import { until } from './until.ts'
 
-/** Where a program is: in one of these directories, else in PATH. Throws with the package that has it. */
-export function findProgram(name: string, directories: readonly string[], packageName: string): string {
-  for (const directory of [...directories, ...(process.env['PATH'] ?? '').split(delimiter)]) {
-    const file = join(directory, name)
-    try {
-      accessSync(file, constants.X_OK)
-      return file
-    } catch {
-      // Looks on.
-    }
-  }
-  throw new Error(
-    `${name} is not installed; these tests start a server of their own: sudo apt-get install ${packageName}`,
-  )
+/** The path of a server's program. Without it, the test is left out as by testkit's `needs`. */
+export function requireProgram(name: string, requirement: string): string {
+  const file = findProgram(name)
+  if (file !== null) return file
+  const error = new Error(`${name} is not installed: ${installCommand([requirement])}`)
+  throw Object.assign(error, { missingRequirement: requirement })
 }
 
 /** The folder with the programs of a set in scripts/conda-packages.mjs, which is installed on first use. */
-export async function ensureCondaPrograms(name: 'minio' | 'rabbitmq' | 'kubernetes'): Promise<string> {
+export async function ensureCondaPrograms(name: string): Promise<string> {
   const script = join(import.meta.dirname, '../../scripts/conda-packages.mjs')
   return (await promisify(execFile)(process.execPath, [script, name])).stdout.trim()
 }

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { buildTopology, delayedDeliveryTopology, historyEventQueue, historyQueue } from '@celeriac/broker'
 import { partitionCount } from '@celeriac/core'
 import { migrate } from '@celeriac/store'
-import { copyEmbeddedDatabase, uniqueName } from '@celeriac/testkit'
+import { copyEmbeddedDatabase, needs, testAmqpUrl, testDatabaseUrl, uniqueName } from '@celeriac/testkit'
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from './api-client.ts'
@@ -21,8 +21,12 @@ export interface Services {
 }
 
 const sharedServices: Services = {
-  amqpUrl: process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672',
-  databaseUrl: process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres',
+  get amqpUrl() {
+    return testAmqpUrl()
+  },
+  get databaseUrl() {
+    return testDatabaseUrl()
+  },
 }
 
 export interface PlatformOptions {
@@ -74,6 +78,7 @@ export class Platform {
   }
 
   static async create(mode: Mode, options: PlatformOptions = {}): Promise<Platform> {
+    if (mode === 'distributed') needs('RabbitMQ', 'PostgreSQL')
     const dataDir = await mkdtemp(join(tmpdir(), 'celeriac-'))
     await mkdir(scratchOf(dataDir))
     const platform = new Platform(mode, dataDir, `t${randomBytes(4).toString('hex')}`, options)

@@ -1,12 +1,5 @@
-import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
-
-const libraries = [
-  '/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1',
-  '/usr/lib/aarch64-linux-gnu/faketime/libfaketimeMT.so.1',
-  '/usr/lib64/faketime/libfaketimeMT.so.1',
-  '/usr/lib/faketime/libfaketimeMT.so.1',
-]
+import { findFaketime } from '../../scripts/requirements.mjs'
 
 /** A clock that a test sets, for programs that are started with `env` (libfaketime): time of day jumps, monotonic time does not. */
 export class SettableClock {
@@ -26,8 +19,8 @@ export class SettableClock {
   }
 
   static async create(file: string): Promise<SettableClock> {
-    const library = libraries.find((path) => existsSync(path))
-    if (library === undefined)
+    const library = findFaketime()
+    if (library === null)
       throw new Error('libfaketime is not installed; this test sets clocks: sudo apt-get install faketime')
     const clock = new SettableClock(library, file)
     await clock.set(0)

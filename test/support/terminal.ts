@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { randomBytes } from 'node:crypto'
+import { needs } from '@celeriac/testkit'
 import { cliPath, root } from './processes.ts'
 
 const tmux = promisify(execFile)
@@ -17,6 +18,7 @@ export class Terminal {
     env: Readonly<Record<string, string>>,
     size: { readonly columns: number; readonly rows: number } = { columns: 80, rows: 24 },
   ): Promise<Terminal> {
+    needs('tmux')
     const terminal = new Terminal()
     const words = [process.execPath, cliPath, ...args].map((word) => `'${word.replaceAll("'", "'\\''")}'`)
     await terminal.#run(

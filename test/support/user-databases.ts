@@ -1,7 +1,7 @@
 /** A user's own database on the shared PostgreSQL or MariaDB, with an account that has a password. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { createTestDatabase, uniqueName } from '@celeriac/testkit'
+import { createTestDatabase, needs, uniqueName } from '@celeriac/testkit'
 import pg from 'pg'
 import { mariadbCommand, queryMariadb } from '../../scripts/mariadb.mjs'
 
@@ -15,6 +15,11 @@ export interface UserDatabase {
   /** Whether the account has written rows in a transaction that now waits for a row lock. */
   isWriteBlocked(): Promise<boolean>
   drop(): Promise<void>
+}
+
+export function testMysqlUrl(): string {
+  needs('MariaDB')
+  return process.env['TEST_MYSQL_URL'] ?? 'mysql://root@127.0.0.1:3306'
 }
 
 function accountUrl(databaseUrl: string, user: string, password: string): string {
@@ -51,7 +56,7 @@ export async function createPostgresDatabase(password: string): Promise<UserData
 }
 
 export async function createMariadbDatabase(password: string): Promise<UserDatabase> {
-  const server = process.env['TEST_MYSQL_URL'] ?? 'mysql://root@127.0.0.1:3306'
+  const server = testMysqlUrl()
   const name = uniqueName('shop')
   const url = new URL(`/${name}`, server).href
   const query = async (sql: string) => queryMariadb(url, sql).map((line) => line.split('\t'))

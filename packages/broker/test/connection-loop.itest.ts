@@ -1,5 +1,6 @@
 import { defaultRetryPolicy } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
+import { testAmqpUrl } from '@celeriac/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { parseBrokerUrl } from '../src/amqp/broker-url.ts'
 import { ConnectionLoop } from '../src/amqp/connection-loop.ts'
@@ -7,9 +8,10 @@ import { StateCell } from '../src/state-cell.ts'
 
 /** Makes a connection whose declarations take so long by a clock that the test moves. */
 function busyLoop(busyMs: number, heartbeatS = 0, onOpen = () => {}) {
+  const url = testAmqpUrl()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   const loop = new ConnectionLoop({
-    nextAddress: () => parseBrokerUrl(process.env['TEST_AMQP_URL']!, heartbeatS),
+    nextAddress: () => parseBrokerUrl(url, heartbeatS),
     name: 'busy',
     connectTimeoutMs: 10_000,
     backoff: defaultRetryPolicy,

@@ -39,7 +39,7 @@ def workspace(tmp_path: Path) -> Workspace:
 
 @pytest.fixture(scope="session")
 def minio(tmp_path_factory: pytest.TempPathFactory) -> Iterator[int]:
-    """The port of a MinIO server. Tests that use it belong in the full tier."""
+    """The port of a MinIO server. Tests that use it belong in a `*_journey.py`."""
     with run_minio(tmp_path_factory.mktemp("minio")) as port:
         yield port
 

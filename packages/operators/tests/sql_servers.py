@@ -14,6 +14,7 @@ import pytest
 
 from celeriac.connection_urls import read_definition
 from celeriac.errors import OperatorError
+from machine import needs
 
 URLS = {
     "postgresql": os.environ.get("TEST_DATABASE_URL", "postgres://postgres@127.0.0.1/postgres"),
@@ -109,6 +110,7 @@ def open_server(kind: str, folder: Path) -> Iterator[Server]:
         with closing(connect(kind, url)) as session:
             yield Server(kind, name, url, session)
         return
+    needs("PostgreSQL" if kind == "postgresql" else "MariaDB")
     url = urlsplit(URLS[kind])._replace(path=f"/{name}").geturl()
     with closing(connect(kind, URLS[kind])) as admin:
         run_sql(admin, f"CREATE DATABASE {name}")

@@ -1,4 +1,4 @@
-export { createTestDatabase, type TestDatabase } from './postgres.ts'
+export { createTestDatabase, testDatabaseUrl, type TestDatabase } from './postgres.ts'
 export { copyEmbeddedDatabase } from './embedded-database.ts'
 export { exerciseEngineStore } from './store-conformance/exercise-engine-store.ts'
 export { exerciseStore } from './store-conformance/exercise-store.ts'
@@ -29,3 +29,4 @@ export type {
 } from './result-backend-conformance/result-fixture.ts'
 export { uniqueName } from './unique-name.ts'
 export { exerciseArtifactStore } from './exercise-artifact-store.ts'
+export { needs } from './requirements.ts'

@@ -1,5 +1,6 @@
 import { migrate } from '@celeriac/store'
 import pg from 'pg'
+import { needs } from './requirements.ts'
 import { uniqueName } from './unique-name.ts'
 
 /** A database of its own on the test server, named by TEST_DATABASE_URL. Dropped by `drop`, whoever still uses it. */
@@ -10,7 +11,10 @@ export interface TestDatabase {
   drop(): Promise<void>
 }
 
-const defaultUrl = 'postgres://postgres@127.0.0.1:5432/test'
+export function testDatabaseUrl(): string {
+  needs('PostgreSQL')
+  return process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres'
+}
 
 /**
  * Creates an empty database, or (default) one with Celeriac's newest schema.
@@ -19,7 +23,7 @@ const defaultUrl = 'postgres://postgres@127.0.0.1:5432/test'
 export async function createTestDatabase(
   options: { readonly isMigrated?: boolean } = {},
 ): Promise<TestDatabase> {
-  const adminUrl = process.env['TEST_DATABASE_URL'] ?? defaultUrl
+  const adminUrl = testDatabaseUrl()
   const name = uniqueName('celeriac_test')
   const { isMigrated = true } = options
   // `npm test` migrates one database for the whole run.

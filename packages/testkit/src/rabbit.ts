@@ -7,6 +7,7 @@ import {
   type Topology,
 } from '@celeriac/broker'
 import { connect, type ChannelModel } from 'amqplib'
+import { needs } from './requirements.ts'
 
 /** A topology of its own on the test server, named by TEST_AMQP_URL, and a way to it beside the adapter. */
 export interface TestRabbit {
@@ -22,7 +23,10 @@ export interface TestRabbit {
   close(): Promise<void>
 }
 
-export const testAmqpUrl = (): string => process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
+export function testAmqpUrl(): string {
+  needs('RabbitMQ')
+  return process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
+}
 
 /** Rejects when the server cannot be reached: an integration test never skips itself. */
 export async function useTestRabbit(): Promise<TestRabbit> {

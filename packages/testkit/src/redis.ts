@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { Redis } from 'ioredis'
+import { needs } from './requirements.ts'
 
 /** A key prefix of its own on the test server, named by TEST_REDIS_URL, and a way to it beside the adapter. */
 export interface TestRedis {
@@ -12,7 +13,10 @@ export interface TestRedis {
   close(): Promise<void>
 }
 
-export const testRedisUrl = (): string => process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
+export function testRedisUrl(): string {
+  needs('Redis')
+  return process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
+}
 
 /** Rejects when the server cannot be reached: an integration test never skips itself. */
 export async function useTestRedis(): Promise<TestRedis> {

@@ -21,8 +21,16 @@ export interface OwnVhost {
   close(): Promise<void>
 }
 
+/** TEST_RABBITMQCTL is the command for a private node. */
+function control(args: readonly string[]): Promise<{ readonly stdout: string }> {
+  const [program = 'rabbitmqctl', ...options] = JSON.parse(
+    process.env['TEST_RABBITMQCTL'] ?? '[]',
+  ) as string[]
+  return run(program, [...options, '-q', ...args])
+}
+
 async function rabbitmqctl(...args: readonly string[]): Promise<readonly string[][]> {
-  const { stdout } = await run('rabbitmqctl', ['-q', ...args, '--no-table-headers'])
+  const { stdout } = await control([...args, '--no-table-headers'])
   return stdout
     .split('\n')
     .filter((line) => line !== '')
@@ -33,8 +41,8 @@ export async function openVhost(serverUrl: string, name: string): Promise<OwnVho
   const url = new URL(serverUrl)
   url.pathname = `/${name}`
   const user = decodeURIComponent(url.username) || 'guest'
-  await run('rabbitmqctl', ['-q', 'add_vhost', name])
-  await run('rabbitmqctl', ['-q', 'set_permissions', '-p', name, user, '.*', '.*', '.*'])
+  await control(['add_vhost', name])
+  await control(['set_permissions', '-p', name, user, '.*', '.*', '.*'])
   const topologies = [buildTopology(), delayedDeliveryTopology({ prefix: '', queueType: 'classic' })]
   const lasting = new Set(topologies.flatMap(({ queues = [] }) => queues.map((queue) => queue.name)))
 
@@ -71,6 +79,6 @@ export async function openVhost(serverUrl: string, name: string): Promise<OwnVho
       }
       return left
     },
-    close: async () => void (await run('rabbitmqctl', ['-q', 'delete_vhost', name])),
+    close: async () => void (await control(['delete_vhost', name])),
   }
 }

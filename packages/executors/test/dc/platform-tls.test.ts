@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { startHttpServer } from '@celeriac/runtime'
+import { needs } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createDriver } from '../../src/dc/create-driver.ts'
 import { platformsSetting, type JobPlatform } from '../../src/dc/platforms.ts'
@@ -19,6 +20,7 @@ function issue(name: string, options: readonly string[] = []): void {
 }
 
 beforeAll(async () => {
+  needs('OpenSSL')
   folder = await mkdtemp(join(tmpdir(), 'celeriac-tls-'))
   for (const name of ['ca', 'other-ca']) issue(name)
   for (const [name, host] of Object.entries({ right: 'IP:127.0.0.1', misnamed: 'DNS:livy.test' }))

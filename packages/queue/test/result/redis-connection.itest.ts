@@ -139,10 +139,10 @@ test('a server that says nothing any more is given up, by calls and by watches',
 })
 
 test.each([
-  ['nobody listens', 'redis://127.0.0.1:1'],
-  ['the password is wrong', 'redis://nobody:wrong@127.0.0.1:6379'],
-])('a start where %s is refused', async (_, url) => {
-  const backend = backendFromUrl(url)
+  ['nobody listens', { host: '127.0.0.1:1' }],
+  ['the password is wrong', { username: 'nobody', password: 'wrong' }],
+])('a start where %s is refused', async (_, change) => {
+  const backend = backendFromUrl(Object.assign(new URL(redis.url), change).href)
   await expect(backend.start()).rejects.toMatchObject(unavailable)
   await backend.stop()
 })

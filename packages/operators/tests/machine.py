@@ -1,0 +1,11 @@
+"""Leaves out tests that need a program which `npm test` did not find."""
+
+import os
+
+import pytest
+
+
+def needs(name):
+    """`name` is from scripts/requirements.mjs. Any reason that starts with "needs" is reported, and fails CI."""
+    if name in os.environ.get("TEST_MISSING", "").split(","):
+        pytest.skip(f"needs {name}")

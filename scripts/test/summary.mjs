@@ -1,0 +1,57 @@
+// The last lines of a test run, and whether it failed.
+import { installCommand } from '../requirements.mjs'
+
+/**
+ * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[] }} Outcome
+ *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked.
+ */
+
+/** @param {Outcome | null} outcome null if the program wrote no report @returns {Outcome} */
+export function failIfUnexplained(name, status, outcome) {
+  if (outcome !== null && (status === 0 || outcome.failures.length > 0)) return outcome
+  const message = `ended with ${status}, and reported no failed test`
+  return { passed: 0, skipped: [], leftOut: [], ...outcome, failures: [{ name, message }] }
+}
+
+/** @param {readonly string[]} missing @returns {string[]} lines */
+export function adviseOn(missing) {
+  const command = installCommand(missing)
+  return command === null
+    ? []
+    : ['To include them, install the programs. No service has to run.', `  ${command}`]
+}
+
+/**
+ * @param {readonly (Outcome & { name: string, seconds: number })[]} steps
+ * @param {{ isStrict: boolean, leftovers: readonly string[] }} run `isStrict`: a test that is left out has failed
+ * @returns {{ text: string, hasPassed: boolean }}
+ */
+export function summarize(steps, { isStrict, leftovers }) {
+  const leftOut = steps.flatMap((step) => step.leftOut)
+  const missing = [...new Set(leftOut)].toSorted()
+  const failures = steps.flatMap((step) => [
+    ...step.failures.map(({ name, message }) => `${name} (${step.name})\n${message.replace(/^/gm, '  ')}`),
+    ...step.skipped.map((name) => `${name} (${step.name}) was skipped`),
+  ])
+  if (leftovers.length > 0) failures.push(['tests left behind, now deleted:', ...leftovers].join('\n  '))
+  const passed = steps.reduce((sum, step) => sum + step.passed, 0)
+  const failed = failures.length + (isStrict ? leftOut.length : 0)
+  const counts = missing.map((name) => `${name} (${leftOut.filter((each) => each === name).length})`)
+  const lines = [
+    // Failures are repeated here, because people read only the end of a log.
+    ...failures.map((failure) => `FAILED ${failure}`),
+    '',
+    ...steps.map((step) => `${formatTime(step.seconds)}  ${step.name}: ${step.passed} tests`),
+    ...(leftOut.length === 0
+      ? []
+      : ['', `${isStrict ? 'FAILED' : 'Left out'}: the tests that need ${counts.join(', ')}.`]),
+    ...adviseOn(missing),
+    `${passed} passed, ${failed} failed`,
+  ]
+  return { text: lines.join('\n'), hasPassed: failed === 0 && passed > 0 }
+}
+
+function formatTime(seconds) {
+  const whole = Math.round(seconds)
+  return `${String(Math.floor(whole / 60)).padStart(3)}:${String(whole % 60).padStart(2, '0')}`
+}

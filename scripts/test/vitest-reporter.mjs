@@ -1,0 +1,31 @@
+// Writes the outcome of a vitest run for run-vitest.mjs.
+import { writeFileSync } from 'node:fs'
+
+const findMissing = (task) => task && (task.meta().missingRequirement ?? findMissing(task.parent))
+
+function describeFailure(name, errors) {
+  const text = errors.map(({ message, stack }) => (stack?.includes(message) ? stack : message)).join('\n')
+  return { name, message: text.split('\n').slice(0, 30).join('\n') }
+}
+
+// oxlint-disable-next-line import/no-default-export -- vitest takes no other
+export default class {
+  onTestRunEnd(files, unhandledErrors) {
+    const failures = unhandledErrors.map((error) => describeFailure('unhandled error', [error]))
+    const outcome = { passed: 0, failures, skipped: [], leftOut: [] }
+    for (const file of files) {
+      const nameOf = ({ fullName }) => [file.relativeModuleId, fullName].filter(Boolean).join(' > ')
+      // A file that does not load, or a hook that throws, has no failed test.
+      for (const suite of [file, ...file.children.allSuites()])
+        if (suite.errors().length > 0) failures.push(describeFailure(nameOf(suite), suite.errors()))
+      for (const test of file.children.allTests()) {
+        const { state, errors } = test.result()
+        if (state === 'passed') outcome.passed++
+        else if (state === 'failed') failures.push(describeFailure(nameOf(test), errors))
+        else if (findMissing(test)) outcome.leftOut.push(findMissing(test))
+        else outcome.skipped.push(nameOf(test))
+      }
+    }
+    writeFileSync(process.env.CELERIAC_TEST_REPORT, JSON.stringify(outcome))
+  }
+}

@@ -1,0 +1,96 @@
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { installCommand } from '../../scripts/requirements.mjs'
+import { readJunit } from '../../scripts/test/run-pytest.mjs'
+import { failIfUnexplained, summarize } from '../../scripts/test/summary.mjs'
+import { root } from '../support/processes.ts'
+
+const sample = `
+import { needs } from ${JSON.stringify(join(root, 'packages/testkit/src/requirements.ts'))}
+test('passes', () => needs('tmux'))
+test('lacks a server', () => needs('Redis'))
+test.skip('is skipped', () => {})
+describe('a suite without its server', () => {
+  let server
+  beforeAll(() => needs('RabbitMQ'))
+  afterAll(() => server.close())
+  describe('inside', () => test.each([1, 2])('%i', () => {}))
+})
+describe('a failure', () => {
+  afterEach(() => needs('Redis'))
+  test('stays one', () => expect(1).toBe(2))
+})
+describe('a broken hook', () => {
+  afterAll(() => Promise.reject(new Error('no cleanup')))
+  test('passes', () => {})
+})`
+
+test('vitest reports as left out only the tests that a missing program stopped', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'celeriac-left-out-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const [runner, reporters] = ['runner', 'reporter'].map((name) =>
+    join(root, `scripts/test/vitest-${name}.mjs`),
+  )
+  const config = { test: { globals: true, runner, reporters } }
+  writeFileSync(join(cwd, 'vitest.config.mjs'), `export default ${JSON.stringify(config)}`)
+  writeFileSync(join(cwd, 'a.test.mjs'), sample)
+  writeFileSync(join(cwd, 'b.test.mjs'), 'throw new Error("does not load")')
+  const env = { ...process.env, TEST_MISSING: 'RabbitMQ,Redis', CELERIAC_TEST_REPORT: join(cwd, 'report') }
+  spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run'], { cwd, env })
+  const { failures, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
+  expect(rest).toEqual({
+    passed: 2,
+    leftOut: ['Redis', 'RabbitMQ', 'RabbitMQ'],
+    skipped: ['a.test.mjs > is skipped'],
+  })
+  expect(new Set(failures.map(({ name }) => name))).toEqual(
+    new Set(['a.test.mjs > a broken hook', 'a.test.mjs > a failure > stays one', 'b.test.mjs']),
+  )
+})
+
+test("pytest's report tells left-out tests from skipped and failed ones", () => {
+  const cases = [
+    '',
+    '<skipped message="needs MariaDB"/>',
+    '<skipped message="later"/>',
+    '<error message="a &lt; b"/>',
+  ]
+  const xml = cases.map((inner, index) => `<testcase classname="t" name="${index}">${inner}</testcase>`)
+  expect(readJunit(`<testsuite>${xml.join('')}</testsuite>`)).toEqual({
+    passed: 1,
+    leftOut: ['MariaDB'],
+    skipped: ['t > 2'],
+    failures: [{ name: 't > 3', message: 'a < b' }],
+  })
+})
+
+const step = {
+  name: 'unit',
+  seconds: 1,
+  passed: 5,
+  failures: [],
+  skipped: [],
+  leftOut: ['Redis', 'Linux', 'Redis'],
+}
+
+test('the summary says what was left out and how to get it', () => {
+  const { text, hasPassed } = summarize([step], { isStrict: false, leftovers: [] })
+  expect(text).toMatch(
+    /Left out: the tests that need Linux \(1\), Redis \(2\)\.\n.*\n.* install redis.*\n5 passed, 0 failed$/,
+  )
+  expect(hasPassed).toBe(true)
+  expect(installCommand(['Redis', 'systemd'], 'darwin')).toBe('brew install redis')
+})
+
+test.each([
+  ['a test is left out in CI', step, { isStrict: true }, 3],
+  ['a test is skipped', { ...step, skipped: ['a'] }, {}, 1],
+  ['a queue is left behind', step, { leftovers: ['queue a'] }, 1],
+  ['a program fails without a failed test', failIfUnexplained('pytest', 2, step), {}, 1],
+])('a run fails if %s', (_, outcome, run, failed) => {
+  const { text, hasPassed } = summarize([outcome], { isStrict: false, leftovers: [], ...run })
+  expect([text.split('\n').at(-1), hasPassed]).toEqual([`5 passed, ${failed} failed`, false])
+})
