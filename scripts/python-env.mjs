@@ -8,7 +8,8 @@ import { build, ensurePackages, root } from './install.mjs'
 const product = join(root, 'apps', 'worker', 'dist', 'python', 'ensure-python.js')
 
 /**
- * Makes sure that it exists and says where. CELERIAC_PYTHON names the interpreter that it is made with.
+ * Makes sure that it exists and says where. CELERIAC_PYTHON names the interpreter that it is made with. If it cannot be
+ * made, this process ends with the cause and the next step.
  *
  * @param {{ log?: (line: string) => void, test?: boolean }} [options]
  * @returns {Promise<import('@celeriac/worker').PythonEnvironment>}
@@ -19,7 +20,13 @@ export async function ensurePython({ log = () => {}, test = false } = {}) {
     build()
   }
   const { ensurePython: ensure } = await import(pathToFileURL(product).href)
-  return ensure({ env: process.env, log, base: process.env.CELERIAC_PYTHON || null, forTests: test })
+  try {
+    return await ensure({ env: process.env, log, base: process.env.CELERIAC_PYTHON || null, forTests: test })
+  } catch (error) {
+    const { reason, next } = error.details ?? {}
+    console.error([error.message, reason, next && `next: ${next}`].filter(Boolean).join('\n'))
+    return process.exit(1)
+  }
 }
 
 async function main() {
@@ -32,10 +39,4 @@ async function main() {
   console.log(flags.has('--json') ? JSON.stringify(result) : `${python} (${source}): ${stack.join(', ')}`)
 }
 
-if (process.argv[1] && import.meta.url === pathToFileURL(process.argv[1]).href) {
-  main().catch((error) => {
-    const { reason, next } = error.details ?? {}
-    console.error([error.message, reason, next && `next: ${next}`].filter(Boolean).join('\n'))
-    process.exitCode = 1
-  })
-}
+if (process.argv[1] && import.meta.url === pathToFileURL(process.argv[1]).href) await main()

@@ -72,6 +72,7 @@ export async function operatorExecutors(
   const python = await pythonCommand(settings, (step) =>
     logger.info({ step }, 'making the Python environment'),
   )
+  logger.info({ python: python.command }, 'using Python')
   const { artifactUrl = null, dataDir = '.' } = settings
   const onlyPredicts = served.every((name) => name === 'predict')
   await checkStoreAccess(artifactRootUrl({ artifactUrl, dataDir }), python, onlyPredicts)

@@ -3,8 +3,12 @@ import { fileUrlOf, isBelow } from '@celeriac/artifacts'
 import type { PythonCommand } from '@celeriac/executors'
 import path from 'node:path'
 import { inheritedEnvironment } from './config.ts'
-import { ensurePython, findPython } from './python/ensure-python.ts'
-import { isEquipped, probe } from './python/interpreters.ts'
+import { chooseOperatorPython, chooseSdkPython } from './python/choose-python.ts'
+import { explainUnsupported, isTooOld, probe, type Machine } from './python/interpreters.ts'
+import { readInstallation, shownPath } from './python/place.ts'
+import { pythonSystem } from './python/python-system.ts'
+
+const thisMachine = (): Machine => ({ env: inheritedEnvironment(), system: pythonSystem() })
 
 /**
  * How the Python processes are started. The package `celeriac` is found by PYTHONPATH, so that any interpreter with the
@@ -30,7 +34,7 @@ export async function pythonCommand(
   const { environmentsDir = null, environmentsMib } = config
   const searched = [sources, inherited['PYTHONPATH']].filter((entry) => entry !== undefined && entry !== '')
   return {
-    command: config.python ?? (await interpreter(inherited, log)),
+    command: config.python ?? (await chooseOperatorPython(await readInstallation(), thisMachine(), log)),
     ...(dataDir === null ? {} : { args: ['-P', '-m', 'celeriac.confined'] }),
     env: {
       ...inherited,
@@ -56,14 +60,23 @@ function confinedDataDir({
   return artifactUrl !== null && isBelow(fileUrlOf(dataDir), artifactUrl) ? null : path.resolve(dataDir)
 }
 
-/** The one of the installation's environment; else `python3`, where it has the packages; else the environment is made. */
-async function interpreter(
-  env: Readonly<Record<string, string>>,
-  log: (line: string) => void,
-): Promise<string> {
-  const made = await findPython(env)
-  if (made !== null) return made.python
-  const present = await probe('python3')
-  if (present !== null && isEquipped(present)) return present.executable
-  return (await ensurePython({ env, log })).python
+/**
+ * The interpreter that compiles a `@dag` on this machine.
+ * @throws AppError EXECUTOR_UNAVAILABLE when there is none
+ */
+export async function findDagCompiler(log: (line: string) => void): Promise<string> {
+  return chooseSdkPython(await readInstallation(), thisMachine(), log)
+}
+
+/**
+ * Names an interpreter for the user, as in `Python 3.11.7 (.venv/bin/python)`.
+ * @throws AppError EXECUTOR_UNAVAILABLE when it is too old
+ */
+export async function describePython(command: string): Promise<string> {
+  const machine = thisMachine()
+  const found = await probe([command], machine, [])
+  // A wrapper script may run operators without answering the probe.
+  if (found === null) return `${command} as Python`
+  if (isTooOld(found)) throw await explainUnsupported([found], command, machine)
+  return `Python ${found.python} (${shownPath(found.executable)})`
 }

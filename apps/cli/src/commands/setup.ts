@@ -14,7 +14,7 @@ export const setupCommand: AddCommands = (program, { io }) => {
     .description(
       'create the Python environment for operators; demo, standalone and worker do this automatically if it is missing',
     )
-    .option('--base-python <path>', 'Python interpreter to use, 3.11 or newer (default: the best one found)')
+    .option('--base-python <path>', 'Python interpreter to use, 3.11 to 3.14 (default: the best one found)')
     .option(
       '--extra <name...>',
       'optional packages to add: boosting (LightGBM, XGBoost), onnx, spark-connect, tracing',

@@ -1,7 +1,8 @@
 import type { Io } from '../io.ts'
 
-/** Makes the Python environment where there is none to use, and says so: it takes a minute, and happens once. */
+/** Makes the Python environment where there is none to use, and says which Python is used. */
 export async function preparePython(python: string | null, io: Io): Promise<void> {
-  const { pythonCommand } = await import('@celeriac/worker/python')
-  await pythonCommand({ python, algorithmsDir: null }, (line) => io.err(line))
+  const { describePython, pythonCommand } = await import('@celeriac/worker/python')
+  const { command } = await pythonCommand({ python, algorithmsDir: null }, (line) => io.err(line))
+  io.err(`using ${await describePython(command)}`)
 }

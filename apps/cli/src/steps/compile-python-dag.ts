@@ -25,12 +25,11 @@ export async function compilePythonDag(reference: string, io: Io): Promise<Packe
   const end = reference.lastIndexOf('.py') + '.py'.length
   const [script, name] = [reference.slice(0, end), reference.slice(end + 1)]
   await access(script)
+  const { findDagCompiler } = await import('@celeriac/worker/python')
+  const python = await findDagCompiler((line) => io.err(line))
   const folder = await mkdtemp(path.join(tmpdir(), 'celeriac-dag-'))
   try {
-    const compiled = await runCompiler(await findInterpreter(io), path.join(folder, 'dag.json'), [
-      script,
-      name,
-    ])
+    const compiled = await runCompiler(python, path.join(folder, 'dag.json'), [script, name])
     if ('error' in compiled) throw new CliFault('invalid', compiled.error)
     return {
       text: compiled.source,
@@ -46,16 +45,6 @@ export async function compilePythonDag(reference: string, io: Io): Promise<Packe
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
-}
-
-/** An active environment takes precedence over ours, because it has the libraries that the script imports. */
-async function findInterpreter(io: Io): Promise<string> {
-  const { CELERIAC_PYTHON: chosen, VIRTUAL_ENV: venv, CONDA_PREFIX: conda } = process.env
-  const active = venv || conda
-  if (chosen) return chosen
-  if (active) return path.join(active, 'bin', 'python')
-  const { pythonCommand } = await import('@celeriac/worker/python')
-  return (await pythonCommand({ python: null, algorithmsDir: null }, (line) => io.err(line))).command
 }
 
 async function runCompiler(python: string, result: string, args: readonly string[]): Promise<Compiled> {

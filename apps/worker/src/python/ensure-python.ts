@@ -6,18 +6,21 @@
  * last, says that an environment is finished.
  */
 import { AppError, messageOf } from '@celeriac/core'
-import { access, mkdir, rm, writeFile } from 'node:fs/promises'
+import { access, mkdir, realpath, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { extraNamed, extrasInTests } from './extras.ts'
+import { inheritedEnvironment } from '../config.ts'
+import { extraNamed, extrasInTests, requireWheels } from './extras.ts'
 import { withFileLock, type FileLock } from './file-lock.ts'
 import { installPackages, runPython } from './install-packages.ts'
 import {
   isEquipped,
-  minimum,
+  listMissing,
+  minorVersion,
   probe,
   suitableInterpreters,
   type Interpreter,
   type Interpreters,
+  type Machine,
 } from './interpreters.ts'
 import {
   environmentDirectories,
@@ -26,6 +29,7 @@ import {
   shownPath,
   type Installation,
 } from './place.ts'
+import { pythonSystem } from './python-system.ts'
 import { finishedEnvironment, readStamp, stampPath, writeStamp, type Stamp } from './stamp.ts'
 
 export interface PythonEnvironment {
@@ -62,15 +66,31 @@ interface Wish {
  * @throws AppError EXECUTOR_UNAVAILABLE when it cannot be made; `details.next` is the command that helps
  */
 export async function ensurePython(options: EnsureOptions): Promise<PythonEnvironment> {
-  const { env, log, base = null, forTests = false, extras = [] } = options
+  const { env, forTests = false, extras = [] } = options
   const testing = forTests ? ['test' as const, ...extrasInTests] : []
   const installation = await readInstallation([...new Set([...testing, ...extras.map(extraNamed)])])
-  const directories = environmentDirectories(installation, env)
-  const asked = base !== null && directories.some((each) => base === pythonIn(each)) ? null : base
+  const machine = { env: { ...inheritedEnvironment(), ...env }, system: pythonSystem() }
+  return ensureEnvironment(installation, machine, options)
+}
+
+/** As `ensurePython`, for a given installation and machine. */
+export async function ensureEnvironment(
+  installation: Installation,
+  machine: Machine,
+  { log, base = null, forTests = false, extras = [] }: Omit<EnsureOptions, 'env'>,
+): Promise<PythonEnvironment> {
+  const directories = environmentDirectories(installation, machine.env)
+  const asked =
+    base !== null && directories.some((each) => base === machine.system.pythonInVenv(each)) ? null : base
   const wish = { asked, forTests, hasExtras: extras.length > 0 }
   const ready = await findFinished(directories, installation, wish)
-  if (ready !== null) return ready
-  const interpreters = await suitableInterpreters(asked)
+  if (ready !== null) {
+    // The environment of the tests has the lock of an extra even where its markers leave everything out.
+    if (wish.hasExtras) requireWheels(extras, (await probe([ready.python], machine, []))?.platform ?? '')
+    return ready
+  }
+  const interpreters = await suitableInterpreters(asked, machine)
+  requireWheels(extras, interpreters[0].platform)
   const directory = await firstWritable(directories)
   if (directory === null)
     throw new AppError('EXECUTOR_UNAVAILABLE', 'there is no writable directory for the Python environment', {
@@ -80,15 +100,15 @@ export async function ensurePython(options: EnsureOptions): Promise<PythonEnviro
   const onWait = (): void => log('waiting for another process that is creating the Python environment')
   return withFileLock(`${directory}.lock`, { python, onWait }, async (lock) => {
     const made = await findFinished([directory], installation, wish)
-    return made ?? build(directory, installation, { wish, interpreters, lock, log })
+    return made ?? build(directory, installation, { wish, machine, interpreters, lock, log })
   })
 }
 
 /** The finished environment, if there is one. */
 export async function findPython(
+  installation: Installation,
   env: Readonly<Record<string, string | undefined>>,
 ): Promise<PythonEnvironment | null> {
-  const installation = await readInstallation()
   const wish = { asked: null, forTests: false, hasExtras: false }
   return findFinished(environmentDirectories(installation, env), installation, wish)
 }
@@ -112,7 +132,16 @@ const environmentOf = (stamp: Stamp, { sources }: Installation): PythonEnvironme
   env: stamp.source === 'venv' && stamp.sources !== null ? {} : { PYTHONPATH: sources },
 })
 
-const pythonIn = (directory: string): string => path.join(directory, 'bin', 'python')
+/** The versions that `celeriac setup` reports. */
+function summarizeVersions({ python, executable, packages }: Interpreter): Stamp['versions'] {
+  const names = ['scikit-learn', 'pandas', 'pyarrow', 'numpy', 'joblib', 'pytest', 'jsonschema', 'hypothesis']
+  return {
+    python,
+    executable,
+    ...Object.fromEntries(names.map((name) => [name.replace('-', '_'), packages[name]])),
+  }
+}
+
 const markerIn = (directory: string): string => path.join(directory, '.celeriac-venv')
 const exists = (file: string): Promise<boolean> =>
   access(file).then(
@@ -122,6 +151,7 @@ const exists = (file: string): Promise<boolean> =>
 
 interface Build {
   readonly wish: Wish
+  readonly machine: Machine
   readonly interpreters: Interpreters
   readonly lock: FileLock
   readonly log: (line: string) => void
@@ -134,8 +164,9 @@ async function build(
 ): Promise<PythonEnvironment> {
   const { wish, interpreters, log } = parts
   const failures: string[] = []
-  // A second one, for Debian has interpreters without `venv`.
-  for (const base of interpreters.slice(0, 2)) {
+  // The first may be a broken build, such as one without SSL. One without `venv` is no alternative.
+  const [best, second] = interpreters
+  for (const base of second?.canCreateVenv ? [best, second] : [best]) {
     try {
       return await makeEnvironment(directory, installation, { ...parts, base })
     } catch (error) {
@@ -143,16 +174,21 @@ async function build(
     }
   }
   const equipped = interpreters.find((each) => isEquipped(each, wish.forTests))
-  if (equipped === undefined || wish.hasExtras) throw notMade(installation, failures, interpreters[0])
-  const { executable, scikit_learn: scikitLearn } = equipped
-  log(`packages could not be fetched; using ${executable}, which has scikit-learn ${scikitLearn}`)
+  if (equipped === undefined || wish.hasExtras)
+    throw new AppError('EXECUTOR_UNAVAILABLE', 'the Python environment could not be created', {
+      details: { reason: failures.join('; '), next: suggestRemedy(installation, failures, parts) },
+    })
+  const { executable, packages } = equipped
+  log(
+    `packages could not be fetched; using ${executable}, which has scikit-learn ${packages['scikit-learn']}`,
+  )
   const stamp = {
     hashes: installation.hashes,
     source: 'system' as const,
     python: executable,
     sources: installation.sources,
     asked_for: wish.asked,
-    versions: equipped,
+    versions: summarizeVersions(equipped),
   }
   return environmentOf(await writeStamp(directory, stamp), installation)
 }
@@ -160,9 +196,9 @@ async function build(
 async function makeEnvironment(
   directory: string,
   installation: Installation,
-  { wish, base, lock, log }: Build & { readonly base: Interpreter },
+  { wish, machine, base, lock, log }: Build & { readonly base: Interpreter },
 ): Promise<PythonEnvironment> {
-  const python = pythonIn(directory)
+  const python = machine.system.pythonInVenv(directory)
   const { hashes, requirements, root } = installation
   const isOwn = path.dirname(directory) === root
   const sources = isOwn ? installation.sources : null
@@ -170,29 +206,32 @@ async function makeEnvironment(
   const isReusable =
     previous?.source === 'venv' &&
     previous.sources === sources &&
-    (await probe(python))?.python === base.python
+    (await probe([python], machine, []))?.python === base.python
   await rm(stampPath(directory), { force: true })
   // One that was cut short, was moved, or is of another Python. What somebody else made there is not ours to delete.
   if (!isReusable && (await exists(markerIn(directory))))
     await rm(directory, { recursive: true, force: true })
   log(`creating the Python environment ${shownPath(directory)} with Python ${base.python}; this happens once`)
   if (!(await exists(python))) {
+    if (!base.canCreateVenv) throw new Error('the module venv or ensurepip is missing')
     await mkdir(directory, { recursive: true })
     await writeFile(markerIn(directory), 'made by Celeriac; safe to delete\n')
-    await runPython(base.executable, ['-m', 'venv', directory], { lock })
+    // Started through a link, a Python from uv can make environments that do not find the standard library.
+    await runPython(await realpath(base.executable), ['-m', 'venv', directory], { lock })
   }
   await installPackages(python, requirements, { lock, log })
   if (sources !== null) await importSources(python, sources, lock)
-  const versions = await probe(python)
-  if (versions === null || !isEquipped(versions, wish.forTests))
-    throw new Error(`pip succeeded, but scikit-learn ${minimum.scikitLearn}, pandas or pyarrow are missing`)
+  const made = await probe([python], machine)
+  if (made === null) throw new Error(`${python} does not start`)
+  const missing = listMissing(made, wish.forTests)
+  if (missing.length > 0) throw new Error(`pip succeeded, but these are missing: ${missing.join(', ')}`)
   const stamp = {
     hashes: { ...(isReusable ? previous.hashes : {}), ...hashes },
     source: 'venv' as const,
     python,
     sources,
     asked_for: wish.asked,
-    versions,
+    versions: summarizeVersions(made),
   }
   log('the Python environment is ready')
   return environmentOf(await writeStamp(directory, stamp), installation)
@@ -205,18 +244,22 @@ async function importSources(python: string, sources: string, lock: FileLock): P
   await writeFile(path.join(packages.trim(), 'celeriac.pth'), `${sources}\n`)
 }
 
-function notMade(
+function suggestRemedy(
   { requirements }: Installation,
   failures: readonly string[],
-  { executable }: Interpreter,
-): AppError {
-  const isWithoutVenv = failures.some((failure) => /ensurepip|No module named venv/.test(failure))
-  return new AppError('EXECUTOR_UNAVAILABLE', 'the Python environment could not be created', {
-    details: {
-      reason: failures.join('; '),
-      next: isWithoutVenv
-        ? 'apt install python3-venv, then celeriac setup'
-        : `with access to a package index: celeriac setup; or, where ${executable} may have packages of its own: ${executable} -m pip install --requirement ${requirements.join(' --requirement ')}, then CELERIAC_PYTHON=${executable}`,
-    },
-  })
+  { interpreters, machine }: Build,
+): string {
+  const [best] = interpreters
+  if (!best.canCreateVenv) {
+    // python3-venv serves only the distribution's default version.
+    const isDefault = interpreters.some((each) => path.basename(each.executable) === 'python3')
+    return `apt install python${isDefault ? '3' : minorVersion(best)}-venv`
+  }
+  // pip lists other versions only if it reached an index.
+  if (failures.some((failure) => /\(from versions: \d/.test(failure)))
+    return `your package index has no wheel of this release for ${best.platform}; use a complete index, and macOS 14 or Linux with glibc 2.28, or newer`
+  const { quote } = machine.system
+  const python = quote(best.executable)
+  const files = requirements.map((file) => `--requirement ${quote(file)}`).join(' ')
+  return `with access to a package index: celeriac setup; or, where ${python} may have packages of its own: ${python} -m pip install ${files}, then CELERIAC_PYTHON=${python}`
 }

@@ -26,3 +26,19 @@ export function extraNamed(name: string): Extra {
     details: { next: `choose from ${choices}` },
   })
 }
+
+/**
+ * pip would succeed without installing anything where the markers in pyproject.toml leave a library out.
+ * @param platform Python's `sys.platform` and `platform.machine()`
+ * @throws AppError EXECUTOR_UNAVAILABLE when one of the extras has no wheels there
+ */
+export function requireWheels(wanted: readonly string[], platform: string): void {
+  if (!wanted.includes('onnx') || platform !== 'darwin x86_64') return
+  throw new AppError(
+    'EXECUTOR_UNAVAILABLE',
+    'the extra onnx cannot be installed: ONNX Runtime has no wheels for Intel Macs',
+    {
+      details: { next: 'leave out onnx here, and serve ONNX models from a worker on Linux or Apple silicon' },
+    },
+  )
+}

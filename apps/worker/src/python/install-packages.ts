@@ -9,9 +9,11 @@ const wheel =
   /^\s*(Downloading|Using cached|Processing) (?:\S*\/)?([^\s/-]+)-([^\s-]+)-\S+\.whl(?!\.)(?: \(([\d.]+ [kMG]?B)\))?/
 
 /** One line for each package, as it comes. Pure, but for what it has counted. */
-export function pipProgress(total: number, log: (line: string) => void): (line: string) => void {
+export function pipProgress(pinned: number, log: (line: string) => void): (line: string) => void {
   const seen = new Set<string>()
+  let total = pinned
   return (line) => {
+    if (/^Ignoring \S+: markers /.test(line)) total -= 1
     const [, how, name = '', version = '', size] = wheel.exec(line) ?? []
     if (name !== '' && !seen.has(name)) {
       seen.add(name)

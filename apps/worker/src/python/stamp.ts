@@ -35,10 +35,10 @@ export async function readStamp(directory: string): Promise<Stamp | null> {
 export async function finishedEnvironment(
   directory: string,
   installation: Installation,
-  wish: { readonly asked: string | null; readonly forTests: boolean },
+  wish: { readonly asked: string | null; readonly forTests: boolean; readonly hasExtras: boolean },
 ): Promise<Stamp | null> {
   const stamp = await readStamp(directory)
-  if (stamp === null) return null
+  if (stamp === null || (wish.hasExtras && stamp.source === 'system')) return null
   const isCurrent = Object.entries(installation.hashes).every(([file, hash]) => stamp.hashes[file] === hash)
   const isMoved = stamp.sources !== null && stamp.sources !== installation.sources
   const isAsked = wish.asked === null || stamp.asked_for === wish.asked

@@ -3,8 +3,9 @@ import { pipProgress } from '../../src/python/install-packages.ts'
 
 test('every package is told once, with its size, however pip gets it', () => {
   const told: string[] = []
-  const progress = pipProgress(3, (line) => told.push(line))
+  const progress = pipProgress(4, (line) => told.push(line))
   for (const line of [
+    `Ignoring tzdata: markers 'sys_platform == "win32"' don't match your environment`,
     'Collecting numpy==2.4.6 (from -r requirements.lock (line 5))',
     '  Downloading numpy-2.4.6-cp311-cp311-manylinux_2_27_x86_64.whl.metadata (6.6 kB)',
     'Downloading numpy-2.4.6-cp311-cp311-manylinux_2_27_x86_64.whl (16.6 MB)',
