@@ -14,14 +14,6 @@ test('the lock of every extra is in the package and in the image of the worker',
   }
 })
 
-test('no two locks pin a package differently, so extras can be combined', async () => {
-  const { requirements } = await readInstallation(['test', ...names])
-  const texts = await Promise.all(requirements.map((file) => readFile(file, 'utf8')))
-  const pins = new Set(texts.flatMap((text) => text.toLowerCase().match(/^\S+==\S+$/gm) ?? []))
-  const packages = [...pins].map((pin) => pin.split('==')[0])
-  expect(packages).toEqual([...new Set(packages)])
-})
-
 test('an unknown extra is refused with those that exist', () => {
   expect(() => extraNamed('xgboost')).toThrow(
     expect.objectContaining({

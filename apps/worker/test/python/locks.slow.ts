@@ -1,0 +1,52 @@
+// Resolves the locks against the package index for every supported Python and system. Nothing is installed.
+import { execFile } from 'node:child_process'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, test } from 'vitest'
+import { extraNamed, extras, extrasInTests, requireWheels, type Extra } from '../../src/python/extras.ts'
+import { supportedVersions } from '../../src/python/interpreters.ts'
+import { readInstallation } from '../../src/python/place.ts'
+
+const systems = {
+  'linux x86_64': 'x86_64-manylinux_2_28',
+  'linux aarch64': 'aarch64-manylinux_2_28',
+  'darwin arm64': 'aarch64-apple-darwin',
+  'darwin x86_64': 'x86_64-apple-darwin',
+}
+const names = Object.keys(extras).map(extraNamed)
+const machines = Object.entries(systems).flatMap(([platform, target]) =>
+  supportedVersions.map((version) => ({ platform, target, version })),
+)
+
+const pinsIn = (text: string): string[] => text.match(/^\S+==\S+/gm) ?? []
+
+test.each(machines)(
+  'the locks are complete and have wheels for Python $version on $platform',
+  async ({ platform, target, version }) => {
+    async function resolveWith(...added: (Extra | 'test')[]): Promise<string[]> {
+      const { root, requirements } = await readInstallation(added)
+      const machine = ['--python-platform', target, '--python-version', version]
+      const { stdout } = await promisify(execFile)(
+        process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python'),
+        ['-m', 'uv', 'pip', 'compile', '--only-binary', ':all:', ...machine, ...requirements],
+        { env: { ...process.env, MACOSX_DEPLOYMENT_TARGET: '14.0' } },
+      )
+      const texts = await Promise.all(requirements.map((file) => readFile(file, 'utf8')))
+      const pinned = new Set(texts.flatMap(pinsIn))
+      expect(pinsIn(stdout).filter((pin) => !pinned.has(pin))).toEqual([])
+      return pinsIn(stdout)
+    }
+
+    const [base, alone] = await Promise.all([
+      resolveWith(),
+      Promise.all(names.map((name) => resolveWith(name))),
+      resolveWith(...names),
+      resolveWith('test', ...extrasInTests),
+    ])
+    const leftOut = names.filter((_, at) => alone[at]?.length === base.length)
+    for (const name of leftOut) expect(() => requireWheels([name], platform)).toThrow('no wheels')
+    const available = names.filter((name) => !leftOut.includes(name))
+    expect(() => requireWheels(available, platform)).not.toThrow()
+  },
+)
