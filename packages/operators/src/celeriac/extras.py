@@ -11,9 +11,10 @@ from celeriac.errors import AlgorithmNotFound
 _COMMANDS = {
     **dict.fromkeys(("lightgbm", "xgboost"), "celeriac setup --extra boosting"),
     "onnxruntime": "celeriac setup --extra onnx",
-    # A worker that has found scikit-learn in the Python of the system may lack these.
+    # An interpreter that CELERIAC_PYTHON names may lack these.
     **dict.fromkeys(("duckdb", "skops", "uv", "yaml"), "celeriac setup"),
 }
+_OPENMP_COMMANDS = "(Debian: apt install libgomp1; macOS: brew install libomp)"
 
 
 def missing_module(name: str) -> AlgorithmNotFound:
@@ -31,6 +32,7 @@ def import_extra(name: str) -> ModuleType:
         return importlib.import_module(name)
     except ModuleNotFoundError as problem:
         raise missing_module(problem.name or name) from None
-    except OSError as problem:
-        hint = "; install OpenMP there (Debian: apt install libgomp1)" if "libgomp" in str(problem) else ""
+    except (OSError, ValueError) as problem:  # XGBoost reports a missing system library as a ValueError.
+        lacks_openmp = "libgomp" in str(problem) or "libomp" in str(problem)
+        hint = f"; install OpenMP there {_OPENMP_COMMANDS}" if lacks_openmp else ""
         raise AlgorithmNotFound(f"{name} is installed on the worker but does not load ({problem}){hint}") from None
