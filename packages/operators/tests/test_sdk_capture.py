@@ -235,3 +235,39 @@ def test_code_that_would_behave_differently_on_the_worker_is_refused(notebook, p
     source = HEAD + "@operator\ndef step(rows): return rows\n"
     with pytest.raises(DagError, match="changed after step was defined"):
         project({"pipeline.py": source}, edit="\n" + source)
+
+
+# From Python 3.14 on, hints are lazy without this import. The worker's Python may be older.
+LAZY = "from __future__ import annotations\n"
+LAZY_HEAD = ("" if sys.version_info >= (3, 14) else LAZY) + "from celeriac import operator\n"
+LAZY_HINTS = {
+    "not imported": "@operator\ndef step(rows: pd.DataFrame) -> pd.DataFrame: return rows",
+    "in a named tuple": """
+        from typing import NamedTuple
+        class Parts(NamedTuple):
+            table: pd.DataFrame
+        @operator
+        def step(rows) -> Parts: return Parts(rows)
+    """,
+    "the class itself": """
+        @operator
+        class step:
+            def fit(self, rows) -> step: return self
+            def transform(self, rows): return rows
+    """,
+    "defined later": "@operator\ndef step(rows, n: Count = 1): return rows\nCount = int",
+}
+
+
+@pytest.mark.parametrize("case", LAZY_HINTS)
+def test_lazy_hints_stay_lazy_on_the_worker(project, case):
+    bundle = project({"pipeline.py": LAZY_HEAD + textwrap.dedent(LAZY_HINTS[case])})
+    assert bundle.files[bundle.entry].startswith(LAZY.strip())
+    assert run_bundle(bundle) == {"x": [1, 5]}
+
+
+def test_an_import_that_only_the_hint_of_a_method_uses_travels(project):
+    code = "@operator\nclass step:\n def fit(self, rows: pd.DataFrame): pass\n def transform(self, rows): return rows"
+    bundle = project({"pipeline.py": HEAD + code})
+    assert bundle.files[bundle.entry].startswith("import pandas as pd")
+    assert run_bundle(bundle) == {"x": [1, 5]}

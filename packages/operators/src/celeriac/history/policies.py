@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 import math
 import time
 from collections import Counter
@@ -12,6 +11,7 @@ from typing import Any
 
 from celery import Celery
 
+from ..signatures import read_signature
 from .records import logger
 
 
@@ -95,5 +95,5 @@ def _parse_redact(redact: Collection[object]) -> frozenset[str]:
 
 
 def _list_positional_names(function: Any) -> tuple[str, ...]:
-    parameters = inspect.signature(function).parameters.values()
+    parameters = read_signature(function).parameters.values()
     return tuple(each.name for each in parameters if each.kind in (each.POSITIONAL_ONLY, each.POSITIONAL_OR_KEYWORD))

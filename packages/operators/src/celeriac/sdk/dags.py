@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal, TypedDict, Unpack, overload
 
+from ..signatures import read_signature
 from . import hints
 from .display import Card, Displayed
 from .documents import Document, dump_yaml
@@ -111,7 +112,7 @@ class Dag(Displayed):
     def _declare_parameters(self) -> tuple[Json, dict[str, Expression]]:
         declarations: Json = {}
         arguments: dict[str, Expression] = {}
-        for name, each in inspect.signature(self.function).parameters.items():
+        for name, each in read_signature(self.function).parameters.items():
             if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY) or each.default is None:
                 raise DagError(f"{each} cannot be a parameter of a DAG; each needs a name, and a value other than None")
             hint = hints.resolve_hint(each.annotation, self.function)

@@ -10,6 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, get_args, get_origin, overload
 
+from ..signatures import read_signature
 from ..steps.step_context import StepContext
 from . import hints
 from .errors import DagError, Json
@@ -101,7 +102,7 @@ class Operator(Generic[P, R]):
         function: Callable[..., R] = self.function
         if not _takes_context(function):
             return function(*args, **keywords)
-        names = [name for name in inspect.signature(function).parameters if name != "ctx"]
+        names = [name for name in read_signature(function).parameters if name != "ctx"]
         if len(args) > len(names):
             return function(*args, **keywords)
         return function(**dict(zip(names, args, strict=False)), **{"ctx": StepContext(), **keywords})
@@ -168,9 +169,7 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
     properties: Json = {}
     required = []
     has_context = not is_class and _takes_context(target)
-    parameters = [
-        each for each in inspect.signature(target).parameters.values() if each.name != "ctx" or not has_context
-    ]
+    parameters = [each for each in read_signature(target).parameters.values() if each.name != "ctx" or not has_context]
     for each in parameters:
         name, has_default = each.name, each.default is not each.empty
         if each.kind not in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY):
@@ -210,17 +209,20 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
 
 def _takes_context(function: Callable[..., Any]) -> bool:
     """Only the hint decides: without it, `ctx` is an ordinary input or parameter."""
-    found = inspect.signature(function).parameters.get("ctx")
+    found = read_signature(function).parameters.get("ctx")
     return found is not None and StepContext in hints.list_choices(hints.resolve_hint(found.annotation, function))
 
 
 def _read_outputs(function: Callable[..., Any]) -> list[Port]:
     """A DataFrame is a table, and a dict is a report. A tuple has several, and a NamedTuple also names them."""
-    hint = hints.resolve_hint(inspect.signature(function).return_annotation, function)
+    hint = hints.resolve_hint(read_signature(function).return_annotation, function)
     if hint is None:
         return []
     names = getattr(hint, "_fields", ())
-    members = list(hint.__annotations__.values()) if names else get_args(hint) if get_origin(hint) is tuple else [hint]
+    members = list(get_args(hint)) if get_origin(hint) is tuple else [hint]
+    if names:
+        fields = read_signature(get_origin(hint) or hint).parameters.values()
+        members = [each.annotation for each in fields if each.annotation is not each.empty]
     ports: list[Port] = []
     for index, written in enumerate(members):
         member = hints.resolve_hint(getattr(written, "__forward_arg__", written), function)

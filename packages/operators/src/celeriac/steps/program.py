@@ -15,6 +15,7 @@ import pyarrow as pa
 
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, did_you_mean
+from ..signatures import read_signature
 from .failures import with_user_errors
 from .frames import describe_value, to_frame, to_report, to_table
 from .modules import CODE_NAME, UserModules
@@ -148,7 +149,7 @@ class Program:
         keywords = self._keywords()
         if takes_context(self._callable) and PARAMETER not in values | keywords:
             keywords |= self._offer_context(ctx)
-        declared = inspect.signature(self._callable).parameters
+        declared = read_signature(self._callable).parameters
         if len(values) == 1 and values.keys().isdisjoint(declared):
             (only,) = values.values()
             positional = [name for name in _positional(self._callable) if name != PARAMETER]
@@ -176,14 +177,14 @@ class Program:
     def _keywords(self) -> dict[str, Any]:
         """JSON has no dates, so text becomes a `date` or `datetime` where the annotation asks for one."""
         keywords = self._copy_params()
-        for name, parameter in inspect.signature(self._callable).parameters.items():
+        for name, parameter in read_signature(self._callable).parameters.items():
             if isinstance(keywords.get(name), str) and (wanted := _MOMENT.fullmatch(_name_type(parameter.annotation))):
                 moment = parse_datetime(keywords[name])
                 keywords[name] = moment if wanted["time"] else moment.date()
         return keywords
 
     def _offer_params(self, function: Callable[..., Any]) -> dict[str, Any]:
-        return {"params": self._copy_params()} if "params" in inspect.signature(function).parameters else {}
+        return {"params": self._copy_params()} if "params" in read_signature(function).parameters else {}
 
 
 def _name_type(annotation: object) -> str:
@@ -191,7 +192,7 @@ def _name_type(annotation: object) -> str:
 
 
 def _positional(function: Callable[..., Any]) -> list[str]:
-    parameters = inspect.signature(function).parameters.values()
+    parameters = read_signature(function).parameters.values()
     return [each.name for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD and each.name != "params"]
 
 

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable
 from typing import Any, NoReturn
 
 from ..polling import Duration, create_not_yet
+from ..signatures import read_signature
 from ..values import Values
 
 PARAMETER = "ctx"
@@ -34,4 +34,4 @@ class StepContext:
 
 def takes_context(function: Callable[..., Any], skipped: int = 0) -> bool:
     """Whether `ctx` follows the first `skipped` parameters, which are filled by position whatever their names are."""
-    return PARAMETER in list(inspect.signature(function).parameters)[skipped:]
+    return PARAMETER in list(read_signature(function).parameters)[skipped:]

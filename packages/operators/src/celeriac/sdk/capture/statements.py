@@ -40,6 +40,7 @@ class Collector:
         self._namespace = namespace
         self._values: dict[str, object] = {}
         self._lines: dict[str, float] = {}
+        self._unfinished: set[str] = set()
 
     def add_definition(self, value: Any) -> str:
         """Adds a function or class of the namespace, and returns the expression for it."""
@@ -75,7 +76,9 @@ class Collector:
                     lines[line - start] = ""
         text = "\n".join(lines).lstrip("\n")
         self._lines[node.name] = node.end_lineno or start
+        self._unfinished.add(node.name)
         self._add_names(text, node, unit, scope, are_deferred=False)
+        self._unfinished.remove(node.name)
         self.statements.append(Statement(text, start + len(lines) - text.count("\n") - 1, unit))
         self._add_names(text, node, unit, scope, are_deferred=True)
         return node.name
@@ -97,6 +100,10 @@ class Collector:
             try:
                 if name in scope:
                     self._add_value(name, scope[name])
+                    # Python 3.14 allows a hint before its definition, but the worker's Python may be older.
+                    is_below = self._namespace.file and self._lines.get(name, 0) > node.lineno
+                    if not are_deferred and (is_below or name in self._unfinished) and name in _list_hint_names(node):
+                        self.has_lazy_annotations = True
                 elif not are_deferred and name in _list_hint_names(node):
                     self.has_lazy_annotations = True
                 else:
@@ -195,8 +202,10 @@ def _list_globals(code: CodeType, is_deferred: bool) -> Iterator[tuple[str, bool
     for instruction in dis.get_instructions(code):
         if instruction.opname == "STORE_NAME":
             stored.add(instruction.argval)
-        elif instruction.opname == "LOAD_GLOBAL" or (
-            instruction.opname == "LOAD_NAME" and instruction.argval not in stored
+        elif (
+            instruction.opname == "LOAD_GLOBAL"
+            or (instruction.opname == "LOAD_NAME" and instruction.argval not in stored)
+            or (instruction.opname == "LOAD_FROM_DICT_OR_GLOBALS" and code.co_name == "__annotate__")
         ):
             yield instruction.argval, is_deferred
     for inner in code.co_consts:
