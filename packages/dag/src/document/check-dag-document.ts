@@ -16,6 +16,7 @@ import { mayHoldReference } from './context/near-misses.ts'
 import { ParameterScope } from './context/parameter-scope.ts'
 import { usesWorkflowSyntax } from './context/workflow-syntax.ts'
 import { type DagLimits, defaultDagLimits } from './limits.ts'
+import { adviseOnQuotes } from './problems/needless-quotes.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
@@ -85,7 +86,22 @@ export function readDagParts(source: string, options: CheckDagOptions) {
 
 /** As `parseDagDocument`, for places that check parameters by other means. */
 export function checkDagDocument(source: string, options: CheckDagOptions): DagParseResult {
-  const { parts, problems } = readDagParts(source, options)
+  const read = readDagParts(source, options)
+  const result = checkParts(read, options)
+  if (read.parts === null || problemsOf(result).length === 0) return result
+  const advised = adviseOnQuotes(problemsOf(result), read.parts, read.problems.paths, (text) =>
+    problemsOf(checkParts(readDagParts(text, options), options)),
+  )
+  return result.ok ? { ...result, warnings: advised } : { ok: false, problems: advised }
+}
+
+const problemsOf = (result: DagParseResult): readonly Problem[] =>
+  result.ok ? result.warnings : result.problems
+
+function checkParts(
+  { parts, problems }: ReturnType<typeof readDagParts>,
+  options: CheckDagOptions,
+): DagParseResult {
   const refused = (): DagParseResult => ({ ok: false, problems: problems.toProblems() })
   if (parts === null) return refused()
   const { root, shape, operators, edges, scope, limits } = parts

@@ -99,7 +99,7 @@ export function readOperatorSettings(
       (typeof settingsSchema)[K]
     > | null
   }
-  const isCount = typeof details.entries.get('retries')?.node.value === 'number'
+  const isCount = ['number', 'string'].includes(typeof details.entries.get('retries')?.node.value)
   const retries = isCount ? { max: read('retry_count', 'retries') ?? 0 } : read('retries')
   return {
     executor: read('executor'),

@@ -46,6 +46,11 @@ export class ProblemList {
     this.#root = root
   }
 
+  /** The paths that have problems. */
+  get paths(): readonly DocumentPath[] {
+    return this.#reports.map(({ path }) => path)
+  }
+
   get hasErrors(): boolean {
     return this.#counts.error > 0
   }
