@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
+import { decodeTextFile } from '@celeriac/runtime/config'
 import { CliFault } from '../cli-fault.ts'
 import { jsonOf, writeOwnerFile, userFolder } from './user-files.ts'
 
@@ -24,7 +25,7 @@ export async function readContexts(): Promise<Contexts> {
   const file = fileName()
   let text: string
   try {
-    text = await readFile(file, 'utf8')
+    text = decodeTextFile(await readFile(file))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return none
     throw error

@@ -27,8 +27,10 @@ export async function readSecrets(prompts: readonly string[]): Promise<readonly 
       const line = await Promise.race([lines.next(), interrupted])
       if (isTerminal) stderr.write('\n')
       if (line.done === true) throw usageFault('no password was given: type it, or pass it on standard input')
-      if (line.value === '' || line.value.length > longest) throw usageFault('no password was given')
-      secrets.push(line.value)
+      // A file that is piped in may begin with a byte order mark.
+      const secret = line.value.replace(/^\uFEFF/, '')
+      if (secret === '' || secret.length > longest) throw usageFault('no password was given')
+      secrets.push(secret)
     }
     return secrets
   } finally {

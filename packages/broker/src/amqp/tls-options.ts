@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { createSecureContext, type ConnectionOptions } from 'node:tls'
+import { decodeTextFile } from '@celeriac/runtime/config'
 import { AppError, messageOf } from '@celeriac/core'
 
 /** The TLS parameters of a broker URL. It may hold a passphrase: never log it. */
@@ -95,7 +96,7 @@ export function loadTlsOptions(host: string, settings: TlsSettings): TlsOptions 
 function readPem(parameter: string, file: string | undefined): string | undefined {
   if (file === undefined) return undefined
   try {
-    const text = readFileSync(file, 'utf8')
+    const text = decodeTextFile(readFileSync(file))
     // Node would take a file without certificates as an empty list of authorities.
     if (parameter !== 'keyfile') void new X509Certificate(text)
     return text

@@ -17,7 +17,8 @@ const { parentPort, workerData } = require('node:worker_threads')
 const { beats, driver, lua, settings, intervalMs, certificates = {} } = workerData
 let options, client, seen = 0
 parentPort.on('message', (text) => (options = JSON.parse(text)))
-const read = (file) => file && require('node:fs').readFileSync(file)
+// PEM is ASCII, so dropping the other bytes removes a byte order mark and decodes UTF-16.
+const read = (file) => file && require('node:fs').readFileSync(file).filter((byte) => byte > 0 && byte < 128)
 // A secure context cannot pass between threads.
 const loadTls = (tls) => {
   const { caFile, certFile, keyFile = certFile, passphrase, checksHostname } = certificates

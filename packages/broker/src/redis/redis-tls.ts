@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { createSecureContext, type ConnectionOptions } from 'node:tls'
+import { decodeTextFile } from '@celeriac/runtime/config'
 import { AppError, messageOf } from '@celeriac/core'
 
 /** The `ssl_*` parameters of a Redis URL. */
@@ -52,7 +53,7 @@ export function loadRedisTls({ tls, host, certificates }: SecuredServer): Connec
 function readPem(parameter: string, file: string | undefined): string | undefined {
   if (file === undefined) return undefined
   try {
-    const text = readFileSync(file, 'utf8')
+    const text = decodeTextFile(readFileSync(file))
     // Node would take a file without certificates as an empty list of authorities.
     if (parameter !== 'ssl_keyfile') void new X509Certificate(text)
     return text

@@ -3,6 +3,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { unescape } from 'node:querystring'
 import { AppError, messageOf } from '@celeriac/core'
+import { decodeTextFile } from '@celeriac/runtime'
 import type { z } from 'zod'
 
 const DEFAULT_TIMEOUT_MS = 30_000
@@ -101,7 +102,7 @@ async function readAuthorities(caFile: string | undefined): Promise<{ ca?: strin
   if (caFile === undefined) return {}
   const invalid = (why: string): AppError =>
     new AppError('CONFIG_INVALID', `"ca_file" of the platform, ${caFile}, ${why}`)
-  const ca = await readFile(caFile, 'utf8').catch((error: NodeJS.ErrnoException) => {
+  const ca = await readFile(caFile).then(decodeTextFile, (error: NodeJS.ErrnoException) => {
     throw invalid(`cannot be read (${error.code})`)
   })
   if (!/-----BEGIN (TRUSTED )?CERTIFICATE-----/.test(ca)) throw invalid('holds no certificate in PEM format')

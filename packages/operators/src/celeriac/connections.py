@@ -16,6 +16,7 @@ from urllib.parse import SplitResult, parse_qsl, quote, unquote, urlsplit
 from .compat import zip
 from .connection_urls import read_command, read_definition
 from .errors import InvalidParams, did_you_mean
+from .text_files import read_text_file
 
 if TYPE_CHECKING:
     from .context import Context
@@ -138,7 +139,7 @@ def read_from_environment(name: str) -> Connection | None:
     if not text and not file:
         return None
     try:
-        text = text or Path(file or "").read_text(encoding="utf-8")
+        text = text or read_text_file(Path(file or ""))
         if (command := read_command(text)) is not None:
             return Connection(name, "command", "", **command)
         return Connection(name, *read_definition(text))

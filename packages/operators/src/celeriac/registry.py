@@ -93,7 +93,7 @@ def manifests(*, include_hidden: bool = False) -> list[dict[str, Any]]:
 def read_manifest(path: Path) -> dict[str, Any]:
     """The manifest in `path`. Raises AlgorithmNotFound when it is no JSON or names another algorithm."""
     try:
-        manifest = json.loads(path.read_text(encoding="utf-8-sig"))
+        manifest = json.loads(path.read_bytes())
         manifest = {"algo_name": path.stem, **manifest}
         if "extends" in manifest:
             manifest = _extended(manifest, path.parent)
@@ -110,7 +110,7 @@ def _extended(manifest: dict[str, Any], directory: Path) -> dict[str, Any]:
     name = manifest["extends"]
     if not isinstance(name, str) or not NAME.fullmatch(name):
         raise ValueError(f"extends: {name!r} is not the name of an algorithm")
-    base = json.loads((directory / f"{name}.json").read_text(encoding="utf-8-sig"))
+    base = json.loads((directory / f"{name}.json").read_bytes())
     if "extends" in base:
         raise ValueError(f"extends: {name} extends another manifest itself")
     return _patched(base, {"plain_name": None, **manifest, "extends": None})

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { AppError, type JsonObject, messageOf } from '@celeriac/core'
+import { decodeTextFile } from './text-file.ts'
 
 /**
  * The content of a configuration file: one JSON object, keys as `amqp_url`.
@@ -13,7 +14,7 @@ export async function readConfigFile(path: string): Promise<JsonObject> {
     })
   let content: unknown
   try {
-    content = JSON.parse(await readFile(path, 'utf8'))
+    content = JSON.parse(decodeTextFile(await readFile(path)))
   } catch (cause) {
     // The parser quotes the text around a fault, where a secret may stand.
     throw problem(messageOf(cause).replace(/, (\.{3})?".* is not valid JSON$/s, ' in JSON'), cause)

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { AppError, connectionPrefix, messageOf } from '@celeriac/core'
+import { decodeTextFile } from './text-file.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
@@ -40,7 +41,7 @@ export function readVariable(env: Environment, name: string): string | undefined
   if (/:\/\/|^[{[]/.test(path)) throw invalid(`must be the path of a file; put the value itself in ${name}`)
   let value: string
   try {
-    value = readFileSync(path, 'utf8').trim()
+    value = decodeTextFile(readFileSync(path)).trim()
   } catch (error) {
     throw invalid(`cannot be read: ${messageOf(error)}`)
   }

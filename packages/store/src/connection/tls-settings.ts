@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { createSecureContext, type ConnectionOptions } from 'node:tls'
 import { AppError, messageOf } from '@celeriac/core'
-import { readUrlParameter, type PostgresUrl } from '@celeriac/runtime'
+import { decodeTextFile, readUrlParameter, type PostgresUrl } from '@celeriac/runtime'
 
 /** Whether each try to connect is encrypted, in order. `no-verify` is the driver's own mode. */
 const triesByMode = {
@@ -78,7 +78,7 @@ function readPem(name: string, path: string | undefined): string | undefined {
   if (path === undefined) return undefined
   let text: string
   try {
-    text = readFileSync(path, 'utf8')
+    text = decodeTextFile(readFileSync(path))
   } catch (cause) {
     throw unusable(`${name} of the database cannot be read: ${messageOf(cause)}`)
   }

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..text_files import read_text_file
 from .errors import CeleriacError, Json
 
 if TYPE_CHECKING:
@@ -68,9 +69,8 @@ def read_document(source: str | os.PathLike[str]) -> Document | None:
     path = Path(source)
     if path.suffix == ".py":
         raise CeleriacError(f"import the @dag function from {path} and pass that, or use `celeriac run {path}`")
-    content = path.read_bytes()
     try:
-        text = content.decode("utf-16" if content[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig")
+        text = read_text_file(path)
     except UnicodeDecodeError as problem:
         raise CeleriacError(f"{path} cannot be read as text ({problem}); save it as UTF-8") from None
     return Document(text, filename=str(path))

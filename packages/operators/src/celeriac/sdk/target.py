@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote, urlsplit
 
+from ..text_files import read_text_file
 from .errors import CeleriacError, Json
 
 DEFAULT_SERVER = "http://127.0.0.1:8780"
@@ -121,7 +122,7 @@ def _parse_origin(url: str) -> tuple[str, str, int] | None:
 
 def _read_text(path: Path) -> str:
     try:
-        return path.read_text(encoding="utf-8").strip()
+        return read_text_file(path).strip()
     except (OSError, ValueError):
         return ""
 

@@ -8,6 +8,7 @@ from pathlib import Path
 from ... import environments
 from ...environments.requirements import normalize_name
 from ...errors import InvalidInput
+from ...text_files import read_text_file
 from ..archives import inside
 
 _INCLUDE = re.compile(r"(-r|--requirement|-c|--constraint)[\s=]*(\S.*)")
@@ -25,7 +26,7 @@ def read_requirements(directory: Path, mlflow_version: str | None) -> tuple[list
             raise InvalidInput(f'the model has no file "{name}", so its requirements are unknown; save it again')
         if depth > MOST_DEPTH:
             raise InvalidInput(f'the requirements file "{name}" includes itself')
-        for text in path.read_text(encoding="utf-8-sig").replace("\\\n", "").splitlines():
+        for text in read_text_file(path).replace("\r\n", "\n").replace("\\\n", "").splitlines():
             line = re.sub(r"(^|\s)#.*", "", text).strip()
             if include := _INCLUDE.fullmatch(line):
                 read(include[2], constraints if include[1] in ("-c", "--constraint") else lines, depth + 1)
