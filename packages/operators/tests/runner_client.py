@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 from pathlib import Path
 from typing import Any
@@ -64,7 +65,7 @@ class ChildHandle:
 
     def kill(self) -> None:
         """SIGKILL to the process group, as Node does it."""
-        with contextlib.suppress(ProcessLookupError):
+        with contextlib.suppress(ProcessLookupError, PermissionError):  # macOS refuses a group of zombies.
             os.killpg(self.pid, signal.SIGKILL)
 
     def text(self, stream: str = "stdout") -> str:
@@ -74,8 +75,10 @@ class ChildHandle:
 class RunnerClient:
     """Starts `python -m celeriac.runner` and speaks protocol v1 with it. Use as a context manager."""
 
-    def __init__(self, directory: Path, env: dict[str, str] | None = None) -> None:
-        self._path = str(directory / "runner.sock")
+    def __init__(self, env: dict[str, str] | None = None) -> None:
+        # The folders of pytest are too long for the path of a socket on macOS.
+        self._folder = tempfile.TemporaryDirectory()
+        self._path = f"{self._folder.name}/runner.sock"
         self._token = secrets.token_hex(8)
         self._env = {**os.environ, "PYTHONPATH": str(SOURCES), **(env or {})}
         self._children: dict[str, ChildHandle] = {}
@@ -97,6 +100,7 @@ class RunnerClient:
 
     def __exit__(self, *_: object) -> None:
         self._server.close()
+        self._folder.cleanup()
         if self._parent is not None and self.process.poll() is None:
             self._parent.stream.shutdown(socket.SHUT_RDWR)
         self.process.wait(timeout=WAIT_S)

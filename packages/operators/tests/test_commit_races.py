@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import errno
 import io
 import itertools
 import json
@@ -230,10 +231,15 @@ def test_an_attempt_that_wakes_up_after_it_was_replaced_changes_nothing_of_its_s
     assert stale["outputs"]["0"]["uri"].startswith(late["output_prefix"])
 
 
+class FullDisk(io.BytesIO):
+    def write(self, _data):
+        raise OSError(errno.ENOSPC, "No space left on device")
+
+
 def test_a_full_disk_is_named_and_may_be_tried_again(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     task = workspace.task("algo_local_split_data", {}, workspace.table({"n": list(range(50))}))
     with monkeypatch.context() as patch, pytest.raises(OSError, match="No space left") as raised:
-        patch.setattr(storage, "open_write", lambda _uri: io.FileIO("/dev/full", "wb"))
+        patch.setattr(storage, "open_write", lambda _uri: FullDisk())
         execute(task)
     described = describe(raised.value)
     assert (described["code"], described["retryable"]) == ("STORE_FULL", True)

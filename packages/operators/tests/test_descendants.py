@@ -49,8 +49,8 @@ def own_algorithms(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.fixture
-def runner(own_algorithms: Path, tmp_path: Path) -> Iterator[RunnerClient]:
-    with RunnerClient(tmp_path, env={"CELERIAC_ALGORITHMS_DIR": str(own_algorithms)}) as client:
+def runner(own_algorithms: Path) -> Iterator[RunnerClient]:
+    with RunnerClient(env={"CELERIAC_ALGORITHMS_DIR": str(own_algorithms)}) as client:
         yield client
 
 

@@ -7,13 +7,13 @@ import signal
 import subprocess
 import sys
 import time
-from pathlib import Path
 
 import pytest
 
 from celeriac.environments import UnusableRequirements, prepare
 from celeriac.environments.index_settings import load_index_settings
 from celeriac.errors import NotYet, OperatorError, describe
+from process_table import is_running, list_children
 from runner_client import SOURCES, RunnerClient
 from wheels import index_variables, write_wheel
 
@@ -39,13 +39,6 @@ def wait_for(condition):
         assert time.monotonic() < deadline
         time.sleep(0.01)
     return value
-
-
-def is_running(pid):
-    try:
-        return Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()[0] != b"Z"
-    except OSError:
-        return False
 
 
 @pytest.fixture
@@ -213,7 +206,7 @@ def test_a_real_package_comes_from_the_index(workspace, tmp_path, monkeypatch):
     assert workspace.run(STEP, step(code, "roman==4.2"), workspace.table({"x": [14]})).columns() == {"x": ["XIV"]}
 
 
-def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp_path):
+def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels):
     prepare(["rates==2.0"])
 
     def hang(child, **limits):
@@ -221,7 +214,7 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         wait_for(lambda: "end" in child.text())
         return [int(word) for word in child.text().split()[1:4]]
 
-    with RunnerClient(tmp_path) as runner:
+    with RunnerClient() as runner:
         child = runner.fork("cancelled")
         host, parent, daemon = hang(child)
         os.kill(child.pid, signal.SIGTERM)
@@ -232,7 +225,7 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         result = child.run(workspace.task(STEP, step(HANG, "rates==2.0")), soft_time_limit_s=0.2)
         assert result["error"]["code"] == "TASK_TIMED_OUT"
         # Only the next host is left. If it is killed while it waits, another takes its place.
-        (spare,) = map(int, Path(f"/proc/{parent}/task/{parent}/children").read_text().split())
+        (spare,) = list_children(parent)
         os.kill(spare, signal.SIGKILL)
         wait_for(lambda: not is_running(spare))
 
@@ -246,8 +239,7 @@ def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels, tmp
         wait_for(lambda: not is_running(host) and not is_running(daemon))
 
         left = hang(runner.fork("orphaned"))
-        children = Path(f"/proc/{parent}/task/{parent}/children")
-        left += wait_for(lambda: {*map(int, children.read_text().split())} - {*left})
+        left += wait_for(lambda: list_children(parent) - {*left})
     # Leaving the block closes the socket, as the death of the worker does.
     assert not any(map(is_running, left))
 

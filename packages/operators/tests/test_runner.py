@@ -15,12 +15,10 @@ import pytest
 from runner_client import WAIT_S, ChildHandle, RunnerClient
 from workspace import Workspace
 
-pytestmark = pytest.mark.skipif(not hasattr(os, "fork"), reason="the runner forks")
-
 
 @pytest.fixture(scope="module")
-def runner(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunnerClient]:
-    with RunnerClient(tmp_path_factory.mktemp("runner")) as client:
+def runner() -> Iterator[RunnerClient]:
+    with RunnerClient() as client:
         yield client
 
 
@@ -168,8 +166,8 @@ def test_the_memory_limit_is_an_error_and_is_lifted_again(child: ChildHandle, wo
     assert (error["code"], error["retryable"]) == ("TASK_OUT_OF_MEMORY", True)
     assert "exceeded its memory limit of 200 MiB" in error["message"]
     child.until("ready")
-    limit = Path(f"/proc/{child.pid}/limits").read_text()
-    assert next(line for line in limit.splitlines() if "address space" in line).split()[3] == "unlimited"
+    code = "from celeriac.runner import limits\ndef run(inputs, params): assert limits.memory_left() is None"
+    assert child.run(workspace.task("algo_local_python", {"code": code, "outputs": []}))["status"] == "SUCCESS"
     assert child.run(workspace.task("algo_local_pass_through", {}))["status"] == "SUCCESS"
 
 
@@ -248,8 +246,8 @@ def test_predictions_are_answered_from_memory(child: ChildHandle, workspace: Wor
     assert child.until("result")["error"]["code"] == "BROKER_MESSAGE_TOO_LARGE"
 
 
-def test_children_die_with_their_parent(tmp_path: Path, workspace: Workspace) -> None:
-    with RunnerClient(tmp_path) as client:
+def test_children_die_with_their_parent(workspace: Workspace) -> None:
+    with RunnerClient() as client:
         child = client.fork("c1")
         child.start(workspace.task("algo_local_test_sleep", {"seconds": 60}))
         child.until("progress")
@@ -258,8 +256,8 @@ def test_children_die_with_their_parent(tmp_path: Path, workspace: Workspace) ->
         client.process.wait(WAIT_S)
 
 
-def test_the_parent_ends_when_its_socket_closes(tmp_path: Path) -> None:
-    with RunnerClient(tmp_path) as client:
+def test_the_parent_ends_when_its_socket_closes() -> None:
+    with RunnerClient() as client:
         client._parent.stream.shutdown(socket.SHUT_RDWR)
         assert client.process.wait(WAIT_S) == 0
         client._parent = None

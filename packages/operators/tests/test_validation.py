@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-from pathlib import Path
 from typing import Any
 
 import numpy as np
@@ -26,6 +25,7 @@ from celeriac.runner import limits
 from celeriac.validation.measures import METRICS
 from celeriac.validation.parallel import parallel_map
 from learning_sets import credit, flowers, parts, served, stored, wine, xy
+from process_table import list_children
 from workspace import Reference, Result, Workspace
 
 SMALL = {"y_col": "y", "folds": 2, "n_jobs": 1}
@@ -162,15 +162,14 @@ def test_a_cancelled_search_leaves_no_file(workspace: Workspace) -> None:
 
 
 def test_a_cancel_ends_work_that_would_never_end() -> None:
-    children = Path(f"/proc/self/task/{os.getpid()}/children")
-    before = children.read_text()
+    before = list_children(os.getpid())
 
     def cancel(_: Any) -> None:
         raise Cancelled
 
     with pytest.raises(Cancelled):
         parallel_map(lambda work: work(), [signal.pause, os.getpid], 2, cancel)
-    assert children.read_text() == before
+    assert list_children(os.getpid()) == before
 
 
 def test_a_process_that_dies_fails_the_work() -> None:

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from . import registry
+from . import registry, system
 from .errors import Cancelled, NotYet, describe
 
 
@@ -44,7 +44,7 @@ def run_operator(file: str, events_fd: int | None = None, soft_time_limit_s: flo
     from .runner import limits
 
     try:
-        task = json.loads(sys.stdin.read() if file == "-" else Path(file).read_text(encoding="utf-8"))
+        task = json.loads(sys.stdin.read() if file == "-" else Path(file).read_bytes())
     except (OSError, ValueError) as problem:
         print(f"{file}: {problem}", file=sys.stderr)
         return 2
@@ -84,9 +84,7 @@ class EventStream:
     """Tells a program: JSON lines, `progress` as often as it comes, then one `result`, as in the runner's frames."""
 
     def __init__(self, descriptor: int) -> None:
-        from .runner import limits
-
-        limits.die_with_parent(os.getppid())
+        system.die_with_parent(os.getppid())
         self._stream = os.fdopen(os.dup(descriptor), "w", buffering=1, encoding="utf-8")
         # Out of the operator's reach, and of what it starts.
         if descriptor == 1:
@@ -114,7 +112,7 @@ def program() -> int:
     """`main` in a process of its own: what the operator started ends with it."""
     from .runner import descendants
 
-    descendants.adopt_orphans()
+    system.adopt_orphans()
     try:
         return main()
     finally:

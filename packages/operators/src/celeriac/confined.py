@@ -7,7 +7,7 @@ folders that were there. A user namespace lets an ordinary user make a mount nam
 makes the mounts of the first one last.
 
 Linux only, and not where the system forbids user namespaces (containers, some distributions): the runner then runs as
-it would without. What an operator can do as this user anywhere else, it still can.
+it would without, and the worker logs why. What an operator can do as this user anywhere else, it still can.
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
-import runpy
 import sys
 from pathlib import Path
+
+from . import system
 
 DIRECTORY_VARIABLE = "CELERIAC_CONFINED_DATA_DIR"
 # What makes a folder a data directory: that of the demo lies in that of the platform.
@@ -115,7 +116,7 @@ def _mount(source: str | None, target: str, kind: str | None, flags: int, option
 
 
 def _call(name: str, *arguments: object) -> None:
-    if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments) != 0:
+    if system.call_linux(name, *arguments) != 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{name}: {os.strerror(number)}")
 
@@ -137,14 +138,26 @@ def can_hide(directory: Path) -> bool:
     return os.waitpid(child, 0)[1] == 0
 
 
-def main() -> None:
+def try_hide(directory: Path) -> str | None:
+    """Returns the reason if secrets stay visible."""
+    if not is_own(directory):
+        has_secrets = any(os.access(directory / name, os.R_OK) for name in SECRETS)
+        return "other users can enter the data directory; close it with chmod 700" if has_secrets else None
+    if not system.IS_LINUX:
+        return "only Linux can hide it"
+    if not can_hide(directory):
+        return "this system forbids user namespaces"
+    hide(directory)
+    return None
+
+
+def main() -> int:
     named = os.environ.get(DIRECTORY_VARIABLE, "")
-    if named and sys.platform == "linux":
-        directory = Path(named).resolve()
-        if is_own(directory) and can_hide(directory):
-            hide(directory)
-    runpy.run_module("celeriac.runner", run_name="__main__", alter_sys=True)
+    unconfined = try_hide(Path(named).resolve()) if named else None
+    from .runner.__main__ import main as run
+
+    return run(unconfined)
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
 import resource
 from collections.abc import Iterator
+
+from . import system
 
 M_TRIM_THRESHOLD, M_MMAP_THRESHOLD, M_MMAP_MAX, M_ARENA_MAX = -1, -3, -4, -8  # as in malloc.h
 LARGE_ROWS = 1_000_000
@@ -38,7 +39,11 @@ def reuse_freed_memory(rows: int) -> Iterator[None]:
         _configure(_USUAL)
 
 
+def release_free_memory() -> None:
+    """Gives freed pages back to the system. glibc keeps them, and the next task's large arrays would come on top."""
+    system.call_linux("malloc_trim", 0)
+
+
 def _configure(settings: dict[int, int]) -> None:
-    with contextlib.suppress(OSError, AttributeError):
-        for setting, value in settings.items():
-            ctypes.CDLL(None).mallopt(setting, value)
+    for setting, value in settings.items():
+        system.call_linux("mallopt", setting, value)

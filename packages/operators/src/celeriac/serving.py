@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Iterable
 from typing import Any
 
+from . import system
 from .artifacts import inventory, outages, storage, uris
 from .artifacts.deployments import Deployment
 from .artifacts.models import ModelArtifact
@@ -41,10 +41,10 @@ class LoadedDeployments:
 
         Raises ArtifactNotFound. A warm-up that fails does not: the requests will tell why.
         """
-        before = _resident_bytes() + remote_bytes()
+        before = system.read_resident_bytes() + remote_bytes()
         model = self.get(uri).model
         # Memory that the process had free already hides some; a model is no smaller than its file, about.
-        grown = max(_resident_bytes() + remote_bytes() - before, _stored_bytes(model))
+        grown = max(system.read_resident_bytes() + remote_bytes() - before, _stored_bytes(model))
         return {"bytes": grown, "timings": self._timings(uri, warm_up)}
 
     def _timings(self, uri: str, rows: list[Any]) -> list[list[float]]:
@@ -68,15 +68,6 @@ class LoadedDeployments:
         """
         deployment = self.get(uri)
         return {"predictions": deployment.predict(rows, columns, explain=explain), "model": {"name": deployment.name}}
-
-
-def _resident_bytes() -> int:
-    """Resident memory of this process; 0 where the system does not tell."""
-    try:
-        with open("/proc/self/statm", encoding="ascii") as file:
-            return int(file.read().split()[1]) * os.sysconf("SC_PAGE_SIZE")
-    except OSError:
-        return 0
 
 
 def _stored_bytes(model: ModelArtifact) -> int:

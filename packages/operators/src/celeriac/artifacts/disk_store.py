@@ -11,10 +11,10 @@ import stat
 from collections.abc import Iterator
 from typing import IO, Any
 
+from .. import system
 from .store import ArtifactStore
 
 WRITEBACK_BYTES = 16 << 20
-SYNC_FILE_RANGE_WRITE = 2
 
 
 class DiskStore(ArtifactStore):
@@ -130,16 +130,9 @@ class _DurableFile(io.FileIO):
             written += super().write(view[written:])
         self._waiting += written
         if self._waiting >= WRITEBACK_BYTES:
-            self._start_writeback()
+            self._waiting = 0
+            system.start_writeback(self.fileno())  # The disk works meanwhile, so `close` waits less.
         return written
-
-    def _start_writeback(self) -> None:
-        """Lets the disk work while the rest is computed, so that `close` waits less. Best effort: Linux only."""
-        import ctypes
-
-        self._waiting, whole = 0, ctypes.c_int64(0)
-        with contextlib.suppress(OSError, AttributeError):
-            ctypes.CDLL(None).sync_file_range(self.fileno(), whole, whole, SYNC_FILE_RANGE_WRITE)
 
     def close(self) -> None:
         try:

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import errno
-import functools
 import hashlib
 import logging
 import os
@@ -23,6 +22,7 @@ from contextvars import ContextVar
 from pathlib import Path
 from typing import IO, TYPE_CHECKING
 
+from .. import system
 from ..compat import file_digest
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ class LocalCopies:
 
     def path(self, data_hash: str) -> Path:
         """Copies are not flushed to the disk, so those from before the last boot are not to be found."""
-        return self.directory / hashlib.sha256(_boot_id() + data_hash.encode()).hexdigest()
+        return self.directory / hashlib.sha256(system.read_boot_id() + data_hash.encode()).hexdigest()
 
     def has(self, data_hash: str, size: int) -> bool:
         try:
@@ -178,11 +178,3 @@ def open_scratch_file() -> IO[bytes]:
     if copies is not None and os.access(copies.directory, os.W_OK):
         return tempfile.TemporaryFile(dir=copies.directory)
     return tempfile.TemporaryFile(dir=os.environ.get("CELERIAC_SCRATCH_DIR"))
-
-
-@functools.cache
-def _boot_id() -> bytes:
-    try:
-        return Path("/proc/sys/kernel/random/boot_id").read_bytes()
-    except OSError:
-        return b""

@@ -13,6 +13,7 @@ import shutil
 from typing import IO, Any, cast
 from urllib.parse import unquote
 
+from .. import system
 from . import inventory, uris
 from .disk_store import DiskStore
 from .downloads import Download
@@ -73,7 +74,7 @@ def open_for_arrow(uri: str) -> Any:
         return pa.OSFile(str(uris.to_path(uri)))
     file = open_read(uri)
     try:
-        native = pa.OSFile(f"/proc/self/fd/{file.fileno()}")
+        native = pa.OSFile(system.find_descriptor_path(file.fileno()))
     except OSError:  # It is no copy, or this is not Linux.
         return file
     file.close()

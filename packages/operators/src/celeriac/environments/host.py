@@ -1,4 +1,4 @@
-"""A fork of an environment's warm parent. It holds one object, and answers the calls of its `Remote`."""
+"""A child of an environment's warm parent. It holds one object, and answers the calls of its `Remote`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from ..runner import descendants, limits
+from .. import system
+from ..runner import limits
 from ..runner.output import open_output, reset_warnings
 from ..runner.supervision import sit_out_stop_signals
 from . import messages
@@ -20,8 +21,8 @@ from . import messages
 def serve(channel: socket.socket, parent_pid: int) -> None:
     """Waits on `channel` for a scratch folder, a stream, stdout and stderr. Returns when the caller has gone."""
     os.setsid()
-    limits.die_with_parent(parent_pid)
-    descendants.adopt_orphans()
+    system.die_with_parent(parent_pid)
+    system.adopt_orphans()
     sit_out_stop_signals()
     if numpy_random := sys.modules.get("numpy.random"):
         numpy_random.seed()  # Or every host would draw the same numbers.
@@ -66,11 +67,14 @@ class _Host:
     def __init__(self, stream: socket.socket, scratch: str) -> None:
         self._stream, self._scratch = stream, scratch
         self._object: Any = None
+        self._is_calling_back = False
 
     def answer(self) -> None:
         method, arguments, memory_bytes = messages.receive(self._stream, self._find_callback)
         try:
-            with limits.memory(None if memory_bytes is None else max(1, memory_bytes)):
+            with limits.memory(
+                None if memory_bytes is None else max(1, memory_bytes), lambda: not self._is_calling_back
+            ):
                 result = getattr(self._object, method)(*arguments) if method else self._create(*arguments)
             del arguments
             self._send("result", result)
@@ -81,16 +85,20 @@ class _Host:
         """The caller's variables include the GPUs and processors that its attempt was granted."""
         os.environ.update(variables, CELERIAC_SCRATCH_DIR=self._scratch)
         os.environ["PATH"] = f"{sys.prefix}/bin{os.pathsep}{os.environ.get('PATH', os.defpath)}"
-        before = limits.held_bytes()
+        before = system.read_held_bytes()
         self._object = pkgutil.resolve_name(factory)(*arguments)
-        return max(0, limits.held_bytes() - before)
+        return max(0, system.read_held_bytes() - before)
 
     def _find_callback(self, index: int) -> Callable[..., Any]:
         return functools.partial(self._call_back, index)
 
     def _call_back(self, index: int, *arguments: Any) -> Any:
-        self._send("callback", (index, arguments))
-        kind, value = messages.receive(self._stream)
+        try:
+            self._is_calling_back = True  # A polled memory limit must not cut a message in two.
+            self._send("callback", (index, arguments))
+            kind, value = messages.receive(self._stream)
+        finally:
+            self._is_calling_back = False
         if kind == "error":
             raise value
         return value

@@ -9,9 +9,8 @@ import importlib
 import importlib.metadata
 import os
 import sys
-import threading
-from pathlib import Path
 
+from .. import system
 from ..runner.library_defaults import set_library_defaults
 
 # Some packages ship these by accident.
@@ -28,14 +27,14 @@ def main() -> None:
 
     frames.to_table(frames.to_frame(pa.table({"number": [1, None], "text": ["a", None]})), "table", {})
     print(program.__name__, file=found)
-    threads = _count_threads()
+    threads = system.count_threads()
     for module in (module for package in sys.argv[1:] for module in _list_modules(package)):
         try:
             importlib.import_module(module)
         except Exception:
             module = ""  # A step that imports it gets the error, with its own line.
         # Threads do not survive a fork, so a library that starts them is imported again by each step.
-        if _count_threads() > threads:
+        if system.count_threads() > threads:
             return
         print(module, file=found)
 
@@ -44,11 +43,6 @@ def _list_modules(package: str) -> list[str]:
     files = importlib.metadata.files(package) or []
     tops = {file.parts[0].partition(".")[0] for file in files if file.suffix in (".py", ".so")}
     return sorted(name for name in tops - _NOT_LIBRARIES if name.isidentifier() and not name.startswith("_"))
-
-
-def _count_threads() -> int:
-    tasks = Path("/proc/self/task")
-    return len(list(tasks.iterdir())) if tasks.is_dir() else threading.active_count()
 
 
 if __name__ == "__main__":

@@ -21,6 +21,7 @@ import traceback
 from pathlib import Path
 from typing import NamedTuple
 
+from .. import system
 from ..runner import descendants
 from ..runner.library_defaults import set_library_defaults
 from ..runner.supervision import sit_out_stop_signals
@@ -77,6 +78,8 @@ class WarmParent:
         if not request:
             self._selector.unregister(self._requests)
             return
+        for descriptor in descriptors:
+            os.set_inheritable(descriptor, False)
         stream, lifeline, *output = descriptors
         scratch = tempfile.mkdtemp(prefix="celeriac-", dir=os.environ.get("CELERIAC_SCRATCH_DIR"))
         accepted = _Host(socket.socket(fileno=lifeline), scratch)
@@ -106,7 +109,7 @@ class WarmParent:
         """The spare closes the `foreign` descriptors, and those of this object."""
         (ours, theirs), parent = socket.socketpair(), os.getpid()
         with theirs:
-            if pid := os.fork():
+            if pid := os.fork() if system.may_fork() else _spawn_host(theirs):
                 return _Spare(pid, ours)
             try:
                 signal.set_wakeup_fd(-1)
@@ -128,13 +131,21 @@ class WarmParent:
                 continue
             lifeline, scratch = self._hosts.pop(pid)
             keep = {*self._hosts, *([self._spare.pid] if self._spare else [])}
-            if descendants.may_have_others(keep):  # The search for descendants takes milliseconds.
+            if system.may_have_other_children(keep):  # The search for descendants takes milliseconds.
+                with contextlib.suppress(OSError):  # Where nobody adopts the orphans of a host, its group has them.
+                    os.killpg(pid, signal.SIGKILL)
                 descendants.end_all(keep)
             shutil.rmtree(scratch, ignore_errors=True)
             with contextlib.suppress(KeyError):
                 self._selector.unregister(lifeline)
             with lifeline, contextlib.suppress(OSError):
                 lifeline.sendall(b"%d" % os.waitstatus_to_exitcode(status))
+
+
+def _spawn_host(channel: socket.socket) -> int:
+    """Starts this program again. The process id of its parent as a second argument makes it a host."""
+    command = [sys.executable, "-P", "-m", f"{__package__}.warm_parent", sys.argv[1], str(os.getpid())]
+    return os.posix_spawn(command[0], command, os.environ, file_actions=[(os.POSIX_SPAWN_DUP2, channel.fileno(), 0)])
 
 
 def _kill(pid: int) -> None:
@@ -147,7 +158,8 @@ def _kill(pid: int) -> None:
 def main() -> None:
     set_library_defaults()
     sit_out_stop_signals()
-    descendants.adopt_orphans()
+    system.export_proxies()
+    system.adopt_orphans()
     folder, requests = Path(sys.argv[1]), socket.socket(fileno=os.dup(0))
     with open(os.devnull, "rb") as null:
         os.dup2(null.fileno(), 0)
@@ -156,6 +168,9 @@ def main() -> None:
         for module in stamp["preload"] if stamp else []:
             with contextlib.suppress(Exception):  # The code that imports it gets the error.
                 importlib.import_module(module)
+        if parent := sys.argv[2:]:
+            host.serve(requests, int(parent[0]))
+            return
         host.rehearse()
         gc.collect()
         gc.freeze()

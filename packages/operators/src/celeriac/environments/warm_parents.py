@@ -13,6 +13,7 @@ import os
 import socket
 import sys
 
+from .. import system
 from ..runner import limits
 
 DESCRIPTORS = 4
@@ -68,7 +69,8 @@ class WarmParents:
         command = [f"{folder}/bin/python", "-P", "-m", f"{__package__}.warm_parent", folder]
         with theirs, limits.lift_memory_limit():
             actions = [(os.POSIX_SPAWN_DUP2, theirs.fileno(), 0), (os.POSIX_SPAWN_DUP2, 2, 1)]
-            self.pids.add(os.posix_spawn(command[0], command, os.environ, file_actions=actions, setpgroup=0))
+            variables = {**system.FORK_VARIABLES, **os.environ}
+            self.pids.add(os.posix_spawn(command[0], command, variables, file_actions=actions, setpgroup=0))
         return ours
 
 

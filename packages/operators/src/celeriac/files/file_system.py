@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
-import errno
 import fcntl
 import os
 import secrets
@@ -15,11 +13,10 @@ from pathlib import Path
 from typing import IO, Any, Literal, NamedTuple
 from urllib.parse import unquote
 
+from .. import system
 from ..artifacts import storage, uris
 from ..errors import InvalidInput
 from . import buckets
-
-AT_FDCWD, RENAME_EXCHANGE = -100, 2
 
 
 class Entry(NamedTuple):
@@ -158,7 +155,7 @@ def replace(draft: str, target: str) -> None:
         shutil.copymode(old, new)
     if not old.is_dir():
         new.replace(old)
-    elif not _exchange(new, old):
+    elif not system.exchange_paths(new, old):
         # NFS and macOS: the folder is absent between these two renames, but never half written.
         aside = old.rename(new.with_name("old"))
         try:
@@ -168,16 +165,3 @@ def replace(draft: str, target: str) -> None:
             raise
     with contextlib.suppress(OSError):  # Not every file system can sync a directory.
         storage.flush(uris.from_path(old.parent))
-
-
-def _exchange(first: Path, second: Path) -> bool:
-    """Swaps two names in one step. Returns False where the system cannot."""
-    rename = getattr(ctypes.CDLL(None, use_errno=True), "renameat2", None)
-    if rename is None:
-        return False
-    if rename(AT_FDCWD, os.fsencode(first), AT_FDCWD, os.fsencode(second), RENAME_EXCHANGE) == 0:
-        return True
-    code = ctypes.get_errno()
-    if code in (errno.EINVAL, errno.ENOSYS, errno.EOPNOTSUPP):
-        return False
-    raise OSError(code, os.strerror(code), str(second))

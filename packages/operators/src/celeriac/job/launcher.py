@@ -16,8 +16,8 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any
 
+from .. import system
 from ..runner import descendants
-from ..runner.limits import die_with_parent
 from ..spark import application
 
 PRELOADED = (
@@ -74,7 +74,7 @@ def _fork(target: Callable[..., None], *args: Any) -> BaseProcess:
     parent = os.getpid()
 
     def run() -> None:
-        die_with_parent(parent)
+        system.die_with_parent(parent)
         target(*args)
 
     process = multiprocessing.get_context("fork").Process(target=run)
@@ -108,7 +108,7 @@ def _run_attempt(pipe: Connection, work: Work, code: Path) -> None:
         os.dup2(output.fileno(), 2)
     if random := sys.modules.get("numpy.random"):
         random.seed()  # Otherwise every attempt would draw the same numbers.
-    descendants.adopt_orphans()
+    system.adopt_orphans()
     try:
         status = work(code)
     except SystemExit as stopped:

@@ -16,11 +16,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, TypeVar
 
+from ..system import CGROUP, count_processors
+
 # The worker sets it for an operator that has reserved processors.
 GRANTED_VARIABLE = "CELERIAC_GRANTED_CPUS"
 # Every thread holds a batch of rows, and counts towards a container's limit on processes.
 MOST_THREADS = 8
-CGROUP = Path("/sys/fs/cgroup")
 
 Item = TypeVar("Item")
 
@@ -29,7 +30,7 @@ _share = 1
 
 def usable_jobs(wanted: int | None) -> int:
     """What n_jobs asks for, at most the processors that this process may use. None is one, and -1 is all of them."""
-    available = _count_processors()
+    available = count_processors()
     available = min(available, int(os.environ.get(GRANTED_VARIABLE, available)))
     if wanted is None:
         return 1
@@ -84,7 +85,7 @@ def read_ahead(items: Iterable[Item]) -> Iterator[Item]:
 def share_cores(*, reserved: int, taken: int, declared: int | None = None) -> Iterator[None]:
     """Lends an attempt the cores that it `reserved`, or else those that other attempts have not `taken`."""
     global _share
-    cores = min(filter(None, (_count_processors(), read_quota(CGROUP), declared)))
+    cores = min(filter(None, (count_processors(), read_quota(CGROUP), declared)))
     _share = max(1, min(reserved or cores - taken, cores, MOST_THREADS))
     try:
         yield
@@ -110,7 +111,3 @@ def read_quota(cgroup: Path) -> int | None:
             if quota > 0:
                 return max(1, quota // period)
     return None
-
-
-def _count_processors() -> int:
-    return len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1

@@ -5,6 +5,7 @@ One thread, one loop over the socket and the wake-up pipe of SIGCHLD. It exits w
 
 from __future__ import annotations
 
+from .. import system
 from .library_defaults import set_library_defaults
 
 set_library_defaults()
@@ -18,8 +19,9 @@ import selectors
 import signal
 import socket
 import sys
+from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from ..environments import warm_parents
 from . import descendants, tracing
@@ -44,10 +46,12 @@ PRELOADED = (
 )
 
 
-def main() -> int:
+def main(unconfined: str | None = None) -> int:
+    """`unconfined` is the reason why the secrets of the data directory could not be hidden."""
     parser = argparse.ArgumentParser(prog="python -m celeriac.runner")
     parser.add_argument("--socket", required=True, help="path of the Unix socket Node listens on")
     parser.add_argument("--supervised", action="store_true", help="leave the signals that stop a service to the worker")
+    parser.add_argument("--child", nargs=2, metavar=("ID", "PARENT_PID"), help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     # Taken out of the environment: operators and what they start have no use for it.
     token = os.environ.pop("CELERIAC_RUNNER_TOKEN", None)
@@ -56,13 +60,23 @@ def main() -> int:
     # Workers start Python with -P. The user's modules come last, so that a six.py there cannot replace the library.
     with contextlib.suppress(FileNotFoundError):
         sys.path.append(str(Path.cwd()))
-    return Parent(arguments.socket, token, arguments.supervised).serve()
+    if arguments.supervised:
+        sit_out_stop_signals()
+    system.export_proxies()
+    preload()
+    if arguments.child:
+        child_id, parent_pid = arguments.child
+        with _exit_on_failure(child_id):
+            warm_parents.send_requests_to(socket.socket(fileno=os.dup(0)))
+            _run_child(arguments.socket, token, child_id, int(parent_pid), arguments.supervised)
+    return Parent(arguments.socket, token, arguments.supervised, unconfined).serve()
 
 
 class Parent:
-    """Forks children on demand and reports when they end."""
+    """Starts children on demand and reports when they end."""
 
-    def __init__(self, path: str, token: str, is_supervised: bool = False) -> None:
+    def __init__(self, path: str, token: str, is_supervised: bool = False, unconfined: str | None = None) -> None:
+        self._unconfined = unconfined
         self._is_supervised = is_supervised
         self._path = path
         self._token = token
@@ -71,10 +85,7 @@ class Parent:
         self._inbox, self._outbox = socket.socketpair(type=socket.SOCK_DGRAM)
 
     def serve(self) -> int:
-        if self._is_supervised:
-            sit_out_stop_signals()
-        preload()
-        descendants.adopt_orphans()
+        system.adopt_orphans()
         if not self._is_supervised:
             signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
         try:
@@ -86,7 +97,9 @@ class Parent:
 
     def _serve(self) -> int:
         control = Connection.open(self._path)
-        control.send("hello", role="parent", token=self._token, pid=os.getpid(), versions=versions())
+        control.send(
+            "hello", role="parent", token=self._token, pid=os.getpid(), versions=versions(), unconfined=self._unconfined
+        )
         reader, writer = socket.socketpair()
         for end in (reader, writer):
             end.setblocking(False)
@@ -124,7 +137,7 @@ class Parent:
             raise ProtocolError(f"the parent takes no {frame['type']} frame")
         child_id, parent_pid = frame["child_id"], os.getpid()
         try:
-            pid = os.fork()
+            pid = os.fork() if system.may_fork() else self._spawn(child_id)
         except OSError as problem:  # no memory or too many processes: this child is lost, the others are not
             print(f"celeriac runner: cannot fork: {problem}", file=sys.stderr, flush=True)
             control.send("exited", child_id=child_id, pid=0, exit_code=EX_OSERR, signal=None)
@@ -132,8 +145,7 @@ class Parent:
         if pid:
             self._children[pid] = child_id
             return
-        code = EX_SOFTWARE  # unless the child gets to say otherwise
-        try:
+        with _exit_on_failure(child_id):
             signal.set_wakeup_fd(-1)
             signal.signal(signal.SIGCHLD, signal.SIG_DFL)
             signal.signal(signal.SIGTERM, signal.SIG_DFL)
@@ -142,17 +154,14 @@ class Parent:
                 stream.close()
             self._environments.close()
             warm_parents.send_requests_to(self._outbox)
-            from . import child
+            _run_child(self._path, self._token, child_id, parent_pid, self._is_supervised)
 
-            code = child.main(self._path, self._token, child_id, parent_pid, self._is_supervised)
-        except BaseException as problem:
-            with contextlib.suppress(BaseException):
-                print(f"celeriac runner child {child_id}: {problem!r}", file=sys.stderr, flush=True)
-        finally:
-            with contextlib.suppress(BaseException):
-                sys.stdout.flush()
-                sys.stderr.flush()
-            os._exit(code)
+    def _spawn(self, child_id: str) -> int:
+        """Starts the child as a new interpreter, with the outbox as its descriptor 0."""
+        command = [sys.executable, "-P", "-m", "celeriac.runner", *sys.argv[1:], "--child", child_id, str(os.getpid())]
+        variables = {**os.environ, "CELERIAC_RUNNER_TOKEN": self._token}
+        actions = [(os.POSIX_SPAWN_DUP2, self._outbox.fileno(), 0)]
+        return os.posix_spawn(command[0], command, variables, file_actions=actions)
 
     def _reap(self, control: Connection) -> None:
         ended = []
@@ -170,6 +179,31 @@ class Parent:
             code = os.waitstatus_to_exitcode(status)
             name = signal.Signals(-code).name if code < 0 else None
             control.send("exited", child_id=child_id, pid=pid, exit_code=code if code >= 0 else None, signal=name)
+
+
+def _run_child(path: str, token: str, child_id: str, parent_pid: int, is_supervised: bool) -> NoReturn:
+    from . import child
+
+    _exit(child.main(path, token, child_id, parent_pid, is_supervised))
+
+
+@contextlib.contextmanager
+def _exit_on_failure(child_id: str) -> Iterator[None]:
+    """A child must never return into the code of its parent."""
+    try:
+        yield
+    except BaseException as problem:
+        print(f"celeriac runner child {child_id}: {problem!r}", file=sys.stderr)
+    finally:
+        _exit(EX_SOFTWARE)
+
+
+def _exit(code: int) -> NoReturn:
+    try:
+        sys.stdout.flush()
+        sys.stderr.flush()
+    finally:
+        os._exit(code)
 
 
 def preload() -> None:

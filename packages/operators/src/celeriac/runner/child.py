@@ -10,9 +10,10 @@ import sys
 import time
 from typing import Any
 
+from .. import system
 from ..environments import close_remotes
 from ..errors import InvalidParams, describe
-from ..heap import share_one_heap
+from ..heap import release_free_memory, share_one_heap
 from ..operator_task import execute
 from ..serving import LoadedDeployments
 from . import descendants, limits, tracing
@@ -27,10 +28,10 @@ MEASURE_AFTER_S = 0.005  # in a stream of tiny tasks, only one in this time pays
 
 
 def main(path: str, token: str, child_id: str, parent_pid: int, is_supervised: bool = False) -> int:
-    """Runs the child; returns its exit code. Called in the forked process, which must then `os._exit` with it."""
+    """Runs the child; returns its exit code. Called in the new process, which must then `os._exit` with it."""
     os.setsid()
-    limits.die_with_parent(parent_pid)
-    descendants.adopt_orphans()
+    system.die_with_parent(parent_pid)
+    system.adopt_orphans()
     share_one_heap()
     control = _connect(path, token, child_id)
     signals = SupervisedSignals(control) if is_supervised else limits.TaskSignals()
@@ -72,7 +73,7 @@ class Child:
         self._measured_at = float("-inf")
 
     def serve(self) -> int:
-        memory = {"held_bytes": limits.held_bytes()}
+        memory = {"held_bytes": system.read_held_bytes()}
         while True:
             self._control.send("ready", **memory)
             memory = {}
@@ -108,7 +109,7 @@ class Child:
             with (
                 tracing.operator_span(frame["task"]),
                 self._signals.task(frame.get("soft_time_limit_s")),
-                limits.memory(memory_limit),
+                limits.memory(memory_limit, self._signals.is_interruptible),
             ):
                 result = host.run(lambda: execute(frame["task"], report, self._signals.shielded))
             answer = {"status": "SUCCESS", "result": result}
@@ -119,23 +120,23 @@ class Child:
             error.__traceback__ = None  # frees what the operator's frames hold
         close_remotes()
         # Libraries that keep processes for later, as joblib does, would find them gone: this one ends as well.
-        is_last = (descendants.has_any() and descendants.end_all()) or host.spoils_process()
-        if answer["status"] == "FAILURE" and descendants.ever_had_any():
+        is_last = (descendants.may_have_any() and descendants.end_all()) or host.spoils_process()
+        if answer["status"] == "FAILURE" and system.ever_had_children():
             answer["had_processes"] = True
         self._answer(delivery_id, {**answer, "is_last": is_last, **tracing.take_spans()})
         if is_last:
             return False
         if time.monotonic() - started > COLLECT_AFTER_S:
             gc.collect()
-            limits.release_free_memory()
+            release_free_memory()
         return True
 
     def _measure(self) -> dict[str, int]:
-        now = time.monotonic()
-        if now - self._measured_at < MEASURE_AFTER_S:
+        if time.monotonic() - self._measured_at < MEASURE_AFTER_S:
             return {}
-        self._measured_at = now
-        return {"held_bytes": limits.held_bytes()}
+        held = system.read_held_bytes()
+        self._measured_at = time.monotonic()  # `ps` alone takes longer than the interval.
+        return {"held_bytes": held}
 
     def _serve_model(self, frame: dict[str, Any]) -> None:
         deployments, result = self._deployments, {}

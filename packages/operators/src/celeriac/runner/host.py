@@ -6,9 +6,9 @@ import contextlib
 import math
 import os
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
+from .. import system
 from ..artifacts import inventory, local_copies
 from ..artifacts.local_copies import LocalCopies
 from ..artifacts.tables import TableArtifact
@@ -60,9 +60,7 @@ class Host:
         """CUDA reads its variable once in a process and keeps memory on the device until that process ends."""
         if not self._host.get("shares_gpus"):
             return False
-        with contextlib.suppress(OSError):
-            return bool(self._grant["gpus"]) or b"/libcuda.so" in Path("/proc/self/maps").read_bytes()
-        return True
+        return bool(self._grant["gpus"]) or system.may_have_loaded_cuda()
 
     def _set_variables(self) -> None:
         if self._host["shares_gpus"]:

@@ -1,4 +1,4 @@
-"""Limits on a child: memory by RLIMIT_AS, soft time by SIGALRM, cancel by SIGTERM, life by the parent's.
+"""Limits on a child: memory by RLIMIT_AS or by polling, soft time by SIGALRM, cancel by SIGTERM.
 
 Signals act on the task, not on the process, while a task runs: SIGTERM raises Cancelled in the operator, SIGALRM
 raises SoftTimeLimitExceeded. Between tasks SIGTERM ends the process. While outputs are committed a signal is held back
@@ -12,18 +12,22 @@ until it is handled; a lost SIGTERM is made good by sending it again, and at las
 from __future__ import annotations
 
 import contextlib
-import ctypes
 import os
 import resource
 import signal
-import sys
-from collections.abc import Iterator
+import threading
+from collections.abc import Callable, Iterator
 from types import FrameType
 
+from .. import system
 from ..errors import Cancelled, SoftTimeLimitExceeded
 
-PR_SET_PDEATHSIG = 1
 ALARM_REPEAT_S = 0.5
+MEMORY_POLL_S = 0.05
+MEMORY_REPEAT_S = 1.0  # An operator gets this long to clean up before the next MemoryError.
+MOST_UNHANDLED_SIGNALS = 10
+
+_resident_bound: int | None = None
 
 
 class Quit(BaseException):
@@ -98,6 +102,9 @@ class TaskSignals:
         finally:
             self._idle = False
 
+    def is_interruptible(self) -> bool:
+        return self._in_task and not self._shields
+
     def _on_task_begun(self) -> None:
         """Lets a subclass raise what came before the task."""
 
@@ -123,26 +130,83 @@ class TaskSignals:
 
 
 @contextlib.contextmanager
-def memory(limit_bytes: int | None) -> Iterator[None]:
-    """Lets the process grow by at most `limit_bytes` of address space within the block; beyond it, MemoryError."""
+def memory(limit_bytes: int | None, is_interruptible: Callable[[], bool] = lambda: True) -> Iterator[None]:
+    """Lets the process grow by at most `limit_bytes` within the block; beyond it, MemoryError.
+
+    The limit counts address space. Where the system cannot limit that, resident memory is polled, and the error is
+    raised in the main thread once `is_interruptible` allows it.
+    """
     if not limit_bytes:
         yield
         return
     soft, hard = resource.getrlimit(resource.RLIMIT_AS)
-    bound = address_space_bytes() + int(limit_bytes)
-    if hard != resource.RLIM_INFINITY:
-        bound = min(bound, hard)
-    resource.setrlimit(resource.RLIMIT_AS, (bound, hard))
+    if not _try_limit_address_space(int(limit_bytes), hard):
+        with _poll_memory(int(limit_bytes), is_interruptible):
+            yield
+        return
     try:
         yield
     finally:
         resource.setrlimit(resource.RLIMIT_AS, (soft, hard))
 
 
+def _try_limit_address_space(limit_bytes: int, hard: int) -> bool:
+    if size := system.read_address_space_bytes():
+        bound = size + limit_bytes if hard == resource.RLIM_INFINITY else min(size + limit_bytes, hard)
+        with contextlib.suppress(ValueError, OSError):
+            resource.setrlimit(resource.RLIMIT_AS, (bound, hard))
+            return True
+    return False
+
+
+@contextlib.contextmanager
+def _poll_memory(limit_bytes: int, is_interruptible: Callable[[], bool]) -> Iterator[None]:
+    global _resident_bound
+    outer, bound = _resident_bound, system.read_resident_bytes() + limit_bytes
+    main, ended, unhandled = threading.get_ident(), threading.Event(), 0
+    peak = system.read_peak_bytes()
+
+    def watch() -> None:
+        nonlocal unhandled, peak
+        while not ended.wait(MEMORY_POLL_S):
+            earlier_peak, peak = peak, system.read_peak_bytes()
+            # `ps` is slow, so it is asked only if an earlier peak hides the answer.
+            if peak <= bound or (peak == earlier_peak and system.read_resident_bytes() <= bound):
+                continue
+            if unhandled >= MOST_UNHANDLED_SIGNALS and is_interruptible():
+                os.write(2, b"native code stays above the memory limit, so its process is killed\n")
+                os.kill(os.getpid(), signal.SIGKILL)
+            unhandled += 1
+            signal.pthread_kill(main, signal.SIGURG)
+            ended.wait(MEMORY_REPEAT_S)
+
+    def on_signal(_signal: int, _frame: FrameType | None) -> None:
+        nonlocal unhandled
+        was_sent, unhandled = unhandled > 0, 0
+        if was_sent and not ended.is_set() and is_interruptible():
+            raise MemoryError
+
+    # SIGURG is ignored by default, so one that arrives after the block does no harm.
+    previous, watcher = signal.signal(signal.SIGURG, on_signal), None
+    try:
+        _resident_bound = bound
+        watcher = system.start_watcher(watch)
+        yield
+    finally:
+        ended.set()
+        _resident_bound = outer
+        if watcher is not None:
+            watcher.join()  # Its `ps` must not be found among the processes that the operator left behind.
+        signal.signal(signal.SIGURG, previous or signal.SIG_DFL)
+
+
 @contextlib.contextmanager
 def lift_memory_limit() -> Iterator[None]:
     """A process that is started within the block does not inherit the limit of the attempt."""
     soft, hard = resource.getrlimit(resource.RLIMIT_AS)
+    if soft == hard:
+        yield
+        return
     resource.setrlimit(resource.RLIMIT_AS, (hard, hard))
     try:
         yield
@@ -152,40 +216,7 @@ def lift_memory_limit() -> Iterator[None]:
 
 def memory_left() -> int | None:
     """By how many bytes this process may still grow; None without a limit."""
+    if _resident_bound is not None:
+        return _resident_bound - system.read_resident_bytes()
     bound, _ = resource.getrlimit(resource.RLIMIT_AS)
-    return None if bound == resource.RLIM_INFINITY else bound - address_space_bytes()
-
-
-def address_space_bytes() -> int:
-    """Size of this process's address space; 0 where the system does not tell."""
-    try:
-        with open("/proc/self/statm", "rb") as file:
-            return int(file.read().split()[0]) * resource.getpagesize()
-    except (OSError, ValueError):
-        return 0
-
-
-def held_bytes() -> int:
-    """Resident memory without the pages of files, which the system can take back; 0 where it does not tell."""
-    try:
-        with open("/proc/self/statm", "rb", buffering=0) as file:
-            _, resident, of_files, *_ = file.read(128).split()
-        return (int(resident) - int(of_files)) * resource.getpagesize()
-    except (OSError, ValueError):
-        return 0
-
-
-def release_free_memory() -> None:
-    """Gives freed pages back to the system. glibc keeps them, and the next task's large arrays would come on top."""
-    with contextlib.suppress(OSError, AttributeError):
-        ctypes.CDLL(None).malloc_trim(0)
-
-
-def die_with_parent(parent_pid: int) -> None:
-    """Asks the kernel to kill this process when its parent ends. Best effort: Linux only."""
-    if not sys.platform.startswith("linux"):
-        return
-    with contextlib.suppress(OSError, AttributeError):
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
-    if os.getppid() != parent_pid:  # it ended before the call
-        os._exit(1)
+    return None if bound == resource.RLIM_INFINITY else bound - system.read_address_space_bytes()

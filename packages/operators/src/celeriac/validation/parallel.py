@@ -16,6 +16,7 @@ from typing import Any, TypeVar
 
 from threadpoolctl import threadpool_limits
 
+from .. import system
 from ..errors import OperatorError
 from ..runner import limits
 from ..runner.supervision import STOP_SIGNALS
@@ -36,7 +37,7 @@ def parallel_map(
 
     jobs = min(jobs, len(items))
     # The pool processes of a stock Celery worker are daemons, which may not have children.
-    if jobs > 1 and not multiprocessing.current_process().daemon:
+    if jobs > 1 and system.may_fork() and not multiprocessing.current_process().daemon:
         _in_forks(lambda index: work(items[index]), len(items), jobs, take)
     else:
         for index, item in enumerate(items):
@@ -86,14 +87,24 @@ def _receive(pipe: Connection, jobs: int) -> Any:
 
 
 def _serve(pipe: Connection, work: Callable[[int], Any], memory_bytes: int | None, parent_pid: int) -> None:
-    limits.die_with_parent(parent_pid)
+    system.die_with_parent(parent_pid)
     for number in STOP_SIGNALS:
         signal.signal(number, signal.SIG_IGN)  # A cancel is for the parent, which must not take it for a crash.
-    with threadpool_limits(1), limits.memory(memory_bytes):
+    is_working = False
+
+    def run(index: int) -> Any:
+        nonlocal is_working
+        try:
+            is_working = True
+            return work(index)
+        finally:
+            is_working = False
+
+    with threadpool_limits(1), limits.memory(memory_bytes, lambda: is_working):
         while True:
             index = pipe.recv()
             try:
-                pipe.send((work(index), None))
+                pipe.send((run(index), None))
             except MemoryError:
                 pipe.send((None, MemoryError()))
             except (OperatorError, OSError) as error:

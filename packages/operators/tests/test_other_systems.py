@@ -1,0 +1,166 @@
+"""The runner with the fallbacks that macOS needs, and files as Windows saves them."""
+
+import json
+import os
+import resource
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from celeriac import confined, registry, system
+from celeriac.environments import prepare
+from celeriac.runner import limits
+from celeriac.text_files import read_text_file
+from celeriac.validation.parallel import parallel_map
+from process_table import is_running
+from runner_client import SOURCES, WAIT_S, RunnerClient
+
+MIB = 2**20
+MACOS = {
+    "TEST_SYSTEM": "darwin",
+    "PYTHONPATH": f"{SOURCES.parents[2] / 'test/support/other-systems'}{os.pathsep}{SOURCES}",
+    **{name: "" for name in os.environ if name.lower().endswith("_proxy")},
+}
+HOG = "data = os.urandom(1 << 20) * 200; threading.Event().wait()"
+
+
+class Proxy(BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(f"proxied {self.path}".encode())
+
+
+@pytest.fixture(scope="module")
+def runner():
+    with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        proxies = json.dumps({"http": f"http://127.0.0.1:{proxy.server_port}"})
+        with RunnerClient(env={**MACOS, "TEST_SYSTEM_PROXIES": proxies}) as client:
+            yield client
+        proxy.shutdown()
+
+
+@pytest.fixture
+def child(runner, request):
+    handle = runner.fork(request.node.name)
+    yield handle
+    handle.kill()
+
+
+@pytest.fixture
+def step(workspace):
+    def make(line, **params):
+        code = f"import os, signal, subprocess, sys, threading, urllib.request\ndef run(inputs, params, ctx): {line}"
+        return workspace.task("algo_local_python", {"code": code, "outputs": [], **params})
+
+    return make
+
+
+def read_value(frame):
+    assert frame["status"] == "SUCCESS", frame
+    return frame["result"]["values"]["v"]
+
+
+def wait_for(condition):
+    deadline = time.monotonic() + WAIT_S
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+
+
+def test_the_memory_limit_is_polled_and_the_child_goes_on(child, step):
+    for earlier_mib in (0, 400):
+        child.run(step(f"data = os.urandom(1 << 20) * {earlier_mib}"))
+        frame = child.run(step(HOG), memory_limit_bytes=100 * MIB)
+        assert "exceeded its memory limit of 100 MiB" in frame["error"]["message"]
+        assert (frame["is_last"], frame.get("had_processes")) == (False, None)
+    assert read_value(child.run(step("ctx.value('v', 1)"), memory_limit_bytes=100 * MIB)) == 1
+
+
+def test_code_that_cannot_be_interrupted_is_killed_above_the_limit(child, step):
+    child.run(step("sys.modules['celeriac.runner.limits'].MEMORY_REPEAT_S = 0"))
+    child.start(step(f"signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG]); {HOG}"), memory_limit_bytes=100 * MIB)
+    assert child.end() == (None, "SIGKILL")
+    wait_for(lambda: "above the memory limit" in child.text("stderr"))
+
+
+def test_trials_share_a_limit_that_setrlimit_refuses(monkeypatch):
+    def refuse(*_):
+        raise ValueError("current limit exceeds maximum limit")
+
+    monkeypatch.setattr(resource, "setrlimit", refuse)
+    with limits.memory(200 * MIB), pytest.raises(MemoryError, match="n_jobs"):
+        parallel_map(lambda mib: (os.urandom(MIB) * mib, threading.Event().wait(WAIT_S))[1], [150, 1], 2, print)
+    assert limits.memory_left() is None
+
+
+def test_a_child_reports_the_memory_that_it_keeps(child, step):
+    child.run(step("sys.kept = os.urandom(1 << 20) * 300"))
+    assert 300 * MIB < child.until("ready")["held_bytes"] < 900 * MIB
+
+
+@pytest.mark.parametrize(
+    "start",
+    [
+        "next(subprocess.Popen(['sh', '-c', 'sleep 999 & echo $!; wait'], stdout=-1, start_new_session=True).stdout)",
+        "subprocess.check_output(['sh', '-c', 'sleep 999 >/dev/null & echo $!'])",
+    ],
+    ids=["grandchild in another session", "orphan"],
+)
+def test_what_a_step_started_ends_with_it(child, step, start):
+    assert not is_running(read_value(child.run(step(f"ctx.value('v', int({start}))"))))
+
+
+def test_a_fork_uses_the_proxy_of_the_system_without_asking_for_it(child, step):
+    assert read_value(child.run(step("ctx.value('v', os.environ['no_proxy'])"))) == "localhost,127.0.0.1,::1,local"
+    # This spelling of the loopback address is not in no_proxy. Only a proxy is sent the whole URL.
+    url = read_value(child.run(step("ctx.value('v', os.environ['http_proxy'])"))).replace("127.0.0.1", "127.1") + "/a"
+    fetch = step(f"ctx.value('v', urllib.request.urlopen({url!r}).read().decode())")
+    assert read_value(child.run(fetch)) == f"proxied {url}"
+
+
+@pytest.mark.parametrize("method", ["fork", "exec"])
+def test_environments_work_and_no_process_outlives_a_killed_parent(method, wheels, step):
+    requirements = ["rates==2.0"]
+    prepare(requirements)
+    with RunnerClient(env={**MACOS, "CELERIAC_START_METHOD": method}) as client:
+        child = client.fork("c1")
+        ask = step(
+            "import rates; ctx.value('v', [rates.RATE, *urllib.request.getproxies()])", requirements=requirements
+        )
+        assert read_value(child.run(ask)) == [2, "no"]
+        frame = child.run(step(HOG, requirements=requirements), memory_limit_bytes=100 * MIB)
+        assert frame["error"]["code"] == "TASK_OUT_OF_MEMORY"
+        child.start(step("print('pids', os.getpid(), os.getppid(), 'up'); signal.pause()", requirements=requirements))
+        wait_for(lambda: child.text().endswith(" up\n"))
+        client.process.kill()
+        client.process.wait()
+        wait_for(lambda: not any(map(is_running, [child.pid, *map(int, child.text().split()[-3:-1])])))
+
+
+def test_trials_do_not_fork_when_processes_start_by_exec(monkeypatch):
+    monkeypatch.setenv("CELERIAC_START_METHOD", "exec")
+    assert parallel_map(lambda _: os.getpid(), [1, 2], 2, print) == [os.getpid()] * 2
+
+
+def test_confinement_that_is_off_has_a_reason(tmp_path, monkeypatch):
+    assert confined.try_hide(tmp_path / "missing") is None
+    (tmp_path / "token").touch()
+    tmp_path.chmod(0o755)
+    assert "chmod 700" in confined.try_hide(tmp_path)
+    tmp_path.chmod(0o700)
+    monkeypatch.setattr(system, "IS_LINUX", True)
+    monkeypatch.setattr(system, "call_linux", lambda *_: -1)
+    assert confined.try_hide(tmp_path) == "this system forbids user namespaces"
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
+def test_files_are_read_as_windows_saves_them(tmp_path, encoding):
+    original = registry.BUILTIN_DIR / "algo_local_pass_through.json"
+    text, saved = original.read_text("utf-8"), tmp_path / original.name
+    saved.write_text(text, encoding)
+    assert read_text_file(saved) == text
+    assert registry.read_manifest(saved) == registry.read_manifest(original)
