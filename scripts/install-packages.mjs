@@ -4,13 +4,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { isForThisSystem, npmCommand } from './system.mjs'
 
 const root = join(import.meta.dirname, '..')
 const tellEveryMs = 5_000
 
 const startedAt = Date.now()
 const folders = packageFolders()
-const npm = spawn('npm', ['ci', '--no-audit', '--no-fund', '--no-progress', '--loglevel=error'], {
+const npm = spawn(...npmCommand(['ci', '--no-audit', '--no-fund', '--no-progress', '--loglevel=error']), {
   cwd: root,
   stdio: ['ignore', 'pipe', 'pipe'],
 })
@@ -31,9 +32,8 @@ process.exitCode = code ?? 1
 /** Where the lock file has packages for this machine. */
 function packageFolders() {
   const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'))
-  const isFor = (wanted, own) => wanted === undefined || wanted.includes(own)
   return Object.entries(packages)
     .filter(([folder, { link, extraneous }]) => folder.includes('node_modules/') && !link && !extraneous)
-    .filter(([, { os, cpu }]) => isFor(os, process.platform) && isFor(cpu, process.arch))
+    .filter(([, entry]) => isForThisSystem(entry))
     .map(([folder]) => folder)
 }

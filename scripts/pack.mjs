@@ -5,6 +5,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { root } from './install.mjs'
+import { npmCommand } from './system.mjs'
 
 const destination = resolve(process.argv[2] ?? root)
 const directory = mkdtempSync(join(tmpdir(), 'celeriac-pack-'))
@@ -39,6 +40,6 @@ try {
 function npmPack(args, cwd) {
   const command = ['pack', '--json', '--ignore-scripts', ...args]
   return Object.values(
-    JSON.parse(execFileSync('npm', command, { cwd, encoding: 'utf8', maxBuffer: 1 << 26 })),
+    JSON.parse(execFileSync(...npmCommand(command), { cwd, encoding: 'utf8', maxBuffer: 1 << 26 })),
   )
 }

@@ -3,7 +3,9 @@ import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
+import { requireOperatorSystem } from './system.mjs'
 
+requireOperatorSystem('npm start')
 ensurePackages()
 build()
 const python = await ensurePython({ root, log: console.error })
