@@ -211,7 +211,7 @@ test('a download is an archive of the files, whatever the model is called', asyn
   const files = { 'sidecar.json': '{"name":"m"}', 'model.joblib': 'x'.repeat(100_000), 'empty.json': '' }
   const { folder } = await deploy({ name: "模型/'1'" }, files)
   // A link is no file of the deployment, wherever it leads.
-  await symlink('/etc/hostname', join(folder, 'link.json'))
+  await symlink(import.meta.filename, join(folder, 'link.json'))
   await mkdir(join(folder, 'below'))
   const answer = await download("模型/'1'")
   expect(answer.headers.get('content-type')).toBe('application/gzip')

@@ -28,12 +28,13 @@ const paths = [
 test('tar reads every path and every byte', async () => {
   const archive = await archiveOf(paths.map((path, index) => entry(path, 'y'.repeat(index * 171))))
   expect(archive.length % 512).toBe(0)
-  const listed = execFileSync('tar', ['-tf', '-', '--quoting-style=literal'], { input: archive }).toString()
-  expect(listed.trimEnd().split('\n')).toEqual(paths)
-  for (const [index, path] of paths.entries())
-    expect(execFileSync('tar', ['-xOf', '-', '--no-wildcards', path], { input: archive }).toString()).toBe(
-      'y'.repeat(index * 171),
-    )
+  // GNU tar and BSD tar share no flag against escaped names, but both follow the locale. macOS decomposes accents.
+  const env = { ...process.env, LC_ALL: process.platform === 'darwin' ? 'en_US.UTF-8' : 'C.UTF-8' }
+  const runTar = (...args: string[]) => execFileSync('tar', args, { input: archive, env }).toString()
+  const listed = runTar('-tf', '-').trimEnd().split('\n')
+  expect(listed.map((path) => path.normalize())).toEqual(paths)
+  for (const [index, path] of listed.entries())
+    expect(runTar('-xOf', '-', path)).toBe('y'.repeat(index * 171))
 })
 
 test('the same files make the same archive', async () => {

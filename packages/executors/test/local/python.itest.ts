@@ -1,5 +1,5 @@
 import type { AttemptOutcome, JsonObject, OperatorAttempt } from '@celeriac/core'
-import { builtinAlgorithmsDir, silentLogger } from '@celeriac/runtime'
+import { processTree, builtinAlgorithmsDir, silentLogger } from '@celeriac/runtime'
 import { fileUrlOf } from '@celeriac/artifacts'
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -231,8 +231,7 @@ test('when Node is killed, no Python process stays behind', async () => {
     createInterface({ input: node.stdout }).once('line', resolve)
   })
   const parent = Number(line.split(' ')[0])
-  const children = execFileSync('ps', ['--ppid', String(parent), '-o', 'pid='], { encoding: 'utf8' })
-  const pids = [parent, ...children.trim().split(/\s+/).map(Number)]
+  const pids = await processTree(parent)
   expect(pids).toHaveLength(2)
   expect(pids.every(isAlive)).toBe(true)
   node.kill('SIGKILL')

@@ -1,6 +1,6 @@
 import type { AttemptListener, LogLine, OperatorAttempt, TaskProgress } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
-import { readFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { onTestFinished } from 'vitest'
 import { createLocalExecutor, type LocalExecutor, type LocalExecutorOptions } from '../../src/index.ts'
@@ -91,10 +91,5 @@ function deferred(): { promise: Promise<void>; resolve: () => void } {
 
 /** True while a process of this id exists and is no zombie (an orphan may wait long for init to reap it). */
 export function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
-  } catch {
-    return false
-  }
+  return /^[^Z]/.test(spawnSync('ps', ['-ostat=', `-p${pid}`], { encoding: 'utf8' }).stdout.trim())
 }
