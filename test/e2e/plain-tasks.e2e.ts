@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Celeriac, type AsyncResult } from '@celeriac/tasks'
 import { useTestRedis, type TestRedis } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { imitateSystem } from '../support/other-systems.ts'
 import { Platform } from '../support/platform.ts'
 import { root, runCommand } from '../support/processes.ts'
 
@@ -85,6 +86,18 @@ test('a worker of plain tasks alone needs no Python; a task that only computes h
   const endless = await app.sendTask('tasks.fibonacci', [80], {}, { timeLimit: 1 })
   await expect(endless.get({ timeout: 120 })).rejects.toMatchObject({ excType: 'TimeLimitExceeded' })
   expect((await worker.stop()).code).toBe(0)
+})
+
+test('control shutdown lets a task finish on Windows, where any signal kills', async () => {
+  const worker = await platform.startWorker(
+    2,
+    ['--import', tasks, '-Q', `${prefix}celery`],
+    imitateSystem('win32'),
+  )
+  const finishing = await counting(40)
+  await app.control.shutdown()
+  expect((await worker.exited).code).toBe(0)
+  expect(await finishing.get({ timeout: 120 })).toBe(worker.child.pid)
 })
 
 test('SIGTERM lets a task finish; SIGQUIT gives it back at once', async () => {

@@ -72,6 +72,12 @@ test('the help of a command ends with its examples', async () => {
   expect(out).toContain('Examples:\n  celeriac run examples/demo.yaml --watch')
 })
 
+test('the help of the demo is short, although it takes every option of standalone', async () => {
+  const { out } = await runCli('demo', '--help')
+  expect(out.match(/^ {2}--[\w-]+/gm)).toHaveLength(4)
+  expect(leaf('demo').options).toHaveLength(leaf('standalone').options.length)
+})
+
 test.each([
   [['stauts'], 'status'],
   [['datasets', 'lst'], 'list'],

@@ -1,6 +1,7 @@
 import { platformsSetting } from '@celeriac/executors/platforms'
 import {
   httpPortSetting,
+  choiceSetting,
   integerSetting,
   isConnectionVariable,
   listSetting,
@@ -102,6 +103,13 @@ export const workerConfigSchema = {
     default: 5_000,
     description:
       'Sustained log lines per second for an attempt, with bursts of four times as many. A line reports how many were dropped.',
+  }),
+  startMethod: setting({
+    type: choiceSetting(['fork', 'exec']),
+    env: 'CELERIAC_START_METHOD',
+    default: 'fork',
+    description:
+      'How Python processes start: `fork` or `exec`. Use `exec` if a library crashes after a fork, as some do on macOS. Each start then takes seconds, and trials run one at a time.',
   }),
   maxTasksPerChild: setting({
     type: integerSetting({ min: 1, max: 1_000_000 }),

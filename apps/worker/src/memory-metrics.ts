@@ -6,7 +6,7 @@ export const memoryMetricTable = {
   used: {
     type: 'gauge',
     name: 'worker_memory_bytes',
-    help: 'Memory of the worker and all its descendant processes; shared pages are counted once. Linux only.',
+    help: 'Memory of the worker and all its descendant processes. Shared pages count once on Linux, and for each process on macOS. On Windows, only the worker counts.',
   },
   limit: {
     type: 'gauge',

@@ -10,6 +10,7 @@ import {
   ModelServer,
   type LocalExecutor,
   type MemoryBound,
+  type PythonCommand,
 } from '@celeriac/executors'
 import { stopNoticeMs, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { TaskWorkerOptions } from '@celeriac/tasks'
@@ -29,7 +30,10 @@ export type OperatorSettings = Pick<
 > &
   Partial<LogSettings> &
   Partial<
-    Pick<WorkerConfig, 'maxMemoryPerChildMib' | 'connections' | 'environmentsDir' | 'environmentsMib'>
+    Pick<
+      WorkerConfig,
+      'maxMemoryPerChildMib' | 'connections' | 'environmentsDir' | 'environmentsMib' | 'startMethod'
+    >
   > &
   Partial<
     Pick<WorkerConfig, 'artifactUrl' | 'dataDir' | 'predictProcesses' | 'predictMemoryMib' | 'platforms'>
@@ -79,10 +83,11 @@ export async function operatorExecutors(
   const logs = logLimitsOf(settings)
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
   const slotMemoryMib = Math.floor(machineBytes / concurrency / 1_048_576)
+  const runner = configureRunner(python, settings, logger)
   const poolOf = (name: string): LocalExecutor =>
     createLocalExecutor({
       name,
-      python: { ...python, env: { ...python.env, CELERIAC_SLOT_MEMORY_MIB: String(slotMemoryMib) } },
+      python: { ...runner, env: { ...runner.env, CELERIAC_SLOT_MEMORY_MIB: String(slotMemoryMib) } },
       host: parts.host,
       poolSize: concurrency,
       logger,
@@ -120,7 +125,7 @@ export async function operatorExecutors(
   // Also without predictions, so that every worker exposes the same series.
   const server = new ModelServer({
     load: loadDeployment,
-    python,
+    python: runner,
     logger,
     // Deadlines are read on other machines.
     clock: systemClock,
@@ -141,6 +146,30 @@ export async function operatorExecutors(
     }),
   }
   return { byQueue, predict, commands, pool: served.includes('local') ? local : null }
+}
+
+/** Adds the start method, and one warning for all pools if operators can see the secrets of the data directory. */
+function configureRunner(
+  python: PythonCommand,
+  { startMethod, dataDir }: OperatorSettings,
+  logger: Logger,
+): PythonCommand {
+  let hasWarned = false
+  const onUnconfined = (reason: string): void => {
+    if (hasWarned) return
+    hasWarned = true
+    logger.warn(
+      { reason, data_dir: dataDir },
+      'confinement is off: steps can read any token or database in the data directory, so run only code that you trust',
+    )
+  }
+  if (dataDir !== undefined && python.env['CELERIAC_CONFINED_DATA_DIR'] === undefined)
+    onUnconfined('CELERIAC_ARTIFACT_URL points into the data directory')
+  return {
+    ...python,
+    onUnconfined,
+    env: { ...python.env, ...(startMethod && { CELERIAC_START_METHOD: startMethod }) },
+  }
 }
 
 /** By default only growth counts, or an algorithm that keeps a large model on purpose would load it for every attempt. */

@@ -20,6 +20,7 @@ import {
   systemClock,
 } from '@celeriac/runtime'
 import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/tasks'
+import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
@@ -202,6 +203,8 @@ export async function startDistributedWorker(
   const topology = buildTopology({ prefix: config.queuePrefix, executors: ownExecutorsOf(config) })
   const name = config.name ?? newNodeName()
   const served = queuesToServe(config, topology)
+  if (served.executors.length > 0)
+    requireOperatorSystem('a worker for operators', '; or serve only plain tasks, with --import and --queues')
   // Loading comes before connecting, because a large module can keep the event loop busy for seconds.
   const app = served.plain.length === 0 ? null : await loadTaskApp(config.import)
   const { celeryQueue } = topology

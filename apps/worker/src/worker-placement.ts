@@ -5,6 +5,7 @@ import type { TaskWorkerOptions } from '@celeriac/tasks'
 import { access, constants, mkdir, stat, statfs } from 'node:fs/promises'
 import { availableParallelism, hostname, totalmem } from 'node:os'
 import path from 'node:path'
+import { isOwnFile } from '@celeriac/runtime/system'
 import { inheritedEnvironment, type WorkerConfig } from './config.ts'
 import { configFault } from './config-fault.ts'
 import { gpusOf, placementSettings, type PlacementSettings } from './placement-settings.ts'
@@ -87,7 +88,7 @@ async function copiesDirectory(localDir: string): Promise<string> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 })
     await access(directory, constants.W_OK)
-    if ((await stat(directory)).uid !== process.getuid?.()) throw new Error('it belongs to another user')
+    if (!isOwnFile(await stat(directory))) throw new Error('it belongs to another user')
     return directory
   } catch (error) {
     const message = `copies cannot be kept in ${directory} (${messageOf(error)}); use a directory that this user owns`

@@ -17,6 +17,7 @@ const helloSchema = z.discriminatedUnion('role', [
   anyHello.extend({
     role: z.literal('parent'),
     versions: z.record(z.string(), z.string().nullable()).default({}),
+    unconfined: z.string().nullish(),
   }),
   anyHello.extend({ role: z.enum(['control', 'stdout', 'stderr']), child_id: z.string().min(1).max(64) }),
 ])

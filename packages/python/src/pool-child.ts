@@ -1,6 +1,7 @@
 import { AppError, isAppError, type Clock, type LogLine } from '@celeriac/core'
 import { relaySpan } from '@celeriac/runtime'
 import type { Socket } from 'node:net'
+import { killGroup } from '@celeriac/runtime/system'
 import { encodeFrame, FrameDecoder } from './frame-codec.ts'
 import {
   parseChildFrame,
@@ -13,7 +14,7 @@ import {
 import { KeptMemory } from './kept-memory.ts'
 import { LineSplitter } from './line-splitter.ts'
 import type { LogBudget } from './log-budget.ts'
-import { killGroup, type ChildConnection } from './runner.ts'
+import type { ChildConnection } from './runner.ts'
 
 /**
  * DESIGN

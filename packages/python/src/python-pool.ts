@@ -1,9 +1,10 @@
 import { AppError } from '@celeriac/core'
 import { ProcessPool } from '@celeriac/runtime'
+import { processorWaitMs } from '@celeriac/runtime/system'
 import type { Keeper, MemoryBound } from './kept-memory.ts'
 import { PoolChild, type ChildEnd } from './pool-child.ts'
 import { Runner, type ChildConnection, type RunnerOptions } from './runner.ts'
-import { limitStart, processorWaitMs } from './start-limit.ts'
+import { limitStart } from './start-limit.ts'
 
 export interface PythonPoolOptions extends Omit<RunnerOptions, 'listener'> {
   readonly size: number

@@ -4,6 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import type { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { createInterface } from 'node:readline'
+import { forkVariables } from '@celeriac/runtime/system'
 import { encodeFrame, FrameDecoder } from './frame-codec.ts'
 import { parseExited, type ExitedFrame } from './frames.ts'
 
@@ -15,6 +16,8 @@ export interface PythonCommand {
   /** The whole environment of the Python processes: nothing is inherited besides. */
   readonly env: Readonly<Record<string, string>>
   readonly cwd?: string
+  /** Called with the reason whenever a parent starts that could not hide the secrets of the data directory. */
+  readonly onUnconfined?: (reason: string) => void
 }
 
 export interface ParentListener {
@@ -62,7 +65,12 @@ export class RunnerParent {
       stdio: ['pipe', 'pipe', 'pipe'],
       detached: true,
       // Not as an argument: every user of the machine can read those.
-      env: { ...python.env, CELERIAC_RUNNER_TOKEN: socket.token, CELERIAC_SCRATCH_DIR: dirname(socket.path) },
+      env: {
+        ...forkVariables,
+        ...python.env,
+        CELERIAC_RUNNER_TOKEN: socket.token,
+        CELERIAC_SCRATCH_DIR: dirname(socket.path),
+      },
       ...(python.cwd === undefined ? {} : { cwd: python.cwd }),
     })
     this.#exited = new Promise((resolve) => {

@@ -1,10 +1,11 @@
 import { AppError, type Clock } from '@celeriac/core'
 import { backoffMs, type Logger } from '@celeriac/runtime'
 import type { Socket } from 'node:net'
+import { killGroup, processorWaitMs } from '@celeriac/runtime/system'
 import type { ChildRole, ExitedFrame } from './frames.ts'
 import { RunnerParent, type PythonCommand } from './runner-parent.ts'
 import { RunnerSocket, type Handshake } from './runner-socket.ts'
-import { limitStart, processorWaitMs } from './start-limit.ts'
+import { limitStart } from './start-limit.ts'
 
 /**
  * DESIGN
@@ -190,6 +191,7 @@ export class Runner {
       this.#cancelTimer()
       this.#isUp = true
       this.#versions = hello.versions
+      if (typeof hello.unconfined === 'string') this.#options.python.onUnconfined?.(hello.unconfined)
       parent.attach(socket)
       this.#first?.resolve()
       this.#first = null
@@ -215,14 +217,5 @@ export class Runner {
     if (!this.#isStopped)
       this.#options.logger.warn({ role }, 'a connection of an unexpected Python process was refused')
     socket.destroy()
-  }
-}
-
-/** Kills a child and all that it started in its process group. A group that is gone already is no fault. */
-export function killGroup(pid: number): void {
-  try {
-    process.kill(-pid, 'SIGKILL')
-  } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ESRCH')) throw error
   }
 }

@@ -1,16 +1,4 @@
 import type { Clock } from '@celeriac/core'
-import { readFileSync } from 'node:fs'
-
-/** Tells how long the process was ready to run while others had the processors. It is 0 where the system does not say. */
-export function processorWaitMs(pid: number | undefined): number {
-  if (pid === undefined) return 0
-  try {
-    const [, waitedNs = '0'] = readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')
-    return Math.floor(Number(waitedNs) / 1e6)
-  } catch {
-    return 0
-  }
-}
 
 export interface StartLimit {
   readonly clock: Clock

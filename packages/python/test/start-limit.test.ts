@@ -1,6 +1,7 @@
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { limitStart, processorWaitMs } from '../src/start-limit.ts'
+import { processorWaitMs } from '@celeriac/runtime/system'
+import { limitStart } from '../src/start-limit.ts'
 
 /** A process that waits for a processor for this share of its time. */
 function aStart(waitingShare: number) {

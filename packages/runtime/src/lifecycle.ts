@@ -80,6 +80,8 @@ export interface RunServicesOptions {
   readonly signals?: SignalSource
   /** SIGHUP stops nothing. @default false */
   readonly ignoresHangUp?: boolean
+  /** Stops the services in good order. A process cannot signal itself for that: on Windows it would be killed. */
+  readonly shutdown?: AbortSignal | undefined
   /** Called once, when all services work. */
   readonly onStarted?: () => void
 }
@@ -90,7 +92,7 @@ export interface RunServicesOptions {
  */
 export async function runServices(
   services: readonly Service[],
-  { logger, signals = process, ignoresHangUp = false, onStarted }: RunServicesOptions,
+  { logger, signals = process, ignoresHangUp = false, shutdown, onStarted }: RunServicesOptions,
 ): Promise<'stopped' | 'aborted'> {
   const first = new AbortController()
   const second = new AbortController()
@@ -110,6 +112,8 @@ export async function runServices(
   signals.on('SIGTERM', onSignal)
   signals.on('SIGINT', onSignal)
   signals.on('SIGQUIT', onQuit)
+  shutdown?.addEventListener('abort', onSignal)
+  if (shutdown?.aborted === true) onSignal()
   let stopWatching: (() => void) | undefined
   try {
     const running = await startServices(services, { logger, signal: first.signal })
@@ -127,6 +131,7 @@ export async function runServices(
     return 'stopped'
   } finally {
     stopWatching?.()
+    shutdown?.removeEventListener('abort', onSignal)
     signals.off('SIGHUP', onHangUp)
     signals.off('SIGTERM', onSignal)
     signals.off('SIGINT', onSignal)

@@ -1,6 +1,7 @@
 import type { Dirent } from 'node:fs'
 import { chmod, lstat, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { hasFileModes } from './system.ts'
 
 /** What group and others may do. */
 const othersBits = 0o077
@@ -24,7 +25,7 @@ export interface CloseOptions {
  */
 export async function closeToOthers(path: string, options: CloseOptions = {}): Promise<readonly string[]> {
   const refused: string[] = []
-  await closeEntry(path, options, refused)
+  if (hasFileModes) await closeEntry(path, options, refused)
   return refused.slice(0, 10)
 }
 

@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { lstat, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
-import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { isOwnFile, readBootId } from './system.ts'
 
 const folderName = /^celeriac-[A-Za-z0-9]{6}$/
 const socketFile = 'owner.sock'
@@ -24,7 +24,7 @@ export interface ScratchFolder {
  * a day without.
  */
 export async function createScratchFolder(root: string): Promise<ScratchFolder> {
-  const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => hostname())
+  const boot = await readBootId()
   await removeAbandoned(root, boot)
   const path = await mkdtemp(join(root, 'celeriac-'))
   const server = createServer((connection) => connection.destroy()).unref()
@@ -59,7 +59,7 @@ async function removeAbandoned(root: string, boot: string): Promise<void> {
 
 async function isAbandoned(path: string, boot: string): Promise<boolean> {
   const folder = await lstat(path)
-  if (!folder.isDirectory() || folder.uid !== process.getuid?.()) return false
+  if (!folder.isDirectory() || !isOwnFile(folder)) return false
   const file = join(path, bootFile)
   const isOfThisBoot = (await readFile(file, 'utf8')) === boot
   const isStale = Date.now() - (await lstat(file)).mtimeMs > abandonedAfterMs

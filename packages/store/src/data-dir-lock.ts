@@ -3,12 +3,13 @@ import { link, open, readFile, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { AppError } from '@celeriac/core'
+import { readStartTime } from '@celeriac/runtime/system'
 import { makeOwnDirectory } from '@celeriac/runtime'
 
 /**
  * Keeps two processes from opening one PGlite data directory, which would destroy it (PGlite itself does not check).
  *
- * The lock is the file `<dataDir>.lock` with the owner's process id and, on Linux, its start time, so that a recycled
+ * The lock is the file `<dataDir>.lock` with the owner's process id and, except on Windows, its start time, so that a recycled
  * process id after a crash or reboot does not count as the owner. A stale file is removed by one process at a time, the
  * one whose turn it is, so that nobody removes the fresh lock that another has made meanwhile. Processes of other machines or containers that share the folder
  * are not seen: an embedded database is for one machine.
@@ -30,7 +31,7 @@ export async function lockDataDir(dataDir: string): Promise<DataDirLock> {
     const holder = await readText(path)
     if (holder === null) continue
     const pid = Number.parseInt(holder, 10)
-    if (holder !== '' && holder === (await identityOf(pid)))
+    if (await isAlive(holder))
       throw new AppError('STORE_UNAVAILABLE', 'another process uses the data directory', {
         details: { dataDir, pid },
       })
@@ -63,8 +64,7 @@ async function removeStale(path: string, stale: string, mine: string): Promise<v
   if (!(await createFile(turn, mine))) {
     const other = await readText(turn)
     // Left by a process that died in its turn.
-    if (other !== null && other !== (await identityOf(Number.parseInt(other, 10))))
-      await rm(turn, { force: true })
+    if (other !== null && !(await isAlive(other))) await rm(turn, { force: true })
     else await delay(pauseMs)
     return
   }
@@ -84,6 +84,13 @@ async function readText(path: string): Promise<string | null> {
   }
 }
 
+/** If the owner wrote no start time, any process with its id may be the owner. */
+async function isAlive(owner: string): Promise<boolean> {
+  const pid = Number.parseInt(owner, 10)
+  const identity = await identityOf(pid)
+  return identity !== '' && (owner === identity || owner === `${pid} -`)
+}
+
 /** `<pid> <start time>` of a live process; '' when there is none. */
 async function identityOf(pid: number): Promise<string> {
   try {
@@ -92,8 +99,5 @@ async function identityOf(pid: number): Promise<string> {
     // EPERM: it lives, under another user.
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return ''
   }
-  const stat = await readText(`/proc/${pid}/stat`)
-  // Field 22, counted after the command, which may hold spaces and parentheses itself.
-  const startedAt = stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-  return `${pid} ${startedAt ?? '-'}`
+  return `${pid} ${(await readStartTime(pid)) ?? '-'}`
 }

@@ -1,4 +1,5 @@
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { spawnSync } from 'node:child_process'
+import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
@@ -78,15 +79,18 @@ test('an interrupted creation is not started over, and leaves the folder empty',
   const outcome = initializeInChild(folder).catch((error) => error)
   const findChildren = async () => {
     const pids = await processTree(process.pid)
-    const lines = await Promise.all(
-      pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')),
-    )
-    return pids.filter((_, index) => lines[index].includes(folder))
+    return pids.filter((pid) => spawnSync('ps', ['-ww', '-oargs=', `-p${pid}`]).stdout.includes(folder))
   }
   await expect.poll(findChildren).toHaveLength(1)
   for (const pid of await findChildren()) process.kill(pid, 'SIGINT')
   expect(await outcome).toMatchObject({ message: 'the creation of the database was interrupted' })
   expect(await readdir(folder)).toEqual([])
+})
+
+test('a lock without a start time holds as long as its process lives', async () => {
+  const dataDir = join(folder, 'database')
+  await writeFile(`${dataDir}.lock`, `${process.pid} -`)
+  await expect(lockDataDir(dataDir)).rejects.toThrow('another process uses the data directory')
 })
 
 test('a data directory in use is refused to a second store; a stale lock is not', async () => {

@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { browserCommand } from '@celeriac/runtime/system'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
 
@@ -49,11 +50,7 @@ function receiveResponse(server: Server, state: string | null): Promise<string> 
 function openBrowser({ protocol, href }: URL): void {
   // Openers also run files and custom URL schemes, and this URL came from the server.
   if (protocol !== 'https:' && protocol !== 'http:') return
-  const [command, args] =
-    process.platform === 'win32'
-      ? ['rundll32', ['url.dll,FileProtocolHandler', href]]
-      : [process.platform === 'darwin' ? 'open' : 'xdg-open', [href]]
-  spawn(command, args, { stdio: 'ignore', detached: true })
+  spawn(...browserCommand(href), { stdio: 'ignore', detached: true })
     .on('error', () => undefined)
     .unref()
 }

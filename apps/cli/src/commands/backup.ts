@@ -69,7 +69,8 @@ export const backupCommands: AddCommands = (program, { io }) => {
 }
 
 function parseRoot(name: string, text: string): string {
-  const url = artifactUrlSetting().safeParse(/^[a-z][a-z0-9+]*:\//i.test(text) ? text : fileUrlOf(text))
+  // A single letter is a drive of Windows, not a scheme.
+  const url = artifactUrlSetting().safeParse(/^[a-z][a-z0-9+]+:\//i.test(text) ? text : fileUrlOf(text))
   if (!url.success || text === '')
     throw usageFault(`${name} must be a folder, file:///path or s3://bucket/prefix`)
   return artifactLayout(url.data).root

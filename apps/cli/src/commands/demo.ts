@@ -1,14 +1,20 @@
+import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { withJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
 import { demoConfigSchema } from '../services/standalone-config.ts'
 
+const shownOptions: ReadonlySet<string> = new Set(['json', 'data-dir', 'python', 'log-level'])
+
 export const demoCommand: AddCommands = (program, cli) => {
-  withSettings(withJson(program.command('demo')), demoConfigSchema)
+  const demo = withSettings(withJson(program.command('demo')), demoConfigSchema)
     .description('train, compare, deploy and query two models on real data, all in one process')
+    .addHelpText('after', '\nThe demo also takes every option of `celeriac standalone`.')
     .action(async (flags: Readonly<Record<string, unknown>>) => {
+      requireOperatorSystem('celeriac demo')
       const { config } = await readSettings(demoConfigSchema, flags)
       const { runDemo } = await import('../demo/run-demo.ts')
       await runDemo(config, cli, { json: flags['json'] === true })
     })
+  for (const option of demo.options) option.hideHelp(!shownOptions.has(option.name()))
 }

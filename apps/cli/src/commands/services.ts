@@ -15,6 +15,7 @@ import { workerConfigSchema } from '@celeriac/worker/config'
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
 import { brokerUrlSetting, hideUrlSecrets, optionalSetting } from '@celeriac/runtime/config'
+import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { printJson, printJsonLine, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { chosenBrokerUrl } from '../broker-config.ts'
@@ -45,6 +46,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       'run the API, engine and a worker in one process, with an embedded database and broker by default',
     )
     .action(async (flags: Flags) => {
+      requireOperatorSystem('celeriac standalone')
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
       const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
@@ -135,6 +137,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
       // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
       if (config.import.length > 0) setFlagsFromString('--no-allocation-site-pretenuring')
+      const shutdown = new AbortController()
       let worker: RunningWorker | null = null
       const service: Service = {
         name: 'worker',
@@ -142,21 +145,21 @@ export const serviceCommands: AddCommands = (program, cli) => {
           worker = await startDistributedWorker(config, {
             logger,
             version: cliVersion,
-            // As if told by a signal: the command ends with its worker.
-            onShutdown: () => process.kill(process.pid, 'SIGTERM'),
+            onShutdown: () => shutdown.abort(),
           })
         },
         stop: async () => worker?.stop(),
         abort: async () => worker?.abort(),
       }
-      await run('worker', [service], logger, cli, () => {
+      const printReady = (): void => {
         const metrics = worker?.url ?? null
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('worker', metrics, { name: worker?.nodeName ?? null }))
         io.out(
           `worker ${worker?.nodeName ?? ''} is ready${metrics === null ? '' : `, metrics at ${metrics}/metrics`}`,
         )
-      })
+      }
+      await run('worker', [service], logger, cli, printReady, shutdown.signal)
       endSoon()
     })
 
@@ -218,10 +221,11 @@ async function run(
   logger: Logger,
   cli: Cli,
   onStarted: () => void,
+  shutdown?: AbortSignal,
 ): Promise<void> {
   tolerateLostTerminal()
   const tracing = await startTracing(name, cliVersion, processEnv(), logger)
-  const outcome = await runServices(services, { logger, onStarted, ignoresHangUp: isUnderNohup() })
+  const outcome = await runServices(services, { logger, onStarted, shutdown, ignoresHangUp: isUnderNohup() })
   // The exporter would keep the process alive while it retries a collector that is unreachable.
   if (outcome === 'stopped' && (await tracing?.stop()) === false) endSoon()
   if (outcome === 'aborted') cli.end('interrupted')

@@ -1,3 +1,4 @@
+import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { withJson, type AddCommands, printResult } from '../cli.ts'
 import { processEnv } from '../config.ts'
 
@@ -24,6 +25,7 @@ export const setupCommand: AddCommands = (program, { io }) => {
       'the same as --extra spark-connect; a version such as 4.0 chooses the client for that Spark server',
     )
     .action(async (flags: SetupFlags) => {
+      requireOperatorSystem('celeriac setup')
       const { ensurePython, installSparkClient, sparkClientRequirement } = await import('@celeriac/worker')
       const client =
         typeof flags.sparkConnect === 'string' ? sparkClientRequirement(flags.sparkConnect) : null

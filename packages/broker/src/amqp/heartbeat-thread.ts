@@ -7,6 +7,7 @@
  * boundary, so a heartbeat never lands inside a frame. The lock is closed before the descriptor is.
  */
 import type { Socket } from 'node:net'
+import { hasSocketDescriptors } from '@celeriac/runtime/system'
 import { Worker } from 'node:worker_threads'
 
 /** Indexes into the shared memory. */
@@ -37,7 +38,7 @@ for (let seen = 0; Atomics.wait(shared, ${wakeUp}, 0, intervalMs) === 'timed-out
 
 /** The thread cannot write into a TLS stream, and sockets on Windows have no file descriptor. */
 export const supportsHeartbeatThread = ({ isSecure }: { readonly isSecure: boolean }): boolean =>
-  !isSecure && process.platform !== 'win32'
+  !isSecure && hasSocketDescriptors
 
 /** Starts the thread for an open connection on which no write is pending. It ends with the socket. */
 export function startHeartbeatThread(socket: Socket, heartbeatS: number): void {

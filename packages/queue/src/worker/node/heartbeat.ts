@@ -2,6 +2,7 @@ import { anyWorkerQueue } from '@celeriac/broker'
 import { encodeWorkerEvent, type WorkerEvent } from '@celeriac/contracts/messages'
 import { every } from '@celeriac/runtime'
 import { loadavg } from 'node:os'
+import { systemName } from '@celeriac/runtime/system'
 import type { Consumers } from '../consumers.ts'
 import { BeatPace, idleIntervalS } from './beat-pace.ts'
 import type { WorkerNode } from './worker-node.ts'
@@ -59,7 +60,7 @@ export class Heartbeat {
       loadavg: loadavg(),
       sw_ident: 'celeriac',
       sw_ver: version,
-      sw_sys: process.platform,
+      sw_sys: systemName,
       clock: logicalClock.forward(),
       ...report,
     }

@@ -2,6 +2,7 @@
 import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
+import { systemName } from '@celeriac/runtime/system'
 import type { Consumers } from '../consumers.ts'
 import type { TaskOptions } from '../plain/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
@@ -37,7 +38,7 @@ export function inspectCommands(node: ControlledNode): Commands {
     conf,
     dump_conf: conf,
     stats: () => statsOf(node),
-    report: () => ok(`celeriac:${node.version} node:${process.version} platform:${process.platform}`),
+    report: () => ok(`celeriac:${node.version} node:${process.version} platform:${systemName}`),
     clock: () => ({ clock: logicalClock.value }),
     active_queues: () => [
       // By Celery's convention there is an exchange of the queue's name, though senders use the default one.

@@ -1,0 +1,140 @@
+/** Everything that differs between operating systems. Linux has /proc, macOS gets `ps`, and Windows runs no operators. */
+import { AppError } from '@celeriac/core'
+import { readFileSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import { promisify } from 'node:util'
+
+const isLinux = process.platform === 'linux'
+const isMacOs = process.platform === 'darwin'
+const isWindows = process.platform === 'win32'
+
+export const systemName: string = process.platform
+export const hasFileModes: boolean = !isWindows
+export const hasSocketDescriptors: boolean = !isWindows
+
+/** Without it, macOS aborts a fork that uses a system framework. It is read only when a program starts. */
+export const forkVariables: Readonly<Record<string, string>> = isMacOs
+  ? { OBJC_DISABLE_INITIALIZE_FORK_SAFETY: 'YES' }
+  : {}
+
+/** Throws EXECUTOR_UNAVAILABLE on Windows. `subject` begins the message, and `alternative` ends the advice. */
+export function requireOperatorSystem(subject: string, alternative = ''): void {
+  if (!isWindows) return
+  throw new AppError(
+    'EXECUTOR_UNAVAILABLE',
+    `${subject} needs Linux or macOS, because operators do not run on Windows`,
+    {
+      details: { next: `install WSL with \`wsl --install\`, and run the command there${alternative}` },
+    },
+  )
+}
+
+/** Windows has no user ids, so every file counts as this user's there. */
+export const isOwnFile = ({ uid }: { readonly uid: number }): boolean => uid === (process.getuid?.() ?? uid)
+
+export function browserCommand(url: string): [command: string, args: string[]] {
+  if (isWindows) return ['rundll32', ['url.dll,FileProtocolHandler', url]]
+  return [isMacOs ? 'open' : 'xdg-open', [url]]
+}
+
+/** Kills a child and all that it started in its process group. A group that is gone already is no fault. */
+export function killGroup(pid: number): void {
+  try {
+    process.kill(-pid, 'SIGKILL')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    // macOS answers EPERM for a group that holds only zombies.
+    if (code !== 'ESRCH' && !(isMacOs && code === 'EPERM')) throw error
+  }
+}
+
+/** Identifies the running kernel. The host name does that on systems without containers. */
+export async function readBootId(): Promise<string> {
+  return isLinux ? readFile('/proc/sys/kernel/random/boot_id', 'utf8').catch(() => hostname()) : hostname()
+}
+
+/** How long the process was ready to run while others had the processors. It is 0 where the system does not say. */
+export function processorWaitMs(pid: number | undefined): number {
+  if (pid === undefined || !isLinux) return 0
+  try {
+    const [, waitedNs = '0'] = readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')
+    return Math.floor(Number(waitedNs) / 1e6)
+  } catch {
+    return 0
+  }
+}
+
+/** One column of `ps` for all processes, by their id. The empty environment makes the text the same for every caller. */
+async function readPsColumn(column: string): Promise<ReadonlyMap<number, string>> {
+  // Short commands import this module too, and start no processes.
+  const { execFile } = await import('node:child_process')
+  const running = promisify(execFile)('/bin/ps', ['-A', '-opid=', `-o${column}=`], { env: { TZ: 'UTC' } })
+  const rows = [...(await running).stdout.matchAll(/^ *(\d+) +(.*\S)/gm)]
+  const values = new Map(rows.map(([, pid, value = '']) => [Number(pid), value]))
+  values.delete(running.child.pid ?? -1)
+  return values
+}
+
+/** A field of Linux's `stat` file, numbered as in proc(5). Undefined when the process has ended. */
+async function readStatField(pid: number, field: number): Promise<string | undefined> {
+  const stat = await readFile(`/proc/${pid}/stat`, 'latin1').catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT' || error.code === 'ESRCH') return null
+    throw error
+  })
+  // The name of the program stands in brackets, and may hold anything.
+  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[field - 3]
+}
+
+/** A text that tells a process from a later one with the same id. Undefined if it has ended, and on Windows. */
+export async function readStartTime(pid: number): Promise<string | undefined> {
+  if (isWindows) return undefined
+  return isLinux ? readStatField(pid, 22) : (await readPsColumn('lstart')).get(pid)
+}
+
+async function readParents(): Promise<ReadonlyMap<number, string>> {
+  if (isWindows) return new Map()
+  if (!isLinux) return readPsColumn('ppid')
+  const parents = new Map<number, string>()
+  // One file is read at a time, so that the other users of Node's few I/O threads do not wait.
+  for (const pid of (await readdir('/proc')).map(Number).filter(Number.isInteger)) {
+    const parent = await readStatField(pid, 4).catch(() => undefined)
+    if (parent !== undefined) parents.set(pid, parent)
+  }
+  return parents
+}
+
+/** The ids of a process and of all its descendants, parents first. Windows lists no descendants. */
+export async function processTree(rootPid: number): Promise<readonly number[]> {
+  const childrenOf = new Map<string, number[]>()
+  for (const [pid, parent] of await readParents()) {
+    const siblings = childrenOf.get(parent) ?? []
+    siblings.push(pid)
+    childrenOf.set(parent, siblings)
+  }
+  const tree = new Set([rootPid])
+  for (const pid of tree) for (const child of childrenOf.get(String(pid)) ?? []) tree.add(child)
+  return [...tree]
+}
+
+/**
+ * The memory of a process and its descendants. On Linux it sums proportional set sizes. macOS has only resident sizes,
+ * which count shared libraries once for each process. Windows knows only the memory of this process.
+ */
+export async function treeMemoryBytes(rootPid: number): Promise<number> {
+  if (isWindows) return rootPid === process.pid ? process.memoryUsage.rss() : 0
+  const tree = await processTree(rootPid)
+  if (!isLinux) {
+    const sizes = await readPsColumn('rss')
+    return tree.reduce((sum, pid) => sum + Number(sizes.get(pid) ?? 0), 0) * 1_024
+  }
+  let kib = 0
+  for (const pid of tree) {
+    // Old kernels lack the first file, and a process that has just ended lacks both.
+    const text = await readFile(`/proc/${pid}/smaps_rollup`, 'latin1')
+      .catch(() => readFile(`/proc/${pid}/status`, 'latin1'))
+      .catch(() => '')
+    kib += Number(/^(?:Pss|VmRSS):\s+(\d+)/m.exec(text)?.[1] ?? 0)
+  }
+  return kib * 1_024
+}
