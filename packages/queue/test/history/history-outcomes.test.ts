@@ -203,6 +203,48 @@ test('a task that kills the process that it is quarantined in is recorded as poi
   await expect.poll(() => depth(topology.deadLetter)).toMatchObject({ messages: 1 })
 })
 
+test.each(['confirmed', 'rejected', 'unknown'])(
+  'a task at its delivery limit waits for a child process if its rescue is %s',
+  async (outcome) => {
+    const { client, connect, task, bareMessage, startWorker, stateOf } = await plainSetup()
+    const { until } = await listenToHistory(client)
+    const place = gate<string>()
+    task('crash', () => place.open('worker'))
+    const declaration = { queues: [{ name: 'bounded', type: 'quorum', deliveryLimit: 1 }] }
+    await client.declare(declaration)
+    const message = { ...bareMessage('crash', {}), routingKey: 'bounded' }
+    const id = message.correlationId
+    await client.publish([message])
+    const killed = await connect()
+    await new Promise((onDelivery) => void killed.consume({ queue: 'bounded', prefetch: 1, onDelivery }))
+    await killed.stop()
+
+    const broker = await connect()
+    const publish = broker.publish.bind(broker)
+    broker.publish = (messages) =>
+      Promise.all(
+        messages.map(async (each) =>
+          each.routingKey === 'bounded' && outcome !== 'confirmed' ? outcome : (await publish([each]))[0],
+        ),
+      )
+    const childStart = gate()
+    const pool = {
+      resize: () => (place.open('child'), childStart.opened),
+      stop: async () => {},
+      run: () => ({ end: { kind: 'lost', detail: 'signal SIGKILL' } }),
+    }
+    await startWorker({
+      broker,
+      queues: ['bounded'],
+      app: { queueDeclarations: new Map([['bounded', declaration]]) },
+      quarantine: { directory: null, createPool: () => pool },
+    })
+    expect([await place.opened, await stateOf(id)]).toEqual(['child', 'PENDING'])
+    childStart.open()
+    expect(await until({ id }, 'failed')).toMatchObject({ reason: 'poison' })
+  },
+)
+
 test.each([['missing'], ['full']])(
   'tasks fail and succeed as usual when the history queue is %s',
   async (state) => {

@@ -4,7 +4,7 @@
  * only the culprit dies. A task is a suspect if
  * - it was redelivered, started again on this machine and never finished: a marker file outlives the worker;
  * - a quorum queue has counted several returns; or
- * - it had reached the delivery limit of its queue, and was rescued by a copy.
+ * - it has reached the delivery limit of its queue, whether or not a copy could rescue it.
  * Tasks on their first delivery never get here.
  */
 import { createHash } from 'node:crypto'
@@ -74,7 +74,10 @@ export class Quarantine {
     const isSuspect =
       (marker !== null && existsSync(marker)) ||
       task.deliveries.some(
-        (each) => each.deliveryCount >= suspiciousReturns || notedReturns(each, rescuesHeader) > 0,
+        (each) =>
+          each.deliveryCount >= suspiciousReturns ||
+          notedReturns(each, rescuesHeader) > 0 ||
+          this.needsRescue(each),
       )
     this.#updateMarker(marker, (file) => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
