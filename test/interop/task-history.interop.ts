@@ -15,7 +15,6 @@ let redis: Awaited<ReturnType<typeof useTestRedis>>
 let app: Celeriac
 let env: Record<string, string>
 const queues = { jobs: '', bounded: '', python: '' }
-const patience = { timeout: 40_000, interval: 200 }
 
 beforeAll(async () => {
   ;[platform, redis] = [await Platform.create('distributed'), await useTestRedis()]
@@ -82,7 +81,7 @@ async function startCelery(): Promise<StockCelery> {
 const task = (...args: string[]) => inProcessCli(platform, 'task', ...args)
 const json = async (...args: string[]) => JSON.parse((await task(...args, '--json')).stdout || 'null')
 const expectCall = (id: string, fields: object) =>
-  expect.poll(() => json('show', id, '--history'), patience).toMatchObject(fields)
+  expect.poll(() => json('show', id, '--history'), { interval: 200 }).toMatchObject(fields)
 const retry = async (...args: string[]): Promise<string> => {
   const { items } = await json('retry', ...args)
   expect(items).toMatchObject([{ outcome: 'retried' }])
@@ -90,7 +89,7 @@ const retry = async (...args: string[]): Promise<string> => {
 }
 const journal = (): string[] => readFileSync(env.FAULTS_JOURNAL, 'utf8').split('\n')
 
-test('calls are recorded, retried and revoked on workers of both kinds', { timeout: 240_000 }, async () => {
+test('calls are recorded, retried and revoked on workers of both kinds', async () => {
   expect((await task('list')).stdout).toContain('the task history is empty')
 
   // Revoked while no worker is up.
@@ -168,9 +167,13 @@ test('calls are recorded, retried and revoked on workers of both kinds', { timeo
   expect(celery.output).not.toMatch(/sync with .* failed|Control command error/)
 })
 
-test('a task that kills its workers is recorded as poison', { timeout: 240_000 }, async () => {
+test('a task that kills its workers is recorded as poison', async () => {
   const poison = await app.sendTask('poison', [], {}, { queue: queues.bounded })
-  await startCeleriac(queues.bounded).exited
+  const first = startCeleriac(queues.bounded)
+  await first.exited
+  expect(first.child.signalCode, first.output).toBe('SIGKILL')
   startCeleriac(queues.bounded)
+  // The worker, its pool and the quarantine start one after the other. Until then the call is rightly waiting.
+  await expect(poison.get()).rejects.toMatchObject({ name: 'WorkerLostError' })
   await expectCall(poison.id, { state: 'failed', reason: 'poison' })
 })
