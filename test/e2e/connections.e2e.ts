@@ -127,6 +127,12 @@ test('an operator gets only the connection that it names, and cannot leak its pa
   for (const secret of [mark, authorization.slice(6)]) expect(everything).not.toContain(secret)
 })
 
+test('standalone prints no sign-in link into a pipe', async () => {
+  const { process } = platform.schedulers[0]!
+  await expect.poll(() => process.stdout).toContain('celeriac console')
+  expect(process.output).not.toContain('#link=')
+})
+
 test('a misspelt name is reported when the run is submitted, and explains why it waits', async () => {
   const warning = { code: 'unknown_connection', suggestion: 'stale', operator_id: 'warns' }
   const verdict = await platform.api.json(

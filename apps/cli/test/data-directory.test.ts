@@ -3,8 +3,8 @@ import { chmod, lstat, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { Writable } from 'node:stream'
-import { afterEach, beforeEach, expect, test } from 'vitest'
-import { dataDirectoryService } from '../src/services/data-directory.ts'
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest'
+import { closeNewFiles, dataDirectoryService } from '../src/services/data-directory.ts'
 
 let folder: string
 let dataDir: string
@@ -74,3 +74,18 @@ test('a folder with other things in it stays as it is; what is Celeriac’s in i
   ])
   expect(logged.join()).toContain('project')
 })
+
+test.each([
+  ['inside', null, '600'],
+  ['outside', 'file:///srv/artifacts', '660'],
+])(
+  'with artifacts %s the data directory (%s), the umask 0007 gives new files the mode %s',
+  async (_, artifactUrl, mode) => {
+    const before = process.umask(0o007)
+    onTestFinished(() => void process.umask(before))
+    closeNewFiles({ dataDir, artifactUrl })
+    await mkdir(dataDir)
+    await writeFile(join(dataDir, 'new'), '')
+    expect(await modeOf('new')).toBe(mode)
+  },
+)

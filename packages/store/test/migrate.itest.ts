@@ -131,3 +131,22 @@ test('the previous schema is migrated with its rows', async () => {
   expect(await store.claimPartition({ partition: 3, owner: 'new' })).toEqual({ epoch: 42 })
   await store.stop()
 })
+
+test('the owner of a database migrates and uses it without superuser rights', async () => {
+  const { url: adminUrl, sql } = await setup(false)
+  const url = new URL(adminUrl)
+  const name = url.pathname.slice(1)
+  url.username = url.password = name
+  await sql(`create role ${name} login password '${name}'`)
+  const store = createPgStore({ url: url.href })
+  try {
+    await sql(`alter database ${name} owner to ${name}`)
+    expect(await migrate({ url: url.href })).toEqual(names)
+    await store.start()
+    expect(await store.claimPartition({ partition: 0, owner: 's1' })).toMatchObject({ epoch: 1 })
+  } finally {
+    await store.stop()
+    await sql(`reassign owned by ${name} to current_user`)
+    await sql(`drop role ${name}`)
+  }
+})

@@ -3,6 +3,7 @@ import type { DiskState } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { Intake, StoreProbe } from '@celeriac/workflows'
 import { expect, test } from 'vitest'
+import { toStoreError } from '../../../../packages/store/src/store-error.ts'
 import { readinessOf } from '../../src/api/health-routes.ts'
 
 const ask = (
@@ -64,4 +65,13 @@ test('a database that does not answer is not waited for', async () => {
     ready: false,
     checks: { database: 'no answer within 1000 ms', broker: 'ok' },
   })
+})
+
+test('readiness is public, so it does not repeat the error of the database driver', async () => {
+  const error = toStoreError(
+    Object.assign(new Error('getaddrinfo ENOTFOUND db.internal'), { code: 'ENOTFOUND' }),
+  )
+  const answer = await ask(() => Promise.reject(error), 'open')
+  expect(answer.ready).toBe(false)
+  expect(JSON.stringify(answer)).not.toContain('db.internal')
 })

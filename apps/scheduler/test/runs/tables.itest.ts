@@ -62,6 +62,17 @@ test('values that JSON has no form for lose no digit', async () => {
   ])
 })
 
+test.each([
+  ['csv', '"=1+1"'],
+  ['spreadsheet', `"'=1+1"`],
+])('the format %s writes a formula as %s', async (format, line) => {
+  const table = await aTable(() => parts)
+  const { uri } = (await api.call('GET', table)).body
+  await writeFile(join(pathOf(uri), 'table.csv'), '"text"\n"=1+1"\n')
+  const { body } = await api.call('GET', `${table}/download?format=${format}`)
+  expect(body.split('\n')[1]).toBe(line)
+})
+
 test('a table of several files is downloaded as one', async () => {
   const answer = await fetch(`${api.url}${await aTable(() => parts)}/download`, {
     headers: { authorization: `Bearer ${token}` },

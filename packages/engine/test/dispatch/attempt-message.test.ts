@@ -31,3 +31,9 @@ test('an operator that joins two branches is told which one was skipped', () => 
   const sent = attemptMessage(harness.run, harness.task('join').ordinal, deps) as unknown as Delivery
   expect(operatorAttemptOf(decodeTaskMessage(sent)).inputs).toEqual({ '0': [], '1': [table] })
 })
+
+test('an operator is interrupted at its timeout, and killed five seconds later', () => {
+  const { run } = new RunHarness([{ id: 'a', timeoutMs: 30_000 }]).start()
+  const attempt = operatorAttemptOf(decodeTaskMessage(attemptMessage(run, 0, deps)))
+  expect(attempt).toMatchObject({ softTimeLimitS: 30, timeLimitS: 35 })
+})
