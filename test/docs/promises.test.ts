@@ -1,0 +1,80 @@
+/** Checks `promises.yaml`, which ties each promise of the manual to the tests that prove it. */
+import { load } from 'js-yaml'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { root } from '../support/processes.ts'
+
+const read = (path) => readFileSync(join(root, path), 'utf8')
+const { pages, elsewhere } = load(read('test/docs/promises.yaml'))
+const runsInCi = /\.(test|itest|e2e|interop|chaos|outage|journey)\.ts$|\/tests\/test_\w+\.py$/
+
+/** Lists the paragraphs, list items and table rows of a page as plain text. */
+const listPassages = (markdown) =>
+  markdown
+    .replaceAll(/^```[^]*?^```$|^#.*|^\|.*\n\| *:?-.*/gm, '')
+    .split(/\n\n|^ *(?:[-|]|\d+\.) /m)
+    .map((text) =>
+      text
+        .replaceAll(/\]\([^)]*\)|[[*`]/g, '')
+        .replaceAll(/\s+/g, ' ')
+        .trim(),
+    )
+    .filter((text) => text !== '')
+
+function findPageFaults(markdown, { promises, advice }) {
+  const passages = listPassages(markdown)
+  const openings = [...advice, ...promises.flatMap(({ says, tests }) => (tests?.length > 0 ? says : []))]
+  return [
+    ...passages
+      .filter((text) => !openings.some((opening) => text.startsWith(opening)))
+      .map((text) => `has no test: ${text}`),
+    ...openings
+      .filter((opening) => passages.filter((text) => text.startsWith(opening)).length !== 1)
+      .map((opening) => `must open exactly one passage: ${opening}`),
+  ]
+}
+
+/** A title follows `test(`, or the table of `test.each`. */
+const titlePattern = /(?:^ *test(?:\.concurrent)?|\))\(\s*(['"`])(?<title>.+?)\1,|^def (?<name>test_\w+)\(/gm
+
+function findTestFaults(reference) {
+  const [, file, title] = /^(\S+) > (.+)$/.exec(reference)
+  if (!runsInCi.test(file)) return [`does not run in CI: ${file}`]
+  if (!existsSync(join(root, file))) return [`does not exist: ${file}`]
+  const titles = [...read(file).matchAll(titlePattern)].map(({ groups }) => groups.title ?? groups.name)
+  return titles.includes(title) ? [] : [`is not a test: ${reference}`]
+}
+
+test.each(['docs/guarantees.md', 'docs/operations/security.md'])('promises.yaml covers all of %s', (page) => {
+  expect(findPageFaults(read(page), pages[page])).toEqual([])
+})
+
+test('every test in promises.yaml exists and runs in CI', () => {
+  const entries = [...Object.values(pages).flatMap(({ promises }) => promises), ...elsewhere]
+  expect(entries.filter(({ tests }) => !(tests?.length > 0))).toEqual([])
+  expect(entries.flatMap(({ tests }) => tests).flatMap(findTestFaults)).toEqual([])
+})
+
+test('the check finds promises without tests, and entries without promises', () => {
+  const page = '# Title\n\nA paragraph.\n\n- **Tested**\n- An item\n\n| Head |\n| ---- |\n| A row |\n'
+  const promises = [
+    { says: ['Tested', 'Deleted'], tests: ['a test'] },
+    { says: ['An item'], tests: [] },
+  ]
+  expect(findPageFaults(page, { promises, advice: [] })).toEqual([
+    'has no test: A paragraph.',
+    'has no test: An item',
+    'has no test: A row |',
+    'must open exactly one passage: Deleted',
+  ])
+})
+
+test.each([
+  ['test/e2e/large.slow.ts > a title', 'does not run in CI'],
+  ['packages/operators/tests_spark/test_read.py > test_it', 'does not run in CI'],
+  ['test/docs/absent.test.ts > a title', 'does not exist'],
+  ['test/docs/promises.test.ts > the check finds', 'is not a test'],
+])('the check says that "%s" %s', (reference, fault) => {
+  expect(findTestFaults(reference)).toEqual([expect.stringContaining(fault)])
+})
