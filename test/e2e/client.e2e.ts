@@ -20,7 +20,7 @@ test('the guide runs as written and prints what its comments say', async () => {
   expect(await runCommand(['init', 'iris', folder], {})).toMatchObject({ code: 0 })
   await mkdir(join(folder, 'node_modules'))
   await symlink(root, join(folder, 'node_modules', 'celeriac'))
-  const page = await readFile(join(root, 'docs/guide/client.md'), 'utf8')
+  const page = await readFile(join(root, 'docs/reference/client.md'), 'utf8')
   const code = [...page.matchAll(/^```js\n([^]*?)^```$/gm)].map(([, block]) => block).join('\n')
   const { stdout, stderr } = await promisify(execFile)(
     process.execPath,

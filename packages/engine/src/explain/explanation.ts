@@ -1,6 +1,6 @@
 import type { JsonObject, OperatorTaskState, RunState } from '@celeriac/core'
 
-/** Why something is where it is, by code; `docs/guide/explain.md` lists the same (test-synced). */
+/** Why something is where it is, by code; `docs/reference/runs.md` lists the same (test-synced). */
 export const reasonCodes = {
   run_waits_for_dag_limit: 'The DAG has reached its `max_active_runs` limit.',
   run_waits_for_overall_limit: 'The installation has reached the `CELERIAC_MAX_ACTIVE_RUNS` limit.',

@@ -3,12 +3,12 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { reasonCodes } from '../../src/explain/explanation.ts'
 
-test('the guide lists every code with its meaning, and no other', () => {
+test('the reference lists every code with its meaning, and no other', () => {
   const page = readFileSync(
-    join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'guide', 'explain.md'),
+    join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'runs.md'),
     'utf8',
   )
-  const chapter = page.slice(page.indexOf('## Codes'), page.indexOf('## Limits'))
+  const chapter = page.slice(page.indexOf('## Explanation codes'))
   const rows = [...chapter.matchAll(/^\| `(\w+)` +\| (.*?) +\|$/gm)].map(([, code, meaning]) => [
     code,
     meaning,
