@@ -16,7 +16,7 @@ test('every alert has a run-book of its name, and every run-book an alert', () =
       `{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/${alert}.md`,
     )
   const files = readdirSync(join(operations, 'runbooks'))
-  expect(files.toSorted()).toEqual(names.map((name) => `${name}.md`).toSorted())
+  expect(files.toSorted()).toEqual([...names, 'README'].map((name) => `${name}.md`).toSorted())
 })
 
 test.each(names)(
@@ -39,12 +39,10 @@ test('no rule aggregates or matches across installations', () => {
   expect([...recording, ...alerts].filter(({ expr }) => dropsLabel.test(expr))).toEqual([])
 })
 
-test('the index of the operations pages lists every alert with its severity', () => {
-  const index = readFileSync(join(operations, 'README.md'), 'utf8')
+test('the index of the run-books lists every alert with its severity', () => {
+  const index = readFileSync(join(operations, 'runbooks', 'README.md'), 'utf8')
   for (const { alert, labels } of alerts)
-    expect(index).toMatch(
-      new RegExp(`\\| \\[${alert}\\]\\(runbooks/${alert}\\.md\\) +\\| ${labels.severity} +\\|`),
-    )
+    expect(index).toMatch(new RegExp(`\\| \\[${alert}\\]\\(${alert}\\.md\\) +\\| ${labels.severity} +\\|`))
 })
 
 test.each(names)('%s has a rule test that fires it and one that keeps it quiet', (name) => {

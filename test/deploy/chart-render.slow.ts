@@ -64,7 +64,7 @@ test.each([
 })
 
 test('the values in the documentation render, each example on top of the first', async () => {
-  const page = await readFile(join(root, 'docs', 'operations', 'kubernetes.md'), 'utf8')
+  const page = await readFile(join(root, 'docs', 'operations', 'deploy.md'), 'utf8')
   const files = await Promise.all(
     [...page.matchAll(/```yaml\n(.*?)```/gs)].map(async ([, values = ''], index) => {
       await writeFile(join(directory, `${index}.yaml`), values)

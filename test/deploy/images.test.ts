@@ -6,7 +6,7 @@ import { dockerfiles, isSystemStep, readDockerfile } from './dockerfile.ts'
 
 /** The shell commands of the page on operations that build without containers. */
 function documentedCommands(): readonly string[] {
-  const page = readFileSync(join(root, 'docs', 'operations', 'README.md'), 'utf8')
+  const page = readFileSync(join(root, 'docs', 'operations', 'deploy.md'), 'utf8')
   const section = /^## Without containers$(.*?)^## /ms.exec(page)?.[1] ?? ''
   const block = /```sh\n(.*?)```/s.exec(section)?.[1] ?? ''
   const lines = block.split('\n').map((line) => line.replace(/ +#.*$/, '').trim())

@@ -1,4 +1,4 @@
-/** What is recorded; `docs/guide/accounts.md` lists them (test-synced). */
+/** What is recorded; `docs/reference/operations.md` lists them (test-synced). */
 export const auditActions = {
   'auth.register': 'somebody registered, or first used single sign-on',
   'auth.login': 'a user logged in, or failed to',
