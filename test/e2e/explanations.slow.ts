@@ -123,7 +123,7 @@ test('a threshold survives backup and restore, and the guide changes it without 
   await platform.start({ concurrency: 1 })
   expect((await post(`${native}?version=1`, { rows })).predictions).toEqual(before.predictions)
 
-  const guide = await readFile(join(root, 'docs/guide/decisions.md'), 'utf8')
+  const guide = await readFile(join(root, 'docs/guide/serving.md'), 'utf8')
   const document = /```yaml\n([^`]*)/.exec(guide)![1]!.replace('credit@champion', 'loans/1')
   const run = await platform.api.waitFor((await platform.api.submit(document)).id, finalStates)
   expect(run.state).toBe('succeeded')
