@@ -54,7 +54,7 @@ export async function runTrial(page: Page, api: ApiClient, start: () => Promise<
   ])
   const { id } = (await answer.json()) as { id: string }
   const run = await api.waitFor(id, finalStates)
-  const status = page.getByRole('group', { name: 'Last trial' })
+  const status = page.getByRole('group', { name: 'Last draft run' })
   await status.locator(`a[href$="${id}"]`).waitFor()
   await status.getByText(run.state, { exact: true }).waitFor()
   return api.json('GET', `/api/v1/runs/${id}`)

@@ -171,8 +171,8 @@ test('a trial asks for its values and about its effects, and Cancel stores nothi
   const { id } = await registerDag(platform.api, 'writing', writing)
   const console = await open(`/dags/${id}`)
   const { page } = console
-  const values = page.getByRole('dialog', { name: 'Values for the trial' })
-  const effects = page.getByRole('dialog', { name: 'This trial has real effects' })
+  const values = page.getByRole('dialog', { name: 'Values for the draft run' })
+  const effects = page.getByRole('dialog', { name: 'This draft run has real effects' })
   await page.getByRole('textbox', { name: 'Priority', exact: true }).fill('30')
   await button(page, 'Run draft').click()
   await button(values, 'Cancel').click()
@@ -203,7 +203,7 @@ test('a double click starts one trial, which can be cancelled', async () => {
   const run = await runTrial(page, platform.api, async () => {
     await button(page, 'Run draft').dblclick()
     await page.locator('.react-flow__node').getByText('waiting').waitFor()
-    await page.getByRole('button', { name: /^Cancel the trial/ }).click()
+    await page.getByRole('button', { name: /^Cancel the draft run/ }).click()
   })
   expect(run.state).toBe('cancelled')
   expect(await count(`runs?dag=${id}`)).toBe(1)

@@ -107,7 +107,7 @@ test('runs are sorted by a metric, searched, tagged and exported, with one reque
   await press(page, 'metric auc')
   await expect.poll(scores).toEqual(['0.9000', '0.7000', '0.6000'])
   await rows.first().getByRole('img', { name: 'Best value' }).waitFor()
-  await rows.nth(1).getByText('Trial run').waitFor()
+  await rows.nth(1).getByText('Draft run').waitFor()
   expect(requests.filter((path) => path.startsWith('/api/v1/runs/'))).toEqual([])
 
   await press(page, /^Edit tags and note/)

@@ -101,9 +101,14 @@ test('a task is called once on a double click, and its page leads through its wo
   await page.getByRole('dialog').getByLabel('Task', { exact: true }).fill('tasks.children')
   await page.getByRole('button', { name: 'Call', exact: true }).dblclick()
   await stateOf(page, 'succeeded')
-  const children = page.getByRole('region', { name: 'Workflow' }).getByRole('link', { name: 'tasks.add' })
+  const children = page
+    .getByRole('region', { name: 'Related calls' })
+    .getByRole('link', { name: 'tasks.add' })
   await children.nth(1).click()
-  await page.getByRole('region', { name: 'Workflow' }).getByRole('link', { name: 'tasks.children' }).waitFor()
+  await page
+    .getByRole('region', { name: 'Related calls' })
+    .getByRole('link', { name: 'tasks.children' })
+    .waitFor()
   expect(await platform.api.json('GET', '/api/v1/task-calls?name=tasks.children')).toMatchObject({
     items: { length: 1 },
   })
