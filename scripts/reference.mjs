@@ -11,7 +11,7 @@ import { note, table } from './reference/markdown.mjs'
 
 const root = join(import.meta.dirname, '..')
 /** Guides that show whole files. */
-const guides = ['own-executor.md', 'tasks.md']
+const guides = ['extending.md', 'tasks.md']
 
 /** @returns {Promise<Record<string, string>>} file name below docs → content */
 export async function renderReference() {
@@ -171,7 +171,7 @@ function topology(built, queueArguments) {
     `\`${queue}\``,
     `\`${routingKey}\``,
   ])
-  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name. Only schedulers that record the [task history](../guide/task-history.md) declare the two history queues.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/rabbitmq.md).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
+  return `# Broker topology\n\n${note}\nServices declare this topology when they connect. \`CELERIAC_QUEUE_PREFIX\` is prepended to every name. Only schedulers that record the [task history](../guide/task-history.md) declare the two history queues.\n\nClassic queues are declared without a type. They become quorum queues if that is the default of the virtual host, as in a [cluster](../operations/services.md#rabbitmq).\n\n## Queues\n\n${table(['queue', 'type', 'arguments'], queues)}\n## Exchanges\n\n${table(['exchange', 'type', 'durable'], exchanges)}\n## Bindings\n\n${table(['exchange', 'queue', 'routing key'], bindings)}`
 }
 
 function algorithmPages(catalog, { canonicalParamName, plainParamName, spellManifest }) {

@@ -60,7 +60,7 @@ says otherwise. Timestamps are ISO 8601 in UTC with milliseconds. The examples a
 ${fence('sh', `export CELERIAC_SERVER=http://127.0.0.1:8780\nexport CELERIAC_API_TOKEN=$(cat .celeriac/token)`)}
 The table gives each route's minimum role. An API token also needs that role's scope: \`read\` for viewer, \`run\` for editor and
 \`admin\` for admin. \`public\` routes need no token. \`loopback\` routes need none from the same machine, and a viewer's token
-otherwise. See [accounts](../guide/accounts.md).
+otherwise. See [accounts](../operations/accounts.md).
 
 ${table(['route', 'role', ''], rows)}
 ${groups.join('\n')}

@@ -39,7 +39,7 @@ export const jsonOutputs = {
   completion: document(z.object({ shell: z.string(), script: z.string() })),
   demo: document(local.demoSchema, 'Progress messages go to standard error.'),
   setup: document(local.setupSchema, 'Progress messages go to standard error.'),
-  'compute check': document(local.computeCheckSchema, 'Also printed when a step fails (exit code 1).'),
+  'compute check': document(local.computeCheckSchema, 'Also printed when a check fails (exit code 1).'),
   console: document(local.consoleLinkSchema),
   init: document(local.templateSchema),
   validate: document(

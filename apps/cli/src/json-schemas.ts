@@ -29,10 +29,10 @@ export const templateSchema = z.object({
 
 export const pulledDagSchema = z.object({
   document: z.string(),
-  files: z.array(z.string()).describe('The files of its Python steps.'),
+  files: z.array(z.string()).describe('The files of its Python operators.'),
   notes: z
     .array(z.string())
-    .describe('Files that were not written, and steps that keep their stored bundle.'),
+    .describe('Files that were not written, and operators that keep their stored bundle.'),
 })
 
 export const downloadedSchema = z.object({ file: z.string(), bytes: z.int() })

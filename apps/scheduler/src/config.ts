@@ -74,7 +74,7 @@ export const schedulerConfigSchema = {
     env: 'CELERIAC_TABLE_VIEWS',
     default: 'auto',
     description:
-      'Whether preparation steps may commit large tables as views. `auto`: only while every worker that may run local operators reports that it reads views, which stock Celery workers never do. `always`: whatever the workers report.',
+      'Whether preparation operators may commit large tables as views. `auto`: only while every worker that may run local operators reports that it reads views, which stock Celery workers never do. `always`: whatever the workers report.',
   }),
   registration: setting({
     type: choiceSetting(['open', 'closed']),
@@ -94,7 +94,7 @@ export const schedulerConfigSchema = {
     env: 'CELERIAC_CODE_ROLE',
     default: 'admin',
     description:
-      'The least role that may submit code: Python steps, their bundles, and model files whose loading runs code. `none`: nobody. Registered DAGs keep running.',
+      'The least role that may submit code: Python operators, their bundles, and model files whose loading runs code. `none`: nobody. Published DAGs keep running.',
   }),
   compatDoubleJson: setting({
     type: booleanSetting(),

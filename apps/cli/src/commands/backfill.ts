@@ -27,7 +27,7 @@ const timeoutMs = 600_000
 export const backfillCommands: AddCommands = (program, { io }) => {
   withServer(program.command('backfill'))
     .description('run a DAG for past scheduled times that have no run; safe to repeat')
-    .argument('<dag>', 'name or id of a registered DAG')
+    .argument('<dag>', 'name or id of a published DAG')
     .requiredOption(
       '--from <time>',
       "first day, in the schedule's time zone, or a time such as 2026-01-31T02:00:00Z",

@@ -23,10 +23,10 @@ export const computeCommands: AddCommands = (program, cli) => {
   const compute = program.command('compute').description('compute platforms: Spark, Livy, Ray')
   withSettings(withJson(compute.command('check')), { platforms, artifactUrl, dataDir, python })
     .description(
-      "test compute platforms with a small job and pipeline; run this on a worker's machine, with its settings",
+      "test compute platforms with a small job and DAG; run this on a worker's machine, with its settings",
     )
     .argument('[platform]', 'name of a configured platform; default: all')
-    .option('--no-session', 'skip the Spark session and the operators, the slowest steps')
+    .option('--no-session', 'skip the Spark session and the operators, the slowest checks')
     .option(
       '--timeout <seconds>',
       'how long to wait for the job to report, for it to stop, and for each operator',

@@ -39,7 +39,7 @@ const withRange = (command: Command): Command =>
     .argument('<dag>', 'name or id of the DAG')
     .option('--from <time>', 'only runs due at or after this time, or this day in UTC', instant)
     .option('--until <time>', 'only runs due before this time, or before this day in UTC', instant)
-    .option('--drafts', 'include trial runs')
+    .option('--drafts', 'include draft runs')
 
 const withChange = (command: Command): Command =>
   withRange(command)

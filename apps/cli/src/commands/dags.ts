@@ -31,7 +31,7 @@ export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const dags = program
     .command('dags')
-    .description('registered DAGs: list, show, grid, versions, pull, register, run, rerun, cancel')
+    .description('published DAGs: list, show, grid, versions, pull, register, run, rerun, cancel')
 
   withPage(withServer(dags.command('list')))
     .description('list DAGs with their newest version, newest first')
@@ -71,7 +71,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   withServer(dags.command('pull'))
-    .description("write a DAG's document and the files of its Python steps to a folder")
+    .description("write a DAG's document and the files of its Python operators to a folder")
     .argument(...dagArgument)
     .argument('<folder>', 'a new or empty folder')
     .option('--version <number>', 'an earlier version', wholeNumber)
@@ -89,7 +89,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   withServer(dags.command('register'))
-    .description('register a DAG document without running it; unchanged content creates no new version')
+    .description('publish a DAG document without running it; unchanged content creates no new version')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('--name <name>', 'name of the DAG (default: from the document)')
     .option(
@@ -117,7 +117,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   withSelection(withServer(dags.command('run')))
-    .description('run a registered DAG')
+    .description('run a published DAG')
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')

@@ -46,7 +46,7 @@ interface ListFlags extends PageFlags {
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withSelection(withServer(program.command('run')))
-    .description('submit a DAG document and run it')
+    .description('publish a DAG document and run it')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .addOption(paramOption())

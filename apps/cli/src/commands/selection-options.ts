@@ -29,7 +29,7 @@ export const withSelection = (command: Command): Command =>
       ).conflicts(['reuse', 'draft']),
     )
     .option('--no-cache', 'recompute everything and overwrite the cached outputs')
-    .option('--draft', 'a trial run: schedules and aliases stay as they are, and nobody is notified')
+    .option('--draft', 'a draft run: schedules and aliases stay as they are, and nobody is notified')
     .option('--move-aliases', 'move aliases even in a draft, or with outputs for an older due time')
     .addOption(
       new Option('--plan', 'dry run: show what would run and what would be reused').conflicts('watch'),

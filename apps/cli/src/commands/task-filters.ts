@@ -53,8 +53,8 @@ export const withFilters = (command: Command): Command =>
       '--search <text>',
       'only calls whose task name or error contains this text, or whose id begins with it',
     )
-    .option('--root <id>', 'only calls of the workflow that began with this call')
-    .option('--group <id>', 'only the members of this group, and the workflows that began with them')
+    .option('--root <id>', 'only calls of the canvas that began with this call')
+    .option('--group <id>', 'only the members of this group, and the canvases that began with them')
 
 export const toFilter = ({
   name,

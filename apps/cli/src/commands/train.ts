@@ -43,7 +43,7 @@ export const trainCommand: AddCommands = (program, cli) => {
     .addOption(
       new Option(
         '--transform <step>',
-        'preprocessing step; repeatable. By default, steps are chosen by column type if the algorithm needs them; auto always chooses them',
+        'a transform before training; repeatable. By default, transforms are chosen by column type if the algorithm needs them; auto always chooses them',
       )
         .choices(['auto', 'none', ...trainTransforms])
         .argParser(collect),

@@ -28,7 +28,9 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('--data', 'also run it on a sample of rows, on a worker; nothing is stored or changed')
     .addOption(implyingData('--rows <count>', 'size of the sample (default: 1000)').argParser(wholeNumber))
-    .addOption(implyingData('--run-code', 'include Python steps, custom algorithms and queries of databases'))
+    .addOption(
+      implyingData('--run-code', 'include Python operators, custom algorithms and queries of databases'),
+    )
     .addOption(implyingData('--columns', 'list the columns of each output'))
     .addOption(paramOption().implies({ data: true }))
     .action(async (file: string, flags: DataFlags & Readonly<Record<string, unknown>>) => {

@@ -25,7 +25,7 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
     path: '/api/v1/bundles',
     operationId: 'uploadBundle',
     tag: 'dags',
-    summary: 'Stores the files of Python steps; the same files again give the same id.',
+    summary: 'Stores the files of Python operators; the same files again give the same id.',
     description: `A bundle has up to ${maxBundleFiles} files and ${maxBundleBytes / 1_048_576} MiB of JSON. A new one needs the role that \`CELERIAC_CODE_ROLE\` names.`,
     access: 'editor',
     body: jsonBody(bundleBodySchema, { maxBytes: maxBundleBytes }),

@@ -47,9 +47,9 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     operationId: 'registerDag',
     tag: 'dags',
     summary:
-      'Registers a DAG document as an immutable version; the same content again gives the same version.',
+      'Publishes a DAG document as an immutable version; the same content again gives the same version.',
     description:
-      "The last document submitted becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
+      "The last document published becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
     access: 'editor',
     audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
     query: registerDagQuerySchema,

@@ -67,8 +67,8 @@ export interface AnswerSpec {
 
 /** Chapters of the OpenAPI document. */
 export const routeTags = {
-  dags: 'DAG documents: check, register, read. A registered version never changes.',
-  runs: 'Executions of a DAG version: submit, watch, cancel, run again; logs and outputs of their operators.',
+  dags: 'DAG documents: check, publish, read. A published version never changes.',
+  runs: 'Executions of a DAG version: start, watch, cancel, run again; logs and outputs of their operators.',
   tasks: 'Training and batch predictions, and every run as a task: state, progress, result.',
   history: 'Recorded calls of plain tasks: search, figures, retry and revoke.',
   schedules: 'DAGs and plain tasks that are started at set times, and their history.',

@@ -58,7 +58,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     path: '/api/v1/dags/{id}/run-plans',
     operationId: 'planDagRun',
     tag: 'runs',
-    summary: 'Shows what a run of a registered DAG would do; stores nothing.',
+    summary: 'Shows what a run of a published DAG would do; stores nothing.',
     access: 'editor',
     params: dagParams,
     body: jsonBody(createRunBodySchema, { optional: true }),

@@ -26,7 +26,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     summary:
       'Trains an algorithm on a data set: splits, preprocesses, fits, evaluates and deploys, as requested.',
     description: [
-      'The request becomes a DAG, `train-<name>`, which is registered and run as if it had been sent; `GET /api/v1/dags`',
+      'The request becomes a DAG, `train-<name>`, which is published and run as if it had been sent; `GET /api/v1/dags`',
       'has it, and `dag_source` of the answer is its short form. All problems are listed at once: algorithms, parameters and columns that do not exist, with the nearest',
       'names.',
     ].join('\n'),

@@ -237,7 +237,7 @@ export const sessionSchema = named(
     may_submit_code: z
       .boolean()
       .optional()
-      .describe('Whether the signed-in user may add or change Python steps.'),
+      .describe('Whether the signed-in user may add or change Python operators.'),
     version: z.string().describe("The platform's version."),
   }),
 )

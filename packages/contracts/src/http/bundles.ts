@@ -41,7 +41,7 @@ export const bundleBodySchema = named(
 export const uploadedBundleSchema = named(
   'UploadedBundle',
   z.object({
-    id: bundleIdSchema.describe('The value for `bundle` in a Python step.'),
+    id: bundleIdSchema.describe('The value for `bundle` in a Python operator.'),
     files: z.array(z.string()).describe('The paths, sorted.'),
   }),
 )

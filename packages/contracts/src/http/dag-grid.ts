@@ -15,7 +15,7 @@ export const dagGridQuerySchema = pageQuerySchema.extend({
     .describe('Only runs in this state; may be given several times.'),
   from: instantSchema.optional().describe('Only runs whose `at` is this time or later.'),
   until: instantSchema.optional().describe('Only runs whose `at` is before this time.'),
-  drafts: flagSchema.default(false).describe('True: with trial runs.'),
+  drafts: flagSchema.default(false).describe('True: with draft runs.'),
   cells_since: instantSchema
     .optional()
     .describe('Leave out the cells of runs that finished before this time. For clients that poll.'),

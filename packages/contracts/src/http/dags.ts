@@ -119,7 +119,7 @@ export const listedDagSchema = named(
     recent_runs: z
       .array(gridRunSchema)
       .optional()
-      .describe('With `recent`: the latest due time first, without trial runs.'),
+      .describe('With `recent`: the latest due time first, without draft runs.'),
     schedules: z.array(scheduleSchema).optional().describe('With `recent`: the schedules that start it.'),
   }),
 )

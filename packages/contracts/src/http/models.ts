@@ -68,7 +68,7 @@ export const modelSchema = named(
     created_by: z
       .string()
       .nullable()
-      .describe('Who submitted the run that registered it, as `submitted_by` of the run. Null: not known.'),
+      .describe('Who started the run that registered it, as `submitted_by` of the run. Null: not known.'),
     archived_at: instantSchema
       .nullable()
       .describe(
@@ -151,7 +151,7 @@ export const modelChangeSchema = named(
     actor: z
       .string()
       .nullable()
-      .describe('Who did it; for `registered`, who submitted the run. Null: not known.'),
+      .describe('Who did it; for `registered`, who started the run. Null: not known.'),
     at: instantSchema,
   }),
 )

@@ -9,7 +9,7 @@ export const previewQuerySchema = z.strictObject({
   rows: countSchema(10, 10_000).default(1_000).describe('The size of the sample of each source.'),
   code: flagSchema
     .optional()
-    .describe('True: also run Python steps, custom algorithms and queries of databases.'),
+    .describe('True: also run Python operators, custom algorithms and queries of databases.'),
 })
 
 const reason = z.object({

@@ -13,7 +13,7 @@ const operatorIds = z
 const aboutCache = 'False: operators ignore the cache and overwrite its entries.'
 
 const aboutDraft =
-  'True: a trial run. It does not change the newest version, the schedules or any alias, and notifies nobody.'
+  'True: a draft run. It does not change the newest version, the schedules or any alias, and notifies nobody.'
 const aboutAliases =
   'True: deployments move their aliases even in a draft, or in a run for an older due time.'
 

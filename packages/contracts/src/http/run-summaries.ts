@@ -23,7 +23,7 @@ export const runSummarySchema = named(
     due_at: instantSchema
       .optional()
       .describe('Present when a schedule or a backfill started the run, or its document has parameters.'),
-    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    is_draft: z.boolean().optional().describe('Present for a draft run.'),
     is_partial: partialField,
     is_backfill: z.boolean().optional().describe('Present for a backfill run; with `counts=true`.'),
     superseded_by: z

@@ -68,7 +68,7 @@ export const submittedRunSchema = named(
     operator_count: z.number().int(),
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
-    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    is_draft: z.boolean().optional().describe('Present for a draft run.'),
     changed_schedules: changedSchedulesField,
     reuse: z
       .object({ run_id: z.string(), due_at: instantSchema.nullable() })
@@ -184,7 +184,7 @@ export const runSchema = named(
         'The versions that its `load_model` operators load. They are final once the run has started.',
       ),
     trigger: z.enum(runTriggers).optional().describe('What started the run.'),
-    is_draft: z.boolean().optional().describe('Present for a trial run.'),
+    is_draft: z.boolean().optional().describe('Present for a draft run.'),
     is_partial: partialField,
     ignores_cache: z.literal(true).optional().describe('Present when it was submitted with `cache: false`.'),
     trace_id: z.string().optional().describe('Present when the run has a sampled OpenTelemetry trace.'),

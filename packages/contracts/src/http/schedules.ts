@@ -29,7 +29,7 @@ const seconds = z
 const count = z.number().int()
 
 const dagTargetSchema = z.strictObject({
-  dag: textSchema(200).describe('Id or name of a registered DAG.'),
+  dag: textSchema(200).describe('Id or name of a published DAG.'),
   version: count
     .min(1)
     .max(2_147_483_647)
@@ -168,7 +168,7 @@ export const scheduleSchema = named(
       '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after: previous`; or `{after: [sources]}`.',
     ),
     target: jsonObjectSchema.describe('`{dag, …}` or `{task, …}`.'),
-    dag_name: z.string().optional().describe('Present if the target names a registered DAG by its id.'),
+    dag_name: z.string().optional().describe('Present if the target names a published DAG by its id.'),
     catch_up: scheduleSettingFields.catch_up,
     catch_up_limit: scheduleSettingFields.catch_up_limit,
     overlap: scheduleSettingFields.overlap,

@@ -80,7 +80,7 @@ export const taskCallSchema = named(
       .string()
       .nullable()
       .optional()
-      .describe('The group that the workflow began with. List by `group_id` for all its calls.'),
+      .describe('The group that the canvas began with. List by `group_id` for all its calls.'),
     run: z
       .object({ id: z.string(), dag_name: z.string(), operator_id: z.string().nullable() })
       .nullable()
@@ -109,11 +109,11 @@ const filterFields = {
   worker: name.optional().describe('Worker of the latest attempt.'),
   since: time.optional().describe('Only calls that last changed at or after this time.'),
   until: time.optional().describe('Only calls that last changed before this time.'),
-  root_id: name.optional().describe('Only the calls of this workflow.'),
+  root_id: name.optional().describe('Only the calls of this canvas.'),
   parent_id: name.optional().describe('Only the calls that this one made.'),
   group_id: name
     .optional()
-    .describe('Only the members of this group, and the workflows that began with them.'),
+    .describe('Only the members of this group, and the canvases that began with them.'),
   error: textSchema(300).optional().describe('A part of `type: message` of the error, in any case.'),
   error_type: name.optional().describe('The exact class of the error.'),
   search: name.optional().describe('A part of the task name or of the error, or the beginning of the id.'),

@@ -81,7 +81,7 @@ export const trainBodySchema = named(
       })
       .optional()
       .describe(
-        'Steps before training, in order, fitted on the training rows; they are stored with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests use numeric columns without missing values unchanged.',
+        'Transforms before training, in order, fitted on the training rows; they are stored with the model. `auto`: chosen by the types of the columns; `[]`: none. Default: `auto`, but linear models, k-means, GBDT and forests use numeric columns without missing values unchanged.',
       ),
     split: z
       .union([shareSchema, byShareSchema, byRemainderSchema])

@@ -77,10 +77,12 @@ export const problemCodes = {
   missing_parameter: error('A required parameter is missing.'),
   rejected_value: error('A value that older library versions accepted and that has no equivalent today.'),
   unknown_bundle: error(
-    'A Python step names a bundle that is not stored, or a file that is not in its bundle.',
+    'A Python operator names a bundle that is not stored, or a file that is not in its bundle.',
   ),
-  unpackable_file: error("The command line cannot pack a Python step's file, or a file that the step needs."),
-  file_left_out: warning('The command line did not pack a file that a Python step names.'),
+  unpackable_file: error(
+    "The command line cannot pack a Python operator's file, or a file that the operator needs.",
+  ),
+  file_left_out: warning('The command line did not pack a file that a Python operator names.'),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),
   missing_target: error('An edge has no target.'),
