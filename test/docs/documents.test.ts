@@ -9,7 +9,7 @@ const algorithms = await loadAlgorithms([builtinAlgorithmsDir()])
 
 // The guide to custom algorithms uses one that the reader writes.
 const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
-  .filter((path) => path.endsWith('.md') && !path.endsWith('own-algorithm.md'))
+  .filter((path) => path.endsWith('.md') && !path.endsWith('extending.md'))
   .map((path) => join('docs', path))
 
 const documents = ['README.md', ...pages].flatMap((page) =>

@@ -1,24 +1,13 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { expect, test } from 'vitest'
 // @ts-expect-error a plain script, shared with the reference pages
 import { anchorOf as anchorOfAny } from '../../scripts/reference/markdown.mjs'
+import { files, root, userPages } from './repository.ts'
 
 const anchorOf = anchorOfAny as (heading: string) => string
-const root = join(import.meta.dirname, '..', '..')
 
-const notOurs = new Set(['node_modules', 'dist', 'coverage', '__pycache__'])
-
-/** Every page of the repository. */
-function pagesBelow(directory: string): string[] {
-  return readdirSync(join(root, directory), { withFileTypes: true }).flatMap((entry) => {
-    const path = join(directory, entry.name)
-    if (entry.isDirectory())
-      return entry.name.startsWith('.') || notOurs.has(entry.name) ? [] : pagesBelow(path)
-    return entry.name.endsWith('.md') ? [path] : []
-  })
-}
-const pages = pagesBelow('.').toSorted()
+const pages = files.filter((file) => file.endsWith('.md'))
 
 const withoutCode = (text: string): string =>
   text
@@ -66,16 +55,39 @@ test.each(pages)('every link of %s leads somewhere', (page) => {
   expect(linksOf(page).flatMap((target) => faultOf(page, target) ?? [])).toEqual([])
 })
 
-test('pages of the reference and the guides can be reached from the README', () => {
-  const reached = new Set(['README.md'])
-  for (const page of reached)
-    for (const target of linksOf(page)) {
-      const [path = ''] = target.split('#')
-      if (path === '' || /^[a-z]+:/.test(path)) continue
-      const file = relative(root, join(root, dirname(page), decodeURIComponent(path)))
-      if (file.endsWith('.md') && existsSync(join(root, file))) reached.add(file)
-    }
-  expect(
-    pages.filter((page) => /^docs\/(guide|reference|operations)\//.test(page) && !reached.has(page)),
-  ).toEqual([])
+const sources = files.filter((file) =>
+  /(\.([cm]?[jt]sx?|pyi?|ipynb|json|ya?ml|toml|tpl|txt|service|example|conf|html)|Dockerfile)$/.test(file),
+)
+
+/** The paths below docs that a file names, with their anchors. Addresses of other sites are left out. */
+function findDocsPaths(file: string): string[] {
+  const text = readFileSync(join(root, file), 'utf8')
+    .replaceAll(/https?:\/\/\S+/g, '')
+    // An alert's link is a template that ends after the folder.
+    .replaceAll('" }}/', '/')
+  return text.match(/(?<![\w-]|test\/)docs(\/\w[\w-]*)+(\.md(#[\w-]+)?|(?![\w$/-]|\.\w))/g) ?? []
+}
+
+test('every page and heading that code, messages, templates, alerts and the chart name exists', () => {
+  expect(findDocsPaths('deploy/prometheus/alerts.rules.yml')).toContain(
+    'docs/operations/runbooks/CeleriacNoWorker.md',
+  )
+  const faults = sources.flatMap((file) =>
+    findDocsPaths(file)
+      .flatMap((target) => faultOf('README.md', target) ?? [])
+      .map((fault) => `${file}: ${fault}`),
+  )
+  expect(faults).toEqual([])
+})
+
+const below = (folder: string): string[] => pages.filter((page) => page.startsWith(folder))
+
+test.each([
+  ['README.md', ['docs/README.md']],
+  ['docs/README.md', userPages.filter((page) => !page.includes('/runbooks/Celeriac'))],
+  ['docs/operations/runbooks/README.md', below('docs/operations/runbooks/')],
+  ['docs/contributing/README.md', below('docs/contributing/')],
+])('%s links to each of its pages', (index, expected) => {
+  const linked = new Set(linksOf(index).map((target) => join(dirname(index), target.replace(/#.*/, ''))))
+  expect(expected.filter((page) => page !== index && !linked.has(page))).toEqual([])
 })
