@@ -1,5 +1,5 @@
 // `npm run model-check [-- --bounds small|full] [--plant 'no epoch fence']`: explores the protocol of hand-over and takeover
-// (test/model-check) exhaustively within bounds; docs/model-check.md says what it shows.
+// (test/model-check) exhaustively within bounds; docs/contributing/model-check.md says what it shows.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { ensurePackages, root } from './install.mjs'

@@ -1,4 +1,4 @@
-// `npm run simulate [-- --seeds 10000]`: the engine and the workers under one seeded scheduler (test/simulation, docs/simulation.md).
+// `npm run simulate [-- --seeds 10000]`: the engine and the workers under one seeded scheduler (test/simulation, docs/contributing/simulation.md).
 import { ensurePackages } from './install.mjs'
 
 if (!process.argv.includes('--help')) ensurePackages()

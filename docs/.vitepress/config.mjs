@@ -12,10 +12,12 @@ const toRoute = (page) => page.replace(/(^|\/)README\.md$/, '$1index.md')
 
 function readSidebar() {
   const [, ...sections] = readFileSync(join(docs, 'README.md'), 'utf8').split(/^## /m)
-  return sections.map((section, index) => ({
+  // The section of questions is a table, and lists no pages of its own.
+  const lists = sections.filter((section) => /^- /m.test(section))
+  return lists.map((section, index) => ({
     text: section.split('\n')[0],
     collapsed: index > 0,
-    items: [...section.matchAll(/^- \[(.+)\]\((.+)\)$/gm)].map(([, text, page]) => ({
+    items: [...section.matchAll(/^- \[(.+?)\]\((.+?)\)/gm)].map(([, text, page]) => ({
       text,
       link: toRoute(posix.join('/docs', page)),
     })),
@@ -72,7 +74,7 @@ const externalVue = {
 
 export default defineConfig({
   title: 'Celeriac',
-  description: 'A task queue and pipeline engine that speaks Celery’s wire protocol',
+  description: 'A task queue and DAG engine that speaks Celery’s wire protocol',
   srcDir: '..',
   rewrites: toRoute,
   // Examples refer to servers on the reader's own machine.
@@ -80,7 +82,7 @@ export default defineConfig({
   markdown: { anchor: { slugify: anchorOf }, attrs: { disable: true }, config: adaptMarkdown },
   themeConfig: {
     nav: [
-      { text: 'Get started', link: '/docs/guide/install' },
+      { text: 'Get started', link: '/docs/getting-started/install' },
       { text: 'All pages', link: '/docs/' },
       { text: 'Changelog', link: '/CHANGELOG' },
     ],

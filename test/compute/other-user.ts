@@ -1,4 +1,4 @@
-// Spark as another OS user than Celeriac, set up as docs/guide/compute.md says. Only root can switch users.
+// Spark as another OS user than Celeriac, set up as docs/reference/compute.md#shared-file-system says. Only root can switch users.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { chmod, chown, mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

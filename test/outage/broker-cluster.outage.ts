@@ -1,4 +1,4 @@
-/** The whole platform on three nodes of RabbitMQ 4.2, set up as docs/operations/rabbitmq.md says, while each node is lost. */
+/** The whole platform on three nodes of RabbitMQ 4.2, set up as docs/operations/services.md#rabbitmq says, while each node is lost. */
 import { join } from 'node:path'
 import { Celeriac, chord } from '@celeriac/tasks'
 import amqp from 'amqplib'

@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains these values. The chart installs no database, broker or artifact store.
+# docs/operations/deploy.md#kubernetes explains these values. The chart installs no database, broker or artifact store.
 
 # Required. A Secret in the release's namespace with the keys amqp-url, database-url and api-token.
 existingSecret: ''

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { invariants } from '../src/invariants/violation.ts'
 
 const root = join(import.meta.dirname, '..', '..', '..')
-const page = readFileSync(join(root, 'docs', 'simulation.md'), 'utf8')
+const page = readFileSync(join(root, 'docs', 'contributing', 'simulation.md'), 'utf8')
 
 /** The first column of the page's table under this heading. */
 function namesUnder(heading: string): string[] {

@@ -3,7 +3,7 @@ import type { Executions } from '../executions.ts'
 import type { MemoryDatabase } from '../store/memory-database.ts'
 import type { Requests } from './change.ts'
 
-/** What must always hold. The names stand in reports and in docs/simulation.md. */
+/** What must always hold. The names stand in reports and in docs/contributing/simulation.md. */
 export const invariants = {
   one_writer: 'only the scheduler that claimed a partition last changes its runs',
   attempts_grow: 'the number of an attempt never decreases',

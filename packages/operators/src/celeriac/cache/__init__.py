@@ -1,1 +1,1 @@
-"""Lets an operator take the outputs of an equal earlier one. See docs/adr/0026-cache-and-partial-runs.md."""
+"""Reuses the outputs of an equal earlier operator. See docs/contributing/adr/0026-cache-and-partial-runs.md."""
