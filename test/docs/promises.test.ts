@@ -3,11 +3,11 @@ import { load } from 'js-yaml'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { classify } from '../../scripts/test/selection.mjs'
 import { root } from '../support/processes.ts'
 
 const read = (path) => readFileSync(join(root, path), 'utf8')
 const { pages, elsewhere } = load(read('test/docs/promises.yaml'))
-const runsInCi = /\.(test|itest|e2e|interop|chaos|outage|journey)\.ts$|\/tests\/test_\w+\.py$/
 
 /** Lists the paragraphs, list items and table rows of a page as plain text. */
 const listPassages = (markdown) =>
@@ -40,7 +40,7 @@ const titlePattern = /(?:^ *test(?:\.concurrent)?|\))\(\s*(['"`])(?<title>.+?)\1
 
 function findTestFaults(reference) {
   const [, file, title] = /^(\S+) > (.+)$/.exec(reference)
-  if (!runsInCi.test(file)) return [`does not run in CI: ${file}`]
+  if (!['default', 'ci'].includes(classify(file)?.tier)) return [`does not run in CI: ${file}`]
   if (!existsSync(join(root, file))) return [`does not exist: ${file}`]
   const titles = [...read(file).matchAll(titlePattern)].map(({ groups }) => groups.title ?? groups.name)
   return titles.includes(title) ? [] : [`is not a test: ${reference}`]
@@ -72,7 +72,7 @@ test('the check finds promises without tests, and entries without promises', () 
 
 test.each([
   ['test/e2e/large.slow.ts > a title', 'does not run in CI'],
-  ['packages/operators/tests_spark/test_read.py > test_it', 'does not run in CI'],
+  ['packages/operators/tests_spark/test_read_slow.py > test_it', 'does not run in CI'],
   ['test/docs/absent.test.ts > a title', 'does not exist'],
   ['test/docs/promises.test.ts > the check finds', 'is not a test'],
 ])('the check says that "%s" %s', (reference, fault) => {

@@ -275,7 +275,7 @@ pages:
       - says: [Built-in algorithms read]
         tests:
           - packages/operators/tests/test_read_file.py > test_no_other_uri_is_read
-          - packages/operators/tests/test_s3_files.py > test_only_listed_prefixes_are_reached
+          - packages/operators/tests/test_s3_files_journey.py > test_only_listed_prefixes_are_reached
           - packages/operators/tests/test_write_file.py > test_writing_is_denied_by_default
           - packages/operators/tests/test_write_file.py > test_nothing_is_written_outside_the_roots
       - says: [Editors can run]

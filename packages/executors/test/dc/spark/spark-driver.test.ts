@@ -1,4 +1,4 @@
-// No Spark runs here: its answers were recorded from Spark 4.3.0. test/compute/spark.slow.ts has a real cluster.
+// No Spark runs here: its answers were recorded from Spark 4.3.0. test/compute/spark.journey.ts has a real cluster.
 import { expect, onTestFinished, test } from 'vitest'
 import { createSparkDriver, type SparkDriverOptions } from '../../../src/dc/spark/spark-driver.ts'
 import { play, recorded } from './play.ts'

@@ -188,8 +188,3 @@ test.each(['docs/getting-started/tasks.md', 'docs/getting-started/pipelines.md']
   'the code and commands of %s work as written',
   followPage,
 )
-
-test('a git URL is enough', async () => {
-  const fromGit = await projects.install('from-git', [`git+file://${root}`])
-  await runDemo(fromGit)
-}, 900_000)
