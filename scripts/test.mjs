@@ -6,6 +6,7 @@ import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 import { findMissing, findProgram } from './requirements.mjs'
 import { isGiven, openServers, serverNames } from './services.mjs'
+import { requireOperatorSystem } from './system.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { planOf } from './test/plan.mjs'
 import { runChecks } from './test/run-checks.mjs'
@@ -14,6 +15,7 @@ import { classify } from './test/selection.mjs'
 import { adviseOn, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
+requireOperatorSystem('npm test')
 const { files, without, isStrict, isLarge, withChecks, minutes } = await planOf(process.argv.slice(2))
 const parts = [...new Set(files.map(({ part }) => part))]
 const has = (...names) => names.some((name) => parts.includes(name))

@@ -27,6 +27,8 @@ export function environmentOf(given) {
     AWS_SHARED_CREDENTIALS_FILE: devNull,
     AWS_EC2_METADATA_DISABLED: 'true',
     PYTHONDONTWRITEBYTECODE: '',
+    // The temporary folder of macOS is behind a link, and too long for the paths of sockets.
+    ...(process.platform === 'darwin' && { TMPDIR: '/private/tmp' }),
     NO_PROXY: direct,
     no_proxy: direct,
   }

@@ -181,7 +181,7 @@ export class OwnPostgres {
   /** Sessions are processes in groups of their own. */
   async #signalAll(signal: NodeJS.Signals): Promise<void> {
     const { pid } = this.#process
-    const { stdout } = await run('ps', ['-o', 'pid=', '--ppid', String(pid)])
+    const { stdout } = await run('pgrep', ['-P', String(pid)])
     const children = stdout
       .split('\n')
       .map(Number)

@@ -1,8 +1,11 @@
 """Leaves out tests that need a program which `npm test` did not find."""
 
 import os
+import sys
 
 import pytest
+
+needs_linux = pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")
 
 
 def needs(name):

@@ -48,7 +48,7 @@ def test_an_operator_sees_artifacts_and_files_but_no_secrets(directory):
     command = [sys.executable, "-c", LOOK, str(directory)]
     ended = subprocess.run(command, capture_output=True, text=True, env=environment, check=False)
     if ended.returncode == 3:
-        pytest.skip("this system does not let a process make a user namespace")
+        pytest.skip("needs user namespaces")
     assert ended.stderr == ""
     seen = json.loads(ended.stdout)
     visible = ["algorithms", "artifacts", "rows.csv"]
@@ -59,7 +59,7 @@ def test_an_operator_sees_artifacts_and_files_but_no_secrets(directory):
 
 def test_the_artifacts_of_a_new_installation_have_a_place(tmp_path):
     if not confined.can_hide(tmp_path):
-        pytest.skip("this system does not let a process make a user namespace")
+        pytest.skip("needs user namespaces")
     assert [entry.name for entry in tmp_path.iterdir()] == ["artifacts"]
 
 

@@ -17,7 +17,7 @@ from celeriac import registry
 from runner_client import WAIT_S, RunnerClient
 from workspace import Workspace
 
-pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="only Linux lets orphans be adopted")
+pytestmark = pytest.mark.skipif(not sys.platform.startswith("linux"), reason="needs Linux")
 
 # One in a session of its own, and one whose parent has ended, as daemons do it.
 ALGORITHM = """

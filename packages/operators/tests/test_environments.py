@@ -13,6 +13,7 @@ import pytest
 from celeriac.environments import UnusableRequirements, prepare
 from celeriac.environments.index_settings import load_index_settings
 from celeriac.errors import NotYet, OperatorError, describe
+from machine import needs_linux
 from process_table import is_running, list_children
 from runner_client import SOURCES, RunnerClient
 from wheels import index_variables, write_wheel
@@ -206,6 +207,7 @@ def test_a_real_package_comes_from_the_index(workspace, tmp_path, monkeypatch):
     assert workspace.run(STEP, step(code, "roman==4.2"), workspace.table({"x": [14]})).columns() == {"x": ["XIV"]}
 
 
+@needs_linux
 def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels):
     prepare(["rates==2.0"])
 

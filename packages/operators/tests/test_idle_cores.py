@@ -23,6 +23,7 @@ from celeriac.learning.parallel import map_ahead
 from celeriac.learning.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
 from celeriac.runner import limits
 from celeriac.runner.host import Host
+from machine import needs_linux
 
 WEIGHTED = {"class_weight": "balanced", "fit_intercept": False}
 
@@ -65,6 +66,7 @@ def test_the_quota_of_cgroup_v1_is_read(tmp_path, quota, expected):
     assert read_quota(tmp_path) == expected
 
 
+@needs_linux
 def test_a_memory_limit_and_a_fork_leave_one_core():
     with share_cores(reserved=4, taken=0):
         with limits.memory(1 << 30):

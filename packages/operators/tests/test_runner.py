@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from machine import needs_linux
 from runner_client import WAIT_S, ChildHandle, RunnerClient
 from workspace import Workspace
 
@@ -126,6 +127,7 @@ def test_the_end_of_a_child_is_reported(
         eventually(lambda: "algo_local_test_crash.py" in child.text("stderr"))
 
 
+@needs_linux
 def test_a_hanging_child_ignores_sigterm_and_dies_of_sigkill(child: ChildHandle, workspace: Workspace) -> None:
     child.start(workspace.task("algo_local_test_crash", {"mode": "hang"}))
     eventually(lambda: "about to misbehave" in child.text())

@@ -19,6 +19,7 @@ from celeriac.artifacts.tables import TableArtifact
 from celeriac.cache import code
 from celeriac.errors import StoreUnavailable
 from celeriac.serving import LoadedDeployments
+from machine import needs_linux
 from s3_servers import CORRUPT, DROP
 from test_host import SITE, a_table, host_with
 from uploads import IS_WIDE, X, imported
@@ -240,6 +241,7 @@ print(host.run(read)["rows"], Path("/proc/self/status").read_text().partition("V
 """
 
 
+@needs_linux
 def test_a_table_of_one_gibibyte_is_streamed_up_and_down_in_bounded_memory(on_s3, minio, tmp_path, monkeypatch):
     monkeypatch.setenv("AWS_ENDPOINT_URL", f"http://127.0.0.1:{minio}")
     monkeypatch.setenv("PYTHONPATH", str(Path(__file__).parents[1] / "src"))

@@ -25,6 +25,7 @@ from celeriac.runner import limits
 from celeriac.validation.measures import METRICS
 from celeriac.validation.parallel import parallel_map
 from learning_sets import credit, flowers, parts, served, stored, wine, xy
+from machine import needs_linux
 from process_table import list_children
 from workspace import Reference, Result, Workspace
 
@@ -177,6 +178,7 @@ def test_a_process_that_dies_fails_the_work() -> None:
         parallel_map(os._exit, [1, 1], 2, print)
 
 
+@needs_linux
 def test_processes_share_the_memory_limit() -> None:
     def allocate(mib: int) -> int:
         return np.empty(mib << 20, np.uint8).size >> 20
