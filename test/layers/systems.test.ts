@@ -18,8 +18,9 @@ const allowed = [
   // These cannot import the runtime: one is below it, and the other loads it.
   'packages/artifacts/src/s3/local-cache.ts',
   'apps/cli/src/launch/load-bundle.ts',
-  // It asks each interpreter which system it was built for.
-  'apps/worker/src/python/',
+  // These ask which system an interpreter was built for.
+  'apps/worker/src/python/interpreters.ts',
+  'apps/worker/src/python/extras.ts',
 ]
 
 test('only the system modules ask which system this is, or use what only Linux has', () => {

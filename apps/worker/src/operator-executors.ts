@@ -160,7 +160,7 @@ function configureRunner(
     hasWarned = true
     logger.warn(
       { reason, data_dir: dataDir },
-      'confinement is off: steps can read any token or database in the data directory, so run only code that you trust',
+      'confinement is off: operators can read any token or database in the data directory, so run only code that you trust',
     )
   }
   if (dataDir !== undefined && python.env['CELERIAC_CONFINED_DATA_DIR'] === undefined)

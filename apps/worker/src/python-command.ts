@@ -1,12 +1,12 @@
 import { acceptsRelayedSpans, builtinAlgorithmsDir } from '@celeriac/runtime'
 import { fileUrlOf, isBelow } from '@celeriac/artifacts'
 import type { PythonCommand } from '@celeriac/executors'
+import { pythonSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
 import { inheritedEnvironment } from './config.ts'
 import { chooseOperatorPython, chooseSdkPython } from './python/choose-python.ts'
 import { explainUnsupported, isTooOld, probe, type Machine } from './python/interpreters.ts'
 import { readInstallation, shownPath } from './python/place.ts'
-import { pythonSystem } from './python/python-system.ts'
 
 const thisMachine = (): Machine => ({ env: inheritedEnvironment(), system: pythonSystem() })
 

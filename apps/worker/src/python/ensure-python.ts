@@ -6,6 +6,7 @@
  * last, says that an environment is finished.
  */
 import { AppError, messageOf } from '@celeriac/core'
+import { pythonSystem } from '@celeriac/runtime/system'
 import { access, mkdir, realpath, rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { inheritedEnvironment } from '../config.ts'
@@ -29,7 +30,6 @@ import {
   shownPath,
   type Installation,
 } from './place.ts'
-import { pythonSystem } from './python-system.ts'
 import { finishedEnvironment, readStamp, stampPath, writeStamp, type Stamp } from './stamp.ts'
 
 export interface PythonEnvironment {

@@ -1,10 +1,10 @@
 import { AppError } from '@celeriac/core'
 import { findHomeFolder } from '@celeriac/runtime'
+import type { PythonSystem } from '@celeriac/runtime/system'
 import { execFile } from 'node:child_process'
 import path from 'node:path'
 import { promisify } from 'node:util'
 import { z } from 'zod'
-import type { PythonSystem } from './python-system.ts'
 
 /** The Python versions for which the locks have wheels. A newer one works only if it has the packages already. */
 export const supportedVersions = ['3.11', '3.12', '3.13', '3.14'] as const

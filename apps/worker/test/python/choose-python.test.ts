@@ -1,4 +1,5 @@
 // The interpreters here are real virtual environments, which claim the version and the packages that a test gives them.
+import { pythonSystem, type PythonSystem } from '@celeriac/runtime/system'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +9,6 @@ import { describePython } from '../../src/python-command.ts'
 import { chooseOperatorPython, chooseSdkPython } from '../../src/python/choose-python.ts'
 import { ensureEnvironment } from '../../src/python/ensure-python.ts'
 import { neededPackages, suitableInterpreters } from '../../src/python/interpreters.ts'
-import { pythonSystem, type PythonSystem } from '../../src/python/python-system.ts'
 import { writeStamp } from '../../src/python/stamp.ts'
 
 const repository = join(import.meta.dirname, '../../../..')
