@@ -41,7 +41,7 @@ def sizes():
     ops.deploy(ops.random_forest(add_area(ops.read_file(dataset=squares.id)), target="size"), name="sizes")
 
 run = client.run(sizes).wait()
-print(*client.model("sizes").predict(pd.DataFrame({"side": [2, 55]}))["prediction"])
+print(*client.model("sizes").predict(pd.DataFrame({"side": [2, 55]}))["predict_result"])
 print(pd.read_parquet(run.output("add_area").download("areas.parquet")).area.max())
 `
 

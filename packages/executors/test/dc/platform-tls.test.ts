@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -66,6 +66,12 @@ test.each([
     })
   },
 )
+
+test('the certificate of the authority may be saved as UTF-16', async () => {
+  const text = await readFile(join(folder, 'ca.pem'), 'utf8')
+  await writeFile(join(folder, 'utf16.pem'), `\uFEFF${text}`, 'utf16le')
+  expect(await describePlatform('livy', await serve('right'), 'utf16.pem')).toBe('Livy 1')
+})
 
 test('https to a port without TLS is not an outage', async () => {
   const server = await startHttpServer((_, response) => void response.end(), {
