@@ -35,8 +35,8 @@ function findRetiredWords(text: string): string[] {
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-const listTexts = (value: string | object): string[] =>
-  typeof value === 'string' ? [value] : Object.values(value).flatMap(listTexts)
+const listTexts = (value: string | object | null): string[] =>
+  typeof value === 'string' ? [value] : Object.values(value ?? {}).flatMap(listTexts)
 
 test('a retired word is found in prose, but not in code or in another sense', () => {
   expect(findRetiredWords('Add a Python\nstep. Set `step`. A search has 20 trials.')).toEqual([
@@ -51,10 +51,19 @@ test.each(['README.md', ...userPages.filter((page) => page !== 'docs/glossary.md
   },
 )
 
+const readTexts = (pattern: RegExp): string[] =>
+  files.filter((file) => pattern.test(file)).flatMap((file) => listTexts(JSON.parse(read(file))))
+
+const consoleTexts = readTexts(/^apps\/web\/src\/text\/en\/.*\.json$/)
+
 test("the console's English texts have no retired word", () => {
-  const texts = files
-    .filter((file) => /^apps\/web\/src\/text\/en\/.*\.json$/.test(file))
-    .flatMap((file) => listTexts(JSON.parse(read(file))))
-  expect(texts).toContain('Run draft')
-  expect(texts.flatMap(findRetiredWords)).toEqual([])
+  expect(consoleTexts).toContain('Run draft')
+  expect(consoleTexts.flatMap(findRetiredWords)).toEqual([])
+})
+
+test('every label in the console tutorial is a text of the console or of a manifest', () => {
+  const known = new Set([...consoleTexts, ...readTexts(/celeriac\/algorithms\/.*\.json$/)])
+  const labels = read('docs/getting-started/console.md').match(/(?<=\b_)[A-Z][^_]*(?=_\b)/g) ?? []
+  expect(labels).toContain('Run draft')
+  expect(labels.filter((label) => !known.has(label))).toEqual([])
 })
