@@ -68,18 +68,6 @@ pages:
         tests:
           - packages/executors/test/local/python.itest.ts > an operator that takes more memory than its limit fails as such
           - test/e2e/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
-      - says: [trigger_rule decides, all_success, all_done, one_success, none_failed]
-        tests:
-          - 'packages/core/test/policies.test.ts > %s over %j: %s'
-          - test/simulation/test/trigger-oracle.prop.test.ts > two readings of the trigger rules, core and the oracle of the simulation, agree on every verdict
-      - says: [one_failed, always]
-        tests:
-          - packages/core/test/joins.test.ts > always starts with the run, and one_failed with the first failure, which still fails the run
-          - packages/core/test/joins.test.ts > one_failed is skipped when nothing has failed
-      - says: [finally]
-        tests:
-          - packages/core/test/ending.test.ts > a finally operator runs after a cancel, with its retries, and the run ends as cancelled
-          - packages/core/test/ending.test.ts > a run that times out cleans up and fails, and its rerun has the whole time again
       - says: [celeriac cancel RUN]
         tests:
           - test/e2e/failures.e2e.ts > a cancel stops the attempt that runs and everything that waits
@@ -90,13 +78,6 @@ pages:
         tests:
           - packages/engine/test/children/child-runs.itest.ts > a cancel reaches grandchildren, also one that waits for its admission
           - test/e2e/waits-and-ends.e2e.ts > the first cancel spares finally operators and says so, and the second ends them
-      - says: [celeriac rerun RUN, Other operators keep]
-        tests:
-          - packages/core/test/advance.test.ts > a rerun of what failed keeps the successes, counts attempts on and ends in success
-          - packages/core/test/advance.test.ts > a rerun from an operator takes what is downstream of it, unless only that one is asked for
-          - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
-          - apps/scheduler/test/runs/runs.itest.ts > a rerun starts from what failed, or from an operator
-          - packages/core/test/fan-out.test.ts > a failed item lets the others finish, and a rerun repeats only that item
       - says: [Recovery is automatic]
         tests:
           - packages/engine/test/engine.itest.ts > after a restart of everything behind a broker that forgets, runs in flight go on
@@ -250,7 +231,7 @@ pages:
         tests:
           - packages/engine/test/lost/loss-watch.test.ts > %i workers that miss nothing are asked every %i seconds
     advice:
-      - If an operator can run without
+      - Trigger rules decide
       - Stock Celery workers
       - An unread cancel
       - A task outside a DAG
@@ -453,3 +434,18 @@ elsewhere:
   - says: [The AMQP heartbeat thread keeps the connection of a busy worker]
     tests:
       - test/e2e/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
+  - says: [The table of trigger rules is true]
+    tests:
+      - 'packages/core/test/policies.test.ts > %s over %j: %s'
+      - test/simulation/test/trigger-oracle.prop.test.ts > two readings of the trigger rules, core and the oracle of the simulation, agree on every verdict
+      - packages/core/test/joins.test.ts > always starts with the run, and one_failed with the first failure, which still fails the run
+      - packages/core/test/joins.test.ts > one_failed is skipped when nothing has failed
+      - packages/core/test/ending.test.ts > a finally operator runs after a cancel, with its retries, and the run ends as cancelled
+      - packages/core/test/ending.test.ts > a run that times out cleans up and fails, and its rerun has the whole time again
+  - says: [A rerun repeats what it is asked to and keeps the rest]
+    tests:
+      - packages/core/test/advance.test.ts > a rerun of what failed keeps the successes, counts attempts on and ends in success
+      - packages/core/test/advance.test.ts > a rerun from an operator takes what is downstream of it, unless only that one is asked for
+      - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
+      - apps/scheduler/test/runs/runs.itest.ts > a rerun starts from what failed, or from an operator
+      - packages/core/test/fan-out.test.ts > a failed item lets the others finish, and a rerun repeats only that item
