@@ -1,4 +1,4 @@
-// Records the scenes that the quick tests of the Spark and Livy drivers play, from a real cluster and the Livy stand-in:
+// Records the scenes that the unit tests of the Spark and Livy drivers play, from a real cluster and the Livy stand-in:
 //   TEST_COMPUTE_PYTHON=<python with pyspark> npx tsx --conditions @celeriac/source test/compute/spark-record.ts
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'

@@ -109,7 +109,7 @@ export const workerConfigSchema = {
     env: 'CELERIAC_START_METHOD',
     default: 'fork',
     description:
-      'How Python processes start: `fork` or `exec`. Use `exec` if a library crashes after a fork, as some do on macOS. Each start then takes seconds, and trials run one at a time.',
+      'How Python processes start: `fork` or `exec`. Use `exec` if a library crashes after a fork, as some do on macOS. Each start then takes seconds, and the trials of a search run one at a time.',
   }),
   maxTasksPerChild: setting({
     type: integerSetting({ min: 1, max: 1_000_000 }),

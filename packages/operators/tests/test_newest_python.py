@@ -25,7 +25,7 @@ def run(inputs, params):
 @pytest.mark.parametrize("requirements", [[], ["rates==2.0"]])
 def test_a_step_can_give_its_own_function_to_a_process_pool(workspace, wheels, tmp_path, requirements):
     task = workspace.task(STEP, {"code": POOL, "requirements": requirements}, workspace.table({"x": [1]}))
-    with RunnerClient(tmp_path) as runner:
+    with RunnerClient() as runner:
         assert runner.fork("pool").run(task).get("error") is None
 
 
