@@ -6,10 +6,11 @@ ARG NODE_IMAGE=node:24-bookworm-slim
 
 FROM ${NODE_IMAGE} AS base
 # Debian 12's Python is 3.11. LightGBM needs libgomp1. tini: see the end of this file.
+# The base image has no ca-certificates, and Python's S3 client needs them even for http://.
 # No versions: Debian keeps only the newest of each.
 # hadolint ignore=DL3008
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends libgomp1 python3 tini \
+    && apt-get install --yes --no-install-recommends ca-certificates libgomp1 python3 tini \
     && rm -rf /var/lib/apt/lists/*
 
 # Apart from the JavaScript, so that a change of the sources does not fetch the scientific stack again.

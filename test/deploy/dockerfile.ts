@@ -73,6 +73,6 @@ function stepOf(
 const jsonWords = (instruction: JSONInstruction): readonly string[] =>
   instruction.getJSONStrings().map((word) => word.getJSONValue())
 
-/** Steps of the operating system: packages and the data directory. They cannot be run outside of an image. */
+/** Steps of the operating system: packages and the data directory. */
 export const isSystemStep = (step: Step): boolean =>
   step.kind === 'run' && /^(apt-get|install --directory) /.test(step.command)

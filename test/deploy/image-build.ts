@@ -1,125 +1,111 @@
 import dockerignore from '@balena/dockerignore'
-import { execFile } from 'node:child_process'
-import { cp, mkdir, readFile, stat } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { copyFile, mkdir, readFile, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { promisify } from 'node:util'
 import { root } from '../support/processes.ts'
-import { isSystemStep, readDockerfile, type dockerfiles, type Stage, type Step } from './dockerfile.ts'
+import { cacheDir, ensureBaseRoot, enterRoot, execute, type Root } from './debian-root.ts'
+import type { Stage, Step } from './dockerfile.ts'
 
-const execute = promisify(execFile)
-/** Made by a step of the operating system, which is not run here. */
-const volumePath = 'var/lib/celeriac'
-
-/** What an image would run, on this machine. */
-export interface BuiltImage {
-  /** Its working directory. */
-  readonly directory: string
-  /** Where its volume is mounted. */
-  readonly volume: string
-  /** Number of the user that it runs as. */
-  readonly user: number
-  readonly env: Readonly<Record<string, string>>
-  readonly command: readonly string[]
-  readonly healthcheck: readonly string[]
+export interface Image extends Root {
+  readonly entrypoint?: readonly string[]
+  readonly cmd?: readonly string[]
+  readonly healthcheck?: readonly string[]
 }
 
-/**
- * Builds the images' file trees below one directory, without Docker: each stage is a directory that stands for `/`, and its
- * RUN steps are shell commands there. Steps of the operating system are left out: this machine's Node and Python stand in
- * for the base image.
- */
+/** Package caches and this machine's certificates. Only RUN steps see them, so that no image can depend on them. */
+const shared = join(cacheDir, 'image-build')
+const inherited = /^((https?|no)_proxy|npm_config_registry|pip_(index_url|default_timeout))$/i
+const buildEnv = {
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
+  HOME: '/root',
+  NODE_EXTRA_CA_CERTS: '/mnt/certificates.pem',
+  PIP_CERT: '/mnt/certificates.pem',
+  PIP_CACHE_DIR: '/mnt/pip',
+  PIP_NO_COMPILE: '1',
+  npm_config_cache: '/mnt/npm',
+  npm_config_prefer_offline: 'true',
+}
+
+/** Builds Dockerfiles without Docker. Each stage is a copy of the root that it starts from, and runs its steps there. */
 export class ImageBuild {
   readonly #directory: string
-  /** Directories of the stages that are done. Stages with the same steps are the same. */
-  readonly #done = new Map<string, string>()
+  readonly #base: Image
+  readonly #stages = new Map<string, Promise<Image>>()
 
-  private constructor(directory: string) {
+  private constructor(directory: string, base: string) {
     this.#directory = directory
+    const env = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin' }
+    this.#base = { path: base, workdir: '/', user: '0', env }
   }
 
   /** `directory` is empty. */
   static async create(directory: string): Promise<ImageBuild> {
+    const base = await ensureBaseRoot()
     await copyContext(join(directory, 'context'))
-    return new ImageBuild(directory)
+    await mkdir(shared, { recursive: true })
+    const certificates = process.env['SSL_CERT_FILE'] ?? '/etc/ssl/certs/ca-certificates.crt'
+    await copyFile(certificates, join(shared, 'certificates.pem'))
+    return new ImageBuild(directory, base)
   }
 
-  async build(name: (typeof dockerfiles)[number]): Promise<BuiltImage> {
-    const stages = readDockerfile(name)
-    for (const stage of stages) await this.#buildStage(stage, stages)
-    const image = stages.at(-1)!
-    const rootfs = this.#rootOf(image)
-    const words = (kind: Step['kind']): string[] =>
-      image.steps.flatMap((step) => (step.kind === kind && 'words' in step ? step.words : []))
-    const directory = join(rootfs, workdirOf(image))
-    const volume = join(rootfs, volumePath)
-    const [user] = image.steps.flatMap((step) => (step.kind === 'user' ? [Number(step.user)] : []))
-    if (user === undefined) throw new Error(`the ${name} image has no USER`)
-    // `tini` is of the base image; here the service's parent is the test.
-    const command = [...words('entrypoint'), ...words('cmd')].filter((word) => !['tini', '--'].includes(word))
-    return {
-      directory,
-      volume,
-      user,
-      env: environmentOf(image, rootfs),
-      command,
-      healthcheck: words('healthcheck'),
-    }
+  /** Independent stages are built side by side, and a stage with the same steps and inputs only once. */
+  async build(stages: readonly Stage[], target: string | null = null): Promise<Image> {
+    if (target === '${NODE_IMAGE}') return this.#base
+    const { base, steps } = stages.find(({ name }) => name === target)!
+    const names = [base, ...steps.flatMap((step) => (step.kind === 'copy' ? (step.from ?? []) : []))]
+    const building = names.map(async (name) => [name, await this.build(stages, name)] as const)
+    // After a failure, no step may still be running when the directory is deleted.
+    await Promise.allSettled(building)
+    const inputs = Object.fromEntries(await Promise.all(building))
+    const key = createHash('sha256')
+      .update(JSON.stringify([inputs, steps]))
+      .digest('hex')
+      .slice(0, 12)
+    if (!this.#stages.has(key)) this.#stages.set(key, this.#runSteps(key, inputs[base]!, steps, inputs))
+    return this.#stages.get(key)!
   }
 
-  #rootOf(stage: Stage): string {
-    const key = JSON.stringify(stage.steps)
-    const known = this.#done.get(key)
-    if (known !== undefined) return known
-    const rootfs = join(this.#directory, `stage-${this.#done.size}`)
-    this.#done.set(key, rootfs)
-    return rootfs
-  }
-
-  async #buildStage(stage: Stage, stages: readonly Stage[]): Promise<void> {
-    const isDone = this.#done.has(JSON.stringify(stage.steps))
-    if (isDone) return
-    const rootfs = this.#rootOf(stage)
-    let workdir = rootfs
-    await mkdir(join(rootfs, volumePath), { recursive: true })
-    for (const step of stage.steps) {
-      if (step.kind === 'workdir') {
-        workdir = join(rootfs, step.path)
-        await mkdir(workdir, { recursive: true })
+  async #runSteps(
+    key: string,
+    base: Image,
+    steps: readonly Step[],
+    inputs: Record<string, Image>,
+  ): Promise<Image> {
+    const image = { ...base, path: join(this.#directory, key), env: { ...base.env } }
+    await execute(['cp', '-a', base.path, image.path])
+    for (const step of steps) {
+      if (step.kind === 'run') {
+        const env = { ...buildEnv, ...image.env }
+        await execute(enterRoot({ ...image, env, shared }, ['sh', '-c', step.command]))
       } else if (step.kind === 'copy') {
-        const origin = step.from === null ? null : stages.find((each) => each.name === step.from)!
-        const from = origin === null ? join(this.#directory, 'context') : this.#rootOf(origin)
-        // A stage that is copied from is done, and nobody writes to what an image runs: its files need not be there twice,
-        // which would be a gigabyte.
-        const how = origin === null ? '-a' : '-al'
-        for (const source of step.sources) await copyInto(join(from, source), workdir, step.target, how)
-      } else if (step.kind === 'run' && !isSystemStep(step)) {
-        await runStep(step.command, workdir)
-      }
+        const from = step.from === null ? join(this.#directory, 'context') : inputs[step.from]!.path
+        // Nothing writes to the files of a finished stage, so hard links can save a gigabyte.
+        const how = step.from === null ? '-a' : '-al'
+        for (const source of step.sources)
+          await copyInto(join(from, source), join(image.path, image.workdir), step.target, how)
+      } else if (step.kind === 'workdir') {
+        image.workdir = step.path
+        await mkdir(join(image.path, step.path), { recursive: true })
+      } else if (step.kind === 'env') {
+        for (const [name, value] of Object.entries(step.values))
+          image.env[name] = value.replaceAll(/\$(\w+)/g, (_, used) => image.env[used] ?? '')
+      } else if (step.kind === 'user') image.user = step.user
+      else if ('words' in step) image[step.kind] = step.words
     }
+    return image
   }
-}
-
-async function runStep(command: string, cwd: string): Promise<void> {
-  const options = { cwd, env: buildEnvironment(), maxBuffer: 1 << 26 }
-  await execute('sh', ['-c', command], options).catch((cause: { stdout: string; stderr: string }) => {
-    throw new Error(`${command}:\n${cause.stdout}${cause.stderr}`, { cause })
-  })
 }
 
 /** The files that `docker build` would send: what git knows or would take up, less what `.dockerignore` names. */
 async function copyContext(context: string): Promise<void> {
-  const { stdout } = await execute('git', ['ls-files', '-co', '--exclude-standard', '-z'], {
-    cwd: root,
-    maxBuffer: 1 << 26,
-  })
+  const stdout = await execute(['git', '-C', root, 'ls-files', '-co', '--exclude-standard', '-z'])
   const ignored = dockerignore.default().add(await readFile(join(root, '.dockerignore'), 'utf8'))
   const files = ignored.filter(stdout.split('\0').filter((file) => file !== ''))
-  for (const file of files) {
-    await mkdir(dirname(join(context, file)), { recursive: true })
-    await cp(join(root, file), join(context, file)).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error // deleted, but not yet in git's index
-    })
-  }
+  // Git also lists files whose deletion is not staged.
+  const present = files.filter((file) => existsSync(join(root, file)))
+  await mkdir(context)
+  await execute(['env', `--chdir=${root}`, 'cp', '--parents', '--no-dereference', ...present, context])
 }
 
 /** As COPY does: of a directory its content, not the directory; a file into a target that ends in a slash. */
@@ -127,28 +113,5 @@ async function copyInto(source: string, workdir: string, target: string, how: '-
   const destination = join(workdir, target)
   const isDirectory = (await stat(source)).isDirectory()
   await mkdir(isDirectory || target.endsWith('/') ? destination : dirname(destination), { recursive: true })
-  await execute('cp', [how, isDirectory ? `${source}/.` : source, destination]) // node's own takes three times as long
-}
-
-/** This machine's tools, with the interpreter of the tests as `python3`. Caches come first, and bytecode is not made ahead. */
-function buildEnvironment(): NodeJS.ProcessEnv {
-  const { NODE_ENV: _, ...inherited } = process.env
-  const python = process.env['CELERIAC_PYTHON']
-  const tools = python === undefined ? '' : `${dirname(python)}:`
-  const path = `${tools}${process.env['PATH'] ?? ''}`
-  return { ...inherited, PATH: path, npm_config_prefer_offline: 'true', PIP_NO_COMPILE: '1' }
-}
-
-const workdirOf = (stage: Stage): string =>
-  stage.steps.flatMap((step) => (step.kind === 'workdir' ? [step.path] : [])).at(-1) ?? '/'
-
-/** The image's variables; absolute paths lie below `rootfs`. */
-function environmentOf(stage: Stage, rootfs: string): Record<string, string> {
-  const values = Object.assign(
-    {},
-    ...stage.steps.map((step) => (step.kind === 'env' ? step.values : {})),
-  ) as Record<string, string>
-  const expand = (value: string): string =>
-    value.replaceAll(/(?<=^|:)\/(?=[a-z])/g, `${rootfs}/`).replaceAll('$PATH', process.env['PATH'] ?? '')
-  return Object.fromEntries(Object.entries(values).map(([name, value]) => [name, expand(value)]))
+  await execute(['cp', how, isDirectory ? `${source}/.` : source, destination]) // node's own takes three times as long
 }

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { root } from '../support/processes.ts'
+import { baseImage } from './debian-root.ts'
 import { dockerfiles, isSystemStep, readDockerfile } from './dockerfile.ts'
 
 /** The shell commands of the page on operations that build without containers. */
@@ -48,3 +49,17 @@ test.each(dockerfiles)(
     expect(afterUser).not.toContain('copy')
   },
 )
+
+test.each(dockerfiles)('the %s image itself, not only a build stage, installs ca-certificates', (name) => {
+  const stages = readDockerfile(name)
+  const listSteps = (stage) =>
+    stage === undefined ? [] : [...listSteps(stages.find((each) => each.name === stage.base)), ...stage.steps]
+  const command = expect.stringMatching(/apt-get install [^&]* ca-certificates /)
+  expect(listSteps(stages.at(-1))).toContainEqual({ kind: 'run', command })
+})
+
+test.each(dockerfiles)('the %s image starts from the image that images.slow.ts reproduces', (name) => {
+  expect(readFileSync(join(root, 'deploy', 'docker', `${name}.Dockerfile`), 'utf8')).toContain(
+    `ARG NODE_IMAGE=${baseImage}\n`,
+  )
+})
