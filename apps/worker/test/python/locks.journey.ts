@@ -24,12 +24,14 @@ const pinsIn = (text: string): string[] => text.match(/^\S+==\S+/gm) ?? []
 test.each(machines)(
   'the locks are complete and have wheels for Python $version on $platform',
   async ({ platform, target, version }) => {
-    async function resolveWith(...added: (Extra | 'test')[]): Promise<string[]> {
+    async function resolveWith(added: (Extra | 'test')[], options = ['--offline']): Promise<string[]> {
       const { root, requirements } = await readInstallation(added)
-      const machine = ['--python-platform', target, '--python-version', version]
+      const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
+      // Without --python, uv would search this machine for each version.
+      const machine = ['--python', python, '--python-platform', target, '--python-version', version]
       const { stdout } = await promisify(execFile)(
-        process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python'),
-        ['-m', 'uv', 'pip', 'compile', '--only-binary', ':all:', ...machine, ...requirements],
+        python,
+        ['-m', 'uv', 'pip', 'compile', '--only-binary', ':all:', ...machine, ...options, ...requirements],
         { env: { ...process.env, MACOSX_DEPLOYMENT_TARGET: '14.0' } },
       )
       const texts = await Promise.all(requirements.map((file) => readFile(file, 'utf8')))
@@ -38,12 +40,12 @@ test.each(machines)(
       return pinsIn(stdout)
     }
 
-    const [base, alone] = await Promise.all([
-      resolveWith(),
-      Promise.all(names.map((name) => resolveWith(name))),
-      resolveWith(...names),
-      resolveWith('test', ...extrasInTests),
-    ])
+    // Only the first resolution asks the index. The others find everything in uv's cache.
+    await resolveWith(['test', ...names], [])
+    await resolveWith(['test', ...extrasInTests])
+    await resolveWith(names)
+    const base = await resolveWith([])
+    const alone = await Promise.all(names.map((name) => resolveWith([name])))
     const leftOut = names.filter((_, at) => alone[at]?.length === base.length)
     for (const name of leftOut) expect(() => requireWheels([name], platform)).toThrow('no wheels')
     const available = names.filter((name) => !leftOut.includes(name))
