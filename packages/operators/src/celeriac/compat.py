@@ -15,7 +15,7 @@ import re
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import TYPE_CHECKING, Any, AnyStr, Optional, TypeVar
 
 __all__ = [
@@ -35,6 +35,7 @@ _ISO_8601 = re.compile(
     r"(\d{4})(-?)(\d\d)\2(\d\d)(?:.(\d\d)(?:(:?)(\d\d)(?:\6(\d\d)(?:[.,](\d+))?)?)?(?:(Z)|([+-]\d\d)(?::?(\d\d))?)?)?",
     re.ASCII,
 )
+_HOUR_24 = re.compile(r"\d{4}-?\d\d-?\d\d.24")
 _REGEX_TOKEN = re.compile(r"\\.|\[\^?\]?(?:\\.|[^\]\\])*\]|[*+]\+|.", re.DOTALL)
 
 
@@ -80,6 +81,13 @@ def _parse_datetime(text: str) -> datetime.datetime:
     return datetime.datetime.fromisoformat(text)
 
 
+def _parse_before_hour_24(text: str) -> datetime.datetime:
+    """Python 3.14 reads 24:00 as the next midnight. Other workers and the gateway refuse it, and all must agree."""
+    if _HOUR_24.match(text):
+        raise ValueError("hour must be in 0..23")
+    return datetime.datetime.fromisoformat(text)
+
+
 def _compile_possessive(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     """Rewrites `x*+` and `x++` as a lookahead and a backreference, since a lookahead never backtracks."""
     atoms: list[str] = []
@@ -119,7 +127,9 @@ if TYPE_CHECKING or sys.version_info >= (3, 11):
     from re import compile as compile_possessive
     from typing import NotRequired
 
-    parse_datetime = datetime.datetime.fromisoformat
+    parse_datetime: Callable[[str], datetime.datetime] = (
+        _parse_before_hour_24 if sys.version_info >= (3, 14) else datetime.datetime.fromisoformat
+    )
 else:
     NotRequired = Optional  # Annotations are never evaluated.
     zip, chdir, file_digest, pairwise = _zip, _chdir, _file_digest, _pairwise
