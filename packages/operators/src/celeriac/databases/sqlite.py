@@ -44,7 +44,7 @@ class Sqlite(Database):
             raise InvalidParams(f'connection "{self.connection.name}": {needed} does not exist on this worker')
         uri = f"{path.as_uri()}?mode={'rwc' if is_writing else 'ro'}"
         self._timeout_ms = int(timeout_s * 1000)
-        self._session = sqlite3.connect(uri, timeout_s, uri=True, isolation_level=None)
+        self._session = sqlite3.connect(uri, timeout=timeout_s, uri=True, isolation_level=None)
         watcher = self._watch_signals()
         next(watcher)
         self._session.set_progress_handler(watcher.__next__, STEPS_BETWEEN_SIGNALS)
