@@ -14,6 +14,8 @@ SYSTEM, FIRST_PID = os.environ["TEST_SYSTEM"], os.getpid()
 
 
 def refuse_linux(event, arguments):
+    if event == "open" and arguments[0] == "/proc/self/maps":
+        return  # threadpoolctl sees the real system, and needs it there.
     if event in ("open", "os.listdir", "os.scandir") and str(arguments[0]).startswith(
         "/proc"
     ):
