@@ -42,10 +42,18 @@ function isExecutable(file) {
 const browsers = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable', 'Google Chrome']
 export const findChromium = () => browsers.map(findProgram).find(Boolean) ?? null
 
-export const findFaketime = () =>
-  [...listFolders('/usr/lib', /-linux-gnu$/, '.'), '/usr/lib64', '/usr/lib']
-    .map((folder) => join(folder, 'faketime', 'libfaketimeMT.so.1'))
-    .find((file) => existsSync(file)) ?? null
+function findLibrary(name) {
+  const folders = [
+    ...listFolders('/usr/lib', /-linux-gnu$/, '.'),
+    '/usr/lib64',
+    '/usr/lib',
+    '/opt/homebrew/opt',
+    '/usr/local/opt',
+  ]
+  return folders.map((folder) => join(folder, name)).find((file) => existsSync(file)) ?? null
+}
+
+export const findFaketime = () => findLibrary('faketime/libfaketimeMT.so.1')
 
 /** Each has `programs` or a function that finds it, and its packages in Debian and Homebrew. */
 const requirements = {
@@ -59,6 +67,7 @@ const requirements = {
   },
   tmux: { programs: ['tmux'], apt: 'tmux', brew: 'tmux' },
   OpenSSL: { programs: ['openssl'], apt: 'openssl', brew: 'openssl' },
+  OpenMP: { find: () => ['libgomp.so.1', 'libomp'].some(findLibrary), apt: 'libgomp1', brew: 'libomp' },
   ps: { programs: ['ps'], apt: 'procps' },
   systemd: { programs: ['systemd-analyze'], apt: 'systemd' },
   // Without the font, pages in Chinese show boxes.

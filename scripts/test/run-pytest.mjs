@@ -27,17 +27,23 @@ export async function runPytest({ python, processes, files, seed, report, env })
 export function readJunit(xml) {
   const outcome = { passed: 0, failures: [], skipped: [], leftOut: [] }
   const parser = sax.parser(true)
-  let name, hasPassed
+  let name, hasPassed, message, text
+  parser.ontext = (more) => (text += more)
   parser.onopentag = ({ name: tag, attributes }) => {
     if (tag === 'testcase') [name, hasPassed] = [`${attributes.classname} > ${attributes.name}`, true]
+    message = attributes.message ?? ''
+    text = ''
+  }
+  parser.onclosetag = (tag) => {
+    if (tag === 'testcase' && hasPassed) outcome.passed++
     if (!['failure', 'error', 'skipped'].includes(tag)) return
     hasPassed = false
-    const { message = '' } = attributes
+    // The reason for skipping a whole file is only in the text.
+    const [, needed] = /^needs (.+)/.exec(message) ?? /Skipped: needs ([\w ]+)/.exec(text) ?? []
     if (tag !== 'skipped') outcome.failures.push({ name, message: message.split('\n', 10).join('\n') })
-    else if (message.startsWith('needs ')) outcome.leftOut.push(message.slice('needs '.length))
-    else outcome.skipped.push(name)
+    else if (needed === undefined) outcome.skipped.push(name)
+    else outcome.leftOut.push(needed)
   }
-  parser.onclosetag = (tag) => (outcome.passed += Number(tag === 'testcase' && hasPassed))
   parser.write(xml).close()
   return outcome
 }

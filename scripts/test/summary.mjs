@@ -18,7 +18,7 @@ export function adviseOn(missing) {
   const command = installCommand(missing)
   return command === null
     ? []
-    : ['To include them, install the programs. No service has to run.', `  ${command}`]
+    : ['To include them, install what is missing. No service has to run.', `  ${command}`]
 }
 
 /**

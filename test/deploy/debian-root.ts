@@ -5,8 +5,8 @@ import { mkdir, mkdtemp, readFile, rename, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-// @ts-expect-error a plain script
-import { findProgram, tryToInstall } from '../../scripts/debian-packages.mjs'
+import { tryToInstall } from '../../scripts/debian-packages.mjs'
+import { findProgram } from '../../scripts/requirements.mjs'
 
 export const cacheDir = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'celeriac-tests')
 

@@ -57,11 +57,12 @@ test("pytest's report tells left-out tests from skipped and failed ones", () => 
     '<skipped message="needs MariaDB"/>',
     '<skipped message="later"/>',
     '<error message="a &lt; b"/>',
+    `<skipped message="collection skipped">('t.py', 0, 'Skipped: needs OpenMP')</skipped>`,
   ]
   const xml = cases.map((inner, index) => `<testcase classname="t" name="${index}">${inner}</testcase>`)
   expect(readJunit(`<testsuite>${xml.join('')}</testsuite>`)).toEqual({
     passed: 1,
-    leftOut: ['MariaDB'],
+    leftOut: ['MariaDB', 'OpenMP'],
     skipped: ['t > 2'],
     failures: [{ name: 't > 3', message: 'a < b' }],
   })

@@ -12,6 +12,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from threadpoolctl import threadpool_limits
 
+from machine import mark_missing_library
 from s3_servers import Proxy, run_minio, run_proxy
 from sql_servers import Server, open_server
 from wheels import index_variables, write_wheel
@@ -22,6 +23,16 @@ REPOSITORY = Path(__file__).parents[3]
 # How long an example takes says what else the machine does, not whether the code is right.
 settings.register_profile("patient", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("patient")
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    return mark_missing_library((yield))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report():
+    return mark_missing_library((yield))
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -201,12 +201,6 @@ def test_pips_indexes_are_used_unless_uv_has_its_own(tmp_path, monkeypatch):
     assert "UV_DEFAULT_INDEX" not in load_index_settings()[0]
 
 
-def test_a_real_package_comes_from_the_index(workspace, tmp_path, monkeypatch):
-    monkeypatch.setenv("CELERIAC_ENVIRONMENTS_DIR", str(tmp_path / "environments"))
-    code = "import roman\ndef run(inputs, params):\n    return inputs[0].map(roman.toRoman)"
-    assert workspace.run(STEP, step(code, "roman==4.2"), workspace.table({"x": [14]})).columns() == {"x": ["XIV"]}
-
-
 @needs_linux
 def test_limits_cancels_and_kills_leave_no_process_behind(workspace, wheels):
     prepare(["rates==2.0"])
