@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { needs } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { imitateSystem } from '../support/other-systems.ts'
 import { Platform } from '../support/platform.ts'
@@ -14,6 +15,7 @@ const windows = imitateSystem('win32')
 let platform: Platform
 
 beforeAll(async () => {
+  needs('ps')
   platform = await Platform.create('embedded')
   Object.assign(platform.env, imitateSystem('darwin'))
   // A crash has left this lock, and another process has its id by now.

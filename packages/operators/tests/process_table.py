@@ -2,8 +2,11 @@
 
 import subprocess
 
+from machine import needs
+
 
 def read_column(name):
+    needs("ps")
     with subprocess.Popen(["ps", "-A", "-opid=", f"-o{name}="], stdout=subprocess.PIPE, text=True) as ps:
         return {int(pid): value for pid, value in map(str.split, ps.stdout) if int(pid) != ps.pid}
 

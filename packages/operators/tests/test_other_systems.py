@@ -14,6 +14,7 @@ from celeriac.environments import prepare
 from celeriac.runner import limits
 from celeriac.text_files import read_text_file
 from celeriac.validation.parallel import parallel_map
+from machine import needs
 from process_table import is_running
 from runner_client import SOURCES, WAIT_S, RunnerClient
 
@@ -35,6 +36,7 @@ class Proxy(BaseHTTPRequestHandler):
 
 @pytest.fixture(scope="module")
 def runner():
+    needs("ps")
     with HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
         threading.Thread(target=proxy.serve_forever, daemon=True).start()
         proxies = json.dumps({"http": f"http://127.0.0.1:{proxy.server_port}"})

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { processTree } from '@celeriac/runtime'
 import { createPgliteStore, migrate, migrationStatus } from '@celeriac/store'
-import { copyEmbeddedDatabase } from '@celeriac/testkit'
+import { copyEmbeddedDatabase, needs } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
 import { initializeInChild } from '../src/initialize-pglite.ts'
 import { PgliteDatabase } from '../src/pglite-database.ts'
@@ -76,6 +76,7 @@ test('a child process creates the database, and a folder with other files is lef
 })
 
 test('an interrupted creation is not started over, and leaves the folder empty', async () => {
+  needs('ps')
   const outcome = initializeInChild(folder).catch((error) => error)
   const findChildren = async () => {
     const pids = await processTree(process.pid)
