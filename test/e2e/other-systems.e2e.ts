@@ -24,6 +24,14 @@ beforeAll(async () => {
 })
 afterAll(() => platform?.destroy())
 
+test('the demo runs on macOS, and does not warn of code that it never runs', async () => {
+  const args = ['demo', '--data-dir', join(platform.scratchDir, 'demo')]
+  const { code, stdout, stderr } = await runCommand(args, imitateSystem('darwin'))
+  expect(code, stderr).toBe(0)
+  expect(stdout).toMatch(/^auc +0\.9983 +0\.99/m)
+  expect(stdout + stderr).not.toContain('confinement')
+})
+
 const script = `
 import os, sys
 import pandas as pd

@@ -28,8 +28,10 @@ export type OperatorSettings = Pick<
   WorkerConfig,
   'executor' | 'concurrency' | 'python' | 'algorithmsDir' | 'taskMemoryMib' | 'maxTasksPerChild'
 > &
-  Partial<LogSettings> &
-  Partial<
+  Partial<LogSettings> & {
+    /** Only built-in operators will run, so missing confinement needs no warning. */
+    readonly isDemo?: boolean
+  } & Partial<
     Pick<
       WorkerConfig,
       'maxMemoryPerChildMib' | 'connections' | 'environmentsDir' | 'environmentsMib' | 'startMethod'
@@ -151,12 +153,12 @@ export async function operatorExecutors(
 /** Adds the start method, and one warning for all pools if operators can see the secrets of the data directory. */
 function configureRunner(
   python: PythonCommand,
-  { startMethod, dataDir }: OperatorSettings,
+  { startMethod, dataDir, isDemo = false }: OperatorSettings,
   logger: Logger,
 ): PythonCommand {
   let hasWarned = false
   const onUnconfined = (reason: string): void => {
-    if (hasWarned) return
+    if (hasWarned || isDemo) return
     hasWarned = true
     logger.warn(
       { reason, data_dir: dataDir },

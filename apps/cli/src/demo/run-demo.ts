@@ -46,8 +46,9 @@ export async function runDemo(
   await mkdir(config.dataDir, { recursive: true })
   const data = join(config.dataDir, 'breast-cancer.csv')
   io.out(io.paint('dim', `starting the whole platform in one process (${config.dataDir}) …`))
+  const settings = { ...config, isDemo: true }
   const [platform] = await Promise.all([
-    startPlatform(config, processLogger('demo', config.logLevel)),
+    startPlatform(settings, processLogger('demo', config.logLevel)),
     pythonCommand(config).then((python) => exportBreastCancer(data, python)),
   ])
   try {
