@@ -85,7 +85,7 @@ export const writtenInFull = {
   'task failed': revokedCall,
   'task succeeded': {
     ...revokedCall,
-    headers: { ...revokedCall.headers, task: contracts.taskSucceededName },
+    headers: { ...(revokedCall.headers as object), task: contracts.taskSucceededName },
     body: [[42], { task_id: 'attempt-1' }, revokedCall.body[2]],
   },
   ...asGolden({
@@ -106,7 +106,7 @@ export const writtenInFull = {
     ),
     progress: contracts.encodeProgress('a1', 'q', runner, progress),
     succeeded: succeed({
-      ...written.succeeded.body.result,
+      ...(written.succeeded.body.result as object),
       outputs: {
         0: {
           type: 'Table',
@@ -138,7 +138,7 @@ export const writtenInFull = {
     'worker heartbeat': announce({
       ...heartbeat,
       reads_views: true,
-      offer: { ...heartbeat.offer, queue: 'w' },
+      offer: { ...(heartbeat.offer as object), queue: 'w' },
     }),
     'worker offline': announce({ type: 'worker-offline' }),
     'heartbeat request': contracts.encodeHeartbeatRequest('celery.pidbox'),
