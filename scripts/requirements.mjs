@@ -68,6 +68,7 @@ const requirements = {
   tmux: { programs: ['tmux'], apt: 'tmux', brew: 'tmux' },
   OpenSSL: { programs: ['openssl'], apt: 'openssl', brew: 'openssl' },
   OpenMP: { find: () => ['libgomp.so.1', 'libomp'].some(findLibrary), apt: 'libgomp1', brew: 'libomp' },
+  git: { programs: ['git'], apt: 'git', brew: 'git' },
   ps: { programs: ['ps'], apt: 'procps' },
   systemd: { programs: ['systemd-analyze'], apt: 'systemd' },
   // Without the font, pages in Chinese show boxes.

@@ -7,7 +7,7 @@ import { serverNames } from '../services.mjs'
 import { ensureOtherNodes } from './other-node.mjs'
 
 /** `npm test` installs none of these. It leaves out the tests that need a missing one. */
-export const optionalPrograms = [...serverNames, 'tmux', 'OpenSSL', 'OpenMP', 'ps', 'systemd']
+export const optionalPrograms = [...serverNames, 'tmux', 'OpenSSL', 'OpenMP', 'git', 'ps', 'systemd']
 
 /**
  * @param {(...parts: string[]) => boolean} has whether the run has any of these parts

@@ -4,11 +4,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+from machine import needs
+
 SCRIPT = Path(__file__).parents[3] / "scripts" / "check_python_types.py"
 UNTYPED = "def double(n):\n    return n * 2\n"
 
 
 def check(folder, files, exempt):
+    needs("git")
     subprocess.run(["git", "init", "-q", folder], check=True)
     for name, text in {**files, "mypy-exempt.txt": "\n".join(exempt)}.items():
         (folder / name).parent.mkdir(parents=True, exist_ok=True)

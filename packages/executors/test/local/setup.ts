@@ -1,6 +1,7 @@
 import type { AttemptListener, LogLine, OperatorAttempt, TaskProgress } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { onTestFinished } from 'vitest'
 import { createLocalExecutor, type LocalExecutor, type LocalExecutorOptions } from '../../src/index.ts'
@@ -91,5 +92,12 @@ function deferred(): { promise: Promise<void>; resolve: () => void } {
 
 /** True while a process of this id exists and is no zombie (an orphan may wait long for init to reap it). */
 export function isAlive(pid: number): boolean {
-  return /^[^Z]/.test(spawnSync('ps', ['-ostat=', `-p${pid}`], { encoding: 'utf8' }).stdout.trim())
+  // A minimal Linux has no ps, and macOS no /proc.
+  if (process.platform !== 'linux')
+    return /^[^Z]/.test(spawnSync('ps', ['-ostat=', `-p${pid}`], { encoding: 'utf8' }).stdout.trim())
+  try {
+    return !/^\d+ \(.*\) Z/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
+  } catch {
+    return false
+  }
 }
