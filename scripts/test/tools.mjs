@@ -7,7 +7,16 @@ import { serverNames } from '../services.mjs'
 import { ensureOtherNodes } from './other-node.mjs'
 
 /** `npm test` installs none of these. It leaves out the tests that need a missing one. */
-export const optionalPrograms = [...serverNames, 'tmux', 'OpenSSL', 'OpenMP', 'git', 'ps', 'systemd']
+export const optionalPrograms = [
+  ...serverNames,
+  'Chromium',
+  'tmux',
+  'OpenSSL',
+  'OpenMP',
+  'git',
+  'ps',
+  'systemd',
+]
 
 /**
  * @param {(...parts: string[]) => boolean} has whether the run has any of these parts
@@ -16,7 +25,6 @@ export const optionalPrograms = [...serverNames, 'tmux', 'OpenSSL', 'OpenMP', 'g
 export function ensureTools(has, isStrict) {
   ensureInstalled([
     ...(isStrict ? optionalPrograms : []),
-    ...(has('journey', 'slow') ? ['Chromium'] : []),
     ...(has('chaos') || isStrict ? ['faketime'] : []),
     ...(has('spark') ? ['JDBC'] : []),
   ])

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
+import { needs, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
 import { listenAsProduction } from '../../packages/queue/test/testing/production-app.ts'
 
@@ -32,6 +32,7 @@ test.each(['RabbitMQ', 'Redis'] as const)(
 )
 
 test('a module that starts a worker whenever it is loaded is refused', async () => {
+  needs('RabbitMQ', 'Redis')
   await expect(runProgram('Redis', { STARTS_IN_CHILDREN: '1' })).rejects.toThrow(
     'the task module calls app.worker() when it is loaded',
   )

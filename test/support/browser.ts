@@ -1,4 +1,5 @@
 /** The console in a real browser, signed in, with an eye on what must never happen there. */
+import { needs } from '@celeriac/testkit'
 import axe from 'axe-core'
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core'
 // @ts-expect-error a plain script
@@ -28,8 +29,10 @@ const quiet = [
   '--disable-sync',
 ]
 
-export const startBrowser = (flags: readonly string[] = []): Promise<Browser> =>
-  chromium.launch({ executablePath: findChromium() as string, args: [...quiet, ...flags] })
+export function startBrowser(flags: readonly string[] = []): Promise<Browser> {
+  needs('Chromium')
+  return chromium.launch({ executablePath: findChromium() as string, args: [...quiet, ...flags] })
+}
 
 export class Console {
   readonly server: string
