@@ -1,5 +1,5 @@
 import { fileUrlOf } from '@celeriac/artifacts'
-import { copyEmbeddedDatabase, createTestDatabase } from '@celeriac/testkit'
+import { copyEmbeddedDatabase, createTestDatabase, needs } from '@celeriac/testkit'
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -75,6 +75,7 @@ test('a client that sends a setting unknown to the server still restores', async
 })
 
 test('a backup that the installed pg_restore cannot read is refused, with both clients named', async () => {
+  needs('PostgreSQL')
   const { at, onPostgres, wrapPgRestore } = await setup()
   await wrapPgRestore(`[ "$1" = --version ] && exec echo 'pg_restore (PostgreSQL) 9.6'
     echo 'unsupported version (1.16) in file header' >&2; exit 1`)
