@@ -1,4 +1,5 @@
 // The programs that tests need besides Node.js and Python: where they are, and how to get them.
+import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, readdirSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { tryToInstall } from './debian-packages.mjs'
@@ -55,10 +56,15 @@ function findLibrary(name) {
 
 export const findFaketime = () => findLibrary('faketime/libfaketimeMT.so.1')
 
+/** Older versions, and the LibreSSL of macOS, cannot sign with `req -CA`. */
+const hasOpenssl3 = () =>
+  /^OpenSSL [3-9]/.test(spawnSync('openssl', ['version'], { encoding: 'utf8' }).stdout ?? '')
+
 /** Each has `programs` or a function that finds it, and its packages in Debian and Homebrew. */
 const requirements = {
   RabbitMQ: { programs: ['rabbitmq-server', 'rabbitmqctl'], apt: 'rabbitmq-server', brew: 'rabbitmq' },
   PostgreSQL: { programs: ['initdb', 'postgres'], apt: 'postgresql', brew: 'postgresql@17' },
+  pg_dump: { programs: ['pg_dump', 'pg_restore'], apt: 'postgresql-client', brew: 'postgresql@17' },
   Redis: { programs: ['redis-server'], apt: 'redis-server', brew: 'redis' },
   MariaDB: {
     programs: ['mariadbd', 'mariadb-install-db', 'mariadb'],
@@ -66,7 +72,7 @@ const requirements = {
     brew: 'mariadb',
   },
   tmux: { programs: ['tmux'], apt: 'tmux', brew: 'tmux' },
-  OpenSSL: { programs: ['openssl'], apt: 'openssl', brew: 'openssl' },
+  OpenSSL: { find: hasOpenssl3, apt: 'openssl', brew: 'openssl' },
   OpenMP: { find: () => ['libgomp.so.1', 'libomp'].some(findLibrary), apt: 'libgomp1', brew: 'libomp' },
   git: { programs: ['git'], apt: 'git', brew: 'git' },
   ps: { programs: ['ps'], apt: 'procps' },
@@ -91,7 +97,7 @@ export function findMissing(names) {
 export function installCommand(names, platform = process.platform) {
   const [command, manager] = platform === 'darwin' ? ['brew', 'brew'] : ['sudo apt-get', 'apt']
   const packages = names.flatMap((name) => requirements[name]?.[manager] ?? [])
-  return packages.length === 0 ? null : `${command} install ${packages.join(' ')}`
+  return packages.length === 0 ? null : `${command} install ${[...new Set(packages)].join(' ')}`
 }
 
 /** Installs the missing ones if this is root on Debian. Otherwise it ends the process with the command to run. */

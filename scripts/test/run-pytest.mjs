@@ -30,7 +30,8 @@ export function readJunit(xml) {
   let name, hasPassed, message, text
   parser.ontext = (more) => (text += more)
   parser.onopentag = ({ name: tag, attributes }) => {
-    if (tag === 'testcase') [name, hasPassed] = [`${attributes.classname} > ${attributes.name}`, true]
+    if (tag === 'testcase')
+      [name, hasPassed] = [[attributes.classname, attributes.name].map(String).join(' > '), true]
     message = attributes.message ?? ''
     text = ''
   }

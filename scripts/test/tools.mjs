@@ -9,6 +9,7 @@ import { ensureOtherNodes } from './other-node.mjs'
 /** `npm test` installs none of these. It leaves out the tests that need a missing one. */
 export const optionalPrograms = [
   ...serverNames,
+  'pg_dump',
   'Chromium',
   'tmux',
   'OpenSSL',

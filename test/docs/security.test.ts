@@ -1,9 +1,7 @@
 /** Checks what the security guide says about defaults, variables and the Compose file. */
 import dockerignore from '@balena/dockerignore'
 import { loadConfig, secretVariables } from '@celeriac/runtime'
-import { needs } from '@celeriac/testkit'
 import { load, YAML11_SCHEMA } from 'js-yaml'
-import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -56,8 +54,7 @@ test.each(['migrate', 'scheduler', 'worker'])('Compose runs %s read-only and wit
 })
 
 test('the secrets of Compose stay out of git and the images', () => {
-  needs('git')
   const file = 'deploy/.env'
-  expect(execFileSync('git', ['check-ignore', file], { cwd: root, encoding: 'utf8' }).trim()).toBe(file)
+  expect(read('deploy/.gitignore').split('\n')).toContain('.env')
   expect(dockerignore().add(read('.dockerignore')).ignores(file)).toBe(true)
 })

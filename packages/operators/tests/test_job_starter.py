@@ -17,7 +17,16 @@ import celeriac
 PACKAGE = Path(celeriac.__file__).parent
 # Without site packages the interpreter has only the standard library, and starts quickly.
 STARTER = [sys.executable, "-I", "-S", str(PACKAGE / "job" / "starter.py")]
-PACKED = ("__init__.py", "compat.py", "errors.py", "artifacts/*.py", "job/*.py", "learning/*.py", "runner/*.py")
+PACKED = (
+    "__init__.py",
+    "compat.py",
+    "errors.py",
+    "system.py",
+    "artifacts/*.py",
+    "job/*.py",
+    "learning/*.py",
+    "runner/*.py",
+)
 SLEEPS = "print('working'); time.sleep(600)"
 STUBBORN = f"signal.signal(signal.SIGTERM, signal.SIG_IGN); {SLEEPS}"
 

@@ -5,6 +5,7 @@ import ssl
 import subprocess
 import sys
 
+import certifi
 import fsspec
 import pytest
 
@@ -12,6 +13,7 @@ from celeriac.artifacts import outages, storage
 from celeriac.artifacts.fsspec_store import FsspecStore
 from celeriac.artifacts.s3_settings import load_options
 from celeriac.errors import StoreRefused, StoreUnavailable
+from machine import needs
 from s3_servers import run_proxy
 
 MISSING = (404, "<Error><Code>NoSuchKey</Code></Error>")
@@ -21,6 +23,8 @@ KEYS = {"AWS_ACCESS_KEY_ID": "env-key", "AWS_SECRET_ACCESS_KEY": "s"}
 
 @pytest.fixture
 def configure(aws, monkeypatch, tmp_path):
+    monkeypatch.setenv("SSL_CERT_FILE", certifi.where())  # A minimal system has no certificates.
+
     def apply(config="", credentials="", **variables):
         (tmp_path / "config").write_text(config)
         (tmp_path / "credentials").write_text(credentials)
@@ -88,6 +92,7 @@ def test_an_unreachable_source_of_credentials_is_an_outage(configure, server):
 
 
 def test_a_web_identity_is_exchanged_behind_a_private_authority(configure, tmp_path):
+    needs("OpenSSL")
     request = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {0}.key -out {0}.pem"
     leaf = "-CA ca.pem -CAkey ca.key -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"
     for command in (f"{request.format('ca')} -subj /CN=ca", f"{request.format('s3')} -subj /CN=s3 {leaf}"):

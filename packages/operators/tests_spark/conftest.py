@@ -17,7 +17,7 @@ from connect_server import ENVIRONMENT, SETTINGS, connect_server
 from spark_workspace import SparkWorkspace
 
 # PySpark cannot have both kinds of session in one process.
-collect_ignore = ["test_connect_session.py"] if os.environ.get("TEST_SPARK_REMOTE") == "classic" else []
+collect_ignore = ["test_connect_session_slow.py"] if os.environ.get("TEST_SPARK_REMOTE") == "classic" else []
 
 
 @pytest.fixture(scope="session")

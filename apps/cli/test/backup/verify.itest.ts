@@ -18,6 +18,7 @@ async function setup() {
   await writeFile(at('files/data.csv'), 'a\n1\n')
   const artifactUrl = fileUrlOf(at('files'))
   const onPostgres = async (isMigrated = true) => {
+    needs('pg_dump')
     const created = await createTestDatabase({ isMigrated })
     const { url, sql } = created
     onTestFinished(() => created.drop())
@@ -25,6 +26,7 @@ async function setup() {
   }
   /** Puts a shell script in front of the real pg_restore, which it can call as $REAL. */
   const wrapPgRestore = async (script: string) => {
+    needs('pg_dump')
     const real = execFileSync('sh', ['-c', 'command -v pg_restore'], { encoding: 'utf8' }).trim()
     await writeFile(at('bin/pg_restore'), `#!/bin/sh\nREAL='${real}'\n${script}\n`, { mode: 0o755 })
     vi.stubEnv('PATH', `${at('bin')}:${process.env['PATH']}`)
@@ -75,7 +77,6 @@ test('a client that sends a setting unknown to the server still restores', async
 })
 
 test('a backup that the installed pg_restore cannot read is refused, with both clients named', async () => {
-  needs('PostgreSQL')
   const { at, onPostgres, wrapPgRestore } = await setup()
   await wrapPgRestore(`[ "$1" = --version ] && exec echo 'pg_restore (PostgreSQL) 9.6'
     echo 'unsupported version (1.16) in file header' >&2; exit 1`)
