@@ -40,7 +40,8 @@ build()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
 const isEmbedded = ['console', 'training', 'start', 'steps'].includes(name)
-const services = isEmbedded ? {} : await ensureServices()
+// The console's list of tasks is measured on PostgreSQL.
+const services = isEmbedded && name !== 'console' ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
   ['chain', 'engine', 'sql', 'workflows'].includes(name) || isEmbedded

@@ -25,11 +25,16 @@ const starters: Record<string, () => Promise<Record<string, string>>> = {
     const env = { ERL_EPMD_PORT: String(port), ERL_EPMD_RELAXED_COMMAND_CHECK: '1' }
     const rabbit = await OwnRabbit.start({ env })
     cleanups.push(() => rabbit.destroy())
-    return { ...env, TEST_AMQP_URL: rabbit.url, TEST_RABBITMQCTL: JSON.stringify(rabbit.ctlCommand) }
+    return {
+      ...env,
+      TEST_AMQP_URL: rabbit.url,
+      TEST_RABBITMQ_PID: String(rabbit.pid),
+      TEST_RABBITMQCTL: JSON.stringify(rabbit.ctlCommand),
+    }
   },
   async PostgreSQL() {
     // Autovacuum would change the statistics under the tests of query plans.
-    const postgres = await OwnPostgres.start({ autovacuum: 'off', fsync: values.durable ? 'on' : 'off' })
+    const postgres = await OwnPostgres.start(values.durable ? { fsync: 'on' } : { autovacuum: 'off' })
     cleanups.push(() => postgres.destroy())
     return { TEST_DATABASE_URL: postgres.url }
   },

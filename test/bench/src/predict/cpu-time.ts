@@ -18,6 +18,8 @@ export function cpuTimeOf(pid: number): number {
 
 /** RabbitMQ's process on this machine; null when it runs elsewhere. */
 export function rabbitPid(): number | null {
+  const ofPrivateNode = process.env['TEST_RABBITMQ_PID']
+  if (ofPrivateNode !== undefined) return Number(ofPrivateNode)
   for (const entry of readdirSync('/proc'))
     if (/^\d+$/.test(entry) && /\(beam\.smp\)/.test(statOf(entry))) return Number(entry)
   return null
