@@ -50,7 +50,9 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
       const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
-      await preparePython(config.python, io)
+      const python = await preparePython(config.python, io)
+      // With --json, this line would become a warning, and the worker logs its Python anyway.
+      if (flags['json'] !== true) io.err(`using ${python}`)
       const { buildPlatform } = await import('../services/platform.ts')
       const { services, entrance } = await buildPlatform(config, logger)
       await run('standalone', services, logger, cli, () => {

@@ -41,7 +41,7 @@ export async function runDemo(
   options: { readonly json: boolean },
 ): Promise<void> {
   const io: Io = options.json ? { ...output, out: (line) => output.err(line) } : output
-  await preparePython(config.python, io)
+  io.err(`using ${await preparePython(config.python, io)}`)
   const beganAt = Date.now()
   await mkdir(config.dataDir, { recursive: true })
   const data = join(config.dataDir, 'breast-cancer.csv')

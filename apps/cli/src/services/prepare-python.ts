@@ -1,8 +1,8 @@
 import type { Io } from '../io.ts'
 
-/** Makes the Python environment where there is none to use, and says which Python is used. */
-export async function preparePython(python: string | null, io: Io): Promise<void> {
+/** Makes the Python environment where there is none to use, and returns a description of the Python. */
+export async function preparePython(python: string | null, io: Io): Promise<string> {
   const { describePython, pythonCommand } = await import('@celeriac/worker/python')
   const { command } = await pythonCommand({ python, algorithmsDir: null }, (line) => io.err(line))
-  io.err(`using ${await describePython(command)}`)
+  return describePython(command)
 }
