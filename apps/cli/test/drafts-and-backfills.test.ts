@@ -25,6 +25,13 @@ test('a partial draft is marked, and names the run and the due time that it cont
   expect(out).toContain(`v4 (draft)\noutputs are taken from run r0, due ${dueAt}`)
 })
 
+test('a whole replacement does not claim to reuse outputs', async () => {
+  const id = '01a2c30d-02e4-7277-9d52-82b8bcd68195'
+  const answer = { ...submitted, reuse: { run_id: id, due_at: dueAt } }
+  const { out } = await ask(answer, 'dags', 'run', 'etl', '--replaces', id)
+  expect(out).toContain(`v4\nit replaces run ${id}, due ${dueAt}`)
+})
+
 test('run and dags register say which schedules start the submitted version from now on', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'celeriac-cli-'))
   onTestFinished(() => rm(directory, { recursive: true }))

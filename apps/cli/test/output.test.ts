@@ -68,6 +68,15 @@ test('evaluations stand side by side, well-known metrics first', () => {
   ])
 })
 
+test("a regression's evaluation is not crowded out by other operators' counts", () => {
+  const counts = anOperator({ id: 'read', metrics: { rows: 10 } })
+  const run = aRun({ operators: [counts, anOperator({ id: 'eval', metrics: { r2: 0.5, rmse: 2 } })] })
+  expect(metricsTable(run, recordedIo()).split('\n')).toEqual([
+    'operator    rmse      r2',
+    'eval      2.0000  0.5000',
+  ])
+})
+
 test('other metrics are shown when there is no evaluation', () => {
   const run = aRun({ operators: [anOperator({ id: 'kmeans', metrics: { inertia: 78.94, clusters: 3 } })] })
   expect(metricsTable(run, recordedIo()).split('\n')[0]).toBe('operator  clusters  inertia')

@@ -123,17 +123,18 @@ export async function showSubmittedRun(
   client: Client,
   submitted: SubmittedRunView,
   cli: Cli,
-  flags: Pick<SubmitFlags, keyof RemoteFlags | 'watch' | 'tag'>,
+  flags: Pick<SubmitFlags, keyof RemoteFlags | 'watch' | 'tag' | 'replaces' | 'from' | 'only'>,
 ): Promise<void> {
   const { io } = cli
   const { reuse } = submitted
+  const recomputesAll = flags.replaces !== undefined && (flags.from ?? flags.only) === undefined
   if (flags.json !== true)
     io.out(
       `run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}${submitted.is_draft ? ' (draft)' : ''}`,
     )
   if (flags.json !== true && reuse !== undefined)
     io.out(
-      `outputs are taken from run ${reuse.run_id}${reuse.due_at === null ? '' : `, due ${reuse.due_at}`}`,
+      `${recomputesAll ? 'it replaces' : 'outputs are taken from'} run ${reuse.run_id}${reuse.due_at === null ? '' : `, due ${reuse.due_at}`}`,
     )
   if (flags.tag !== undefined) await client.annotateRun(submitted.id, { add_tags: flags.tag })
   if (flags.watch === true) await follow(client, submitted.id, cli, flags)

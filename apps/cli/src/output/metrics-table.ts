@@ -3,7 +3,20 @@ import { renderTable, type TableRoom } from './table.ts'
 import { fit, widthOf } from './text-width.ts'
 
 /** What people look at first, in this order; other metrics follow by name. */
-const metricOrder = ['auc', 'ks', 'ap', 'accuracy', 'precision', 'recall', 'f1', 'log_loss', 'brier']
+const metricOrder = [
+  'auc',
+  'ks',
+  'ap',
+  'accuracy',
+  'precision',
+  'recall',
+  'f1',
+  'log_loss',
+  'brier',
+  'rmse',
+  'mae',
+  'r2',
+]
 const mostMetrics = 9
 /** The table is read in logs and pasted into messages, so it stays narrow where there is more room. */
 const widest = 80
