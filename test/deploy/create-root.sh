@@ -16,13 +16,14 @@ path-exclude /usr/share/doc/*
 path-exclude /usr/share/locale/*
 path-exclude /usr/share/man/*
 END
-# With an https mirror, debootstrap would add ca-certificates.
-debootstrap --variant=minbase bookworm "$root" http://deb.debian.org/debian
+# With a keyring, the default mirror uses http. For https, debootstrap would add ca-certificates.
+debootstrap --variant=minbase --force-check-gpg bookworm "$root"
 
 cd "$root"
+read -r _ mirror _ <etc/apt/sources.list
 cat >>etc/apt/sources.list <<END
-deb http://deb.debian.org/debian bookworm-updates main
-deb http://deb.debian.org/debian-security bookworm-security main
+deb $mirror bookworm-updates main
+deb $mirror-security bookworm-security main
 END
 echo 'Acquire::Languages "none";' >etc/apt/apt.conf.d/no-languages
 # Packages must not start their services.

@@ -57,7 +57,7 @@ export async function ensureBaseRoot(): Promise<string> {
     .digest('hex')
   const folder = join(cacheDir, `debian-root-${digest.slice(0, 12)}`)
   if (!existsSync(folder)) {
-    if (findProgram('debootstrap') === null) tryToInstall(['debootstrap'])
+    if (findProgram('debootstrap') === null) tryToInstall(['debootstrap', 'debian-archive-keyring'])
     for (const program of ['debootstrap', 'micromamba'])
       if (findProgram(program) === null)
         throw new Error(`the image tests need ${program}: install it and run them again`)
