@@ -83,7 +83,9 @@ await vitest(inParts('integration', 'e2e', 'interop'), standIn)
 const pythonTests = pytest('python', python.python, 2)
 // The checks read the compiled files, which the test of packing rewrites.
 await checks
-await Promise.all([pythonTests, vitest(inParts('chaos', 'journey', 'slow'))])
+await Promise.all([pythonTests, vitest(inParts('journey', 'slow'))])
+// Beside other work, one-second heartbeats would fail and add faults that these tests did not plan.
+await vitest(inParts('chaos'))
 await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 const onOtherNode = inParts('other-node').map(({ path }) => classify(path))

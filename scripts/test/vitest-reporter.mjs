@@ -10,6 +10,14 @@ function describeFailure(name, errors) {
 
 // oxlint-disable-next-line import/no-default-export -- vitest takes no other
 export default class {
+  /** vitest prints errors only at the end of a part, which can be many minutes away. */
+  onTestCaseResult(test) {
+    for (const { message, diff = '' } of test.result().errors ?? [])
+      console.log(
+        `${test.module.relativeModuleId} > ${test.fullName}\n${`${message}\n${diff}`.slice(0, 4_000)}`,
+      )
+  }
+
   onTestRunEnd(files, unhandledErrors) {
     const failures = unhandledErrors.map((error) => describeFailure('unhandled error', [error]))
     const outcome = { passed: 0, failures, skipped: [], leftOut: [] }

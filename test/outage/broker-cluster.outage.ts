@@ -78,7 +78,8 @@ const run =
     const { id } = await api.submit(document)
     return async () => {
       expect(await (await api.request('GET', `/api/v1/runs/${id}/events`)).text()).toContain('event: end')
-      expect((await api.waitFor(id, finalStates)).state).toBe('succeeded')
+      const { state, operators } = await api.waitFor(id, finalStates)
+      expect(state, JSON.stringify(operators)).toBe('succeeded')
     }
   }
 
