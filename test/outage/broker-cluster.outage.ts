@@ -133,7 +133,7 @@ async function reportResumption(event: string, since: number): Promise<void> {
 const printLogsOnFailure = () =>
   onTestFailed(() => {
     for (const { output } of [...platform.schedulers.map((each) => each.process), ...platform.workers])
-      print(output.slice(-5_000))
+      print(output.replaceAll(/^.*"level":"info".*"run_id".*\n/gm, '').slice(-20_000))
   })
 
 /** A node that has just started may not have caught up, and the next loss would then cost a queue its majority. */
