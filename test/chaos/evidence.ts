@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { partitionCount } from '@celeriac/core'
 import type { RunView } from '../support/api-client.ts'
 import type { Fleet } from '../support/fleet.ts'
 import { root } from '../support/processes.ts'
@@ -125,18 +124,8 @@ async function readArtifacts(
 /** Looks again while there is something left, for half a minute. */
 async function leftoversOf(fleet: Fleet): Promise<readonly string[]> {
   let left: readonly string[] = []
-  // Schedulers probe every event queue each second, so a busy machine may never show all empty at once.
-  // A stuck event shows in every look.
-  const seenEmpty = new Set<string>()
-  const eventQueues = Array.from({ length: partitionCount }, (_, each) =>
-    fleet.platform.topology.eventQueue(each),
-  )
   const look = async (): Promise<void> => {
-    const counts = await fleet.messages()
-    for (const queue of eventQueues) if (!(queue in counts)) seenEmpty.add(queue)
-    const messages = Object.entries(counts)
-      .filter(([queue]) => !seenEmpty.has(queue))
-      .map(([queue, count]) => `${count} in ${queue}`)
+    const messages = Object.entries(await fleet.messages()).map(([queue, count]) => `${count} in ${queue}`)
     const slots: string[] = []
     for (const { name, api } of fleet.schedulers) {
       const { items } = await api.json<{ items: { name: string; active: number | null }[] }>(

@@ -87,7 +87,7 @@ export class Member {
    * One that is started while a service is away gives up after ten seconds: then it is started again, as a service manager
    * does it.
    */
-  async ready(timeoutMs = 180_000): Promise<void> {
+  async ready(timeoutMs = 90_000): Promise<void> {
     const giveUpAt = performance.now() + timeoutMs
     const answer = until(
       async () => {
