@@ -29,8 +29,10 @@ export function ensureTools(has, isStrict) {
     ...(has('chaos') || isStrict ? ['faketime'] : []),
     ...(has('spark') ? ['JDBC'] : []),
   ])
-  // Tests that run side by side would each install it.
+  // Tests that run side by side would each install these, and a failed download would show only late in the run.
   if (isStrict) ensureCondaPackages('minio')
+  if (isStrict && has('chaos')) ensureCondaPackages('rabbitmq')
+  if (isStrict && has('journey')) ensureCondaPackages('actionlint')
   return {
     env: has('compute', 'spark') ? ensureComputePlatforms() : {},
     otherNodes: has('other-node') || isStrict ? ensureOtherNodes() : [],
