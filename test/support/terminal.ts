@@ -24,7 +24,8 @@ export class Terminal {
     await terminal.#run(
       ['new-session', '-d', '-x', String(size.columns), '-y', String(size.rows), '-c', root]
         .concat(Object.entries(env).flatMap(([name, value]) => ['-e', `${name}=${value}`]))
-        .concat(`trap : INT; ${words.join(' ')}; echo "exit code $?"; exec cat`),
+        // Given a single word, tmux would use the account's login shell, which may be fish or nologin.
+        .concat('/bin/sh', '-c', `trap : INT; ${words.join(' ')}; echo "exit code $?"; exec cat`),
     )
     return terminal
   }
