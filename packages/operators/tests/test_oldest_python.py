@@ -6,6 +6,8 @@ import ast
 import datetime
 import io
 import re
+import subprocess
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -139,9 +141,21 @@ def test_rewritten_possessive_patterns_match_the_same_text(text):
     cases = [(records, text.encode()), (Postgresql.syntax.string, f"'{text}")]
     for pattern, subject in [*cases, (Postgresql.syntax.escaped_string, f"e'{text}")]:
         rewritten = compat._compile_possessive(pattern)
-        ours, theirs = rewritten.match(subject), re.match(pattern, subject)
+        ours, theirs = rewritten.match(subject), compat.compile_possessive(pattern).match(subject)
         assert (ours and ours.end()) == (theirs and theirs.end())
         assert not re.search(r"[*+]\+", str(rewritten.pattern))
+
+
+# Debian 12, and so the worker's image, has Python 3.11.2.
+@pytest.mark.parametrize("python", [sys.executable, *Path("/usr/bin").glob("python3.11")], ids=lambda p: Path(p).name)
+def test_a_possessive_group_gives_back_the_text_of_a_failed_round(python):
+    records = rb"(?:(?:%b)*+[\r\n])*+" % _cell_part(",", '"', rb"\r\n")
+    cases = [(records, b'1,a\n2,"b\nc'), (Postgresql.syntax.escaped_string, "e'a' , 1"), (r"\)++[)*+]", "))*")]
+    program = f"""import runpy
+compile_possessive = runpy.run_path({compat.__file__!r})["compile_possessive"]
+print([compile_possessive(pattern).match(text).group() for pattern, text in {cases!r}])"""
+    printed = subprocess.check_output([python, "-I", "-c", program], text=True)
+    assert ast.literal_eval(printed) == [b"1,a\n", "e'a'", "))*"]
 
 
 def test_the_other_replacements_behave_like_the_originals():

@@ -106,6 +106,17 @@ def _compile_possessive(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
     return re.compile(text.encode("latin-1") if isinstance(pattern, bytes) else text, flags)
 
 
+def _compile_rewinding(pattern: AnyStr, flags: int = 0) -> re.Pattern[AnyStr]:
+    """Before 3.11.5, `(…)*+` keeps the text of its last, failed round (CPython's gh-100061).
+
+    A last alternative that never matches rewinds it. A lookahead would too, with 100 times the text's size in memory.
+    """
+    tokens: list[str] = _REGEX_TOKEN.findall(pattern.decode("latin-1") if isinstance(pattern, bytes) else pattern)
+    pairs = _pairwise([*tokens, ""])
+    text = "".join("|(?!))" if token == ")" and after in ("*+", "++") else token for token, after in pairs)
+    return re.compile(text.encode("latin-1") if isinstance(pattern, bytes) else text, flags)
+
+
 @contextlib.contextmanager
 def scratch_directory(prefix: str, parent: str | os.PathLike[str] | None) -> Iterator[str]:
     """A temporary directory whose removal never raises."""
@@ -124,9 +135,9 @@ if TYPE_CHECKING or sys.version_info >= (3, 11):
     from contextlib import chdir
     from hashlib import file_digest
     from itertools import pairwise
-    from re import compile as compile_possessive
     from typing import NotRequired
 
+    compile_possessive = _compile_rewinding if sys.version_info < (3, 11, 5) else re.compile
     parse_datetime: Callable[[str], datetime.datetime] = (
         _parse_before_hour_24 if sys.version_info >= (3, 14) else datetime.datetime.fromisoformat
     )
