@@ -29,7 +29,7 @@ import { countStates } from './trigger-rules.ts'
 import { countedFor, countUpstream } from './upstream.ts'
 import { beginAttempt, onNotYet, onWaitEvent } from './waiting.ts'
 import { wakeOfTask } from './wake.ts'
-import { onLeaseExpired, onReturned } from './worker-loss.ts'
+import { onLeaseExpired, onReturned, replaceUndelivered } from './worker-loss.ts'
 
 export type Advance =
   | {
@@ -149,7 +149,7 @@ function decideAttempt(draft: RunDraft, event: AttemptEvent, ctx: AdvanceContext
     case 'succeeded':
       return onSucceeded(draft, task, event, ctx)
     case 'failed':
-      return onFailed(draft, task, event, ctx)
+      return replaceUndelivered(draft, task, event.failure) ? null : onFailed(draft, task, event, ctx)
     case 'not_yet':
       return onNotYet(draft, task, event)
     case 'revoked':

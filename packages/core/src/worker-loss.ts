@@ -1,4 +1,4 @@
-import type { OperatorTask } from './run.ts'
+import type { OperatorTask, TaskFailure } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
 
@@ -48,4 +48,21 @@ export function onReturned(draft: RunDraft, task: OperatorTask, worker: string |
     draft.makeReady(task)
   }
   return null
+}
+
+/**
+ * RabbitMQ also counts deliveries that reached no worker, when a subscription changes or a cluster node dies. So an attempt
+ * that it gave up on before anybody reported a start is replaced. That happens once, because an operator can kill its
+ * worker before the report is sent. Returns whether the attempt was replaced.
+ */
+export function replaceUndelivered(draft: RunDraft, task: OperatorTask, failure: TaskFailure): boolean {
+  const isUndelivered = failure.code === 'TASK_WORKER_LOST' && failure.details?.['deliveries'] !== undefined
+  if (!isUndelivered || task.startedAt !== null || task.losses > 0 || draft.isStopping(task.ordinal))
+    return false
+  const message = 'the broker gave up on delivering the attempt to a worker'
+  draft.archive({ ...task, error: { ...failure, message } })
+  // The attempt was in a queue, even if the broker's confirmation has not arrived.
+  draft.makeReady({ ...task, state: 'queued', losses: 1 })
+  if (task.attemptId !== null) draft.effects.push({ type: 'revoke', attemptIds: [task.attemptId] })
+  return true
 }

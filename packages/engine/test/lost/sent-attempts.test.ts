@@ -48,6 +48,19 @@ test('it takes two misses in a row, and a message that is lost again and again i
   expect(calls(40)).toEqual([2, 7, 15, 29])
 })
 
+test('the pause after a resend is 30 seconds, and doubles up to an hour', () => {
+  const { run, attempts, around } = setup()
+  const sweep = (now) => attempts.sweep([{ run }], around, now)
+  let now = 1
+  const [sent] = sweep(now)
+  for (const seconds of [30, 60, 120, 240, 480, 960, 1_920, 3_600, 3_600]) {
+    attempts.resent(sent, now)
+    now += seconds * 1_000
+    expect(sweep(now)).toEqual([])
+    expect(sweep(++now)).toEqual([sent])
+  }
+})
+
 test('news of an attempt clears the suspicion at once', () => {
   const { run, attempts, calls } = setup()
   calls(1)

@@ -308,11 +308,12 @@ test.each([
     .toMatchObject([{ messages: 0 }, { messages: 1 }])
 })
 
-test('what is too large to be published again comes back cut off, which ends its attempt as unreadable', () => {
+test('a result above the usual size comes back whole', () => {
   const queue = buildTopology().eventQueue(3)
   const body = Buffer.alloc(maxMessageBytes + 1, '9')
   const delivery = { ...resultFor(queue), body, headers: givenUpOn(queue, 0) } as unknown as Delivery
-  expect(returnedMessage(delivery, queue).body.byteLength).toBe(maxMessageBytes)
+  const returned = returnedMessage(delivery, queue)
+  expect([returned.body.byteLength, returned.maxBytes]).toEqual([body.byteLength, body.byteLength])
 })
 
 test('a returned event goes to its partition alone, whatever further routing keys it came with', () => {

@@ -105,6 +105,23 @@ test('an attempt that is handed back in good order again and again is not given 
   expect(await client.depths([topology.undelivered])).toMatchObject([{ messages: 0 }])
 })
 
+test.each([2, 3, 4, 5])('after %i clean stops, an attempt outlives three more returns', async (stops) => {
+  const { send, executor, startWorker, connect, client, queue, topology } = await setup()
+  await send(anAttempt())
+  for (let stop = 1; stop <= stops; stop++) {
+    const worker = await startWorker({ broker: await connect(), nodeName: `w${stop}@test` })
+    await expect.poll(() => executor.runs).toHaveLength(stop)
+    await worker.abort()
+  }
+  let returns = 0
+  const end = await new Promise((resolve) => {
+    void client.consume({ queue: topology.undelivered, prefetch: 1, onDelivery: () => resolve('given up') })
+    const onDelivery = (delivery) => (returns++ < 3 ? delivery.requeue() : resolve('delivered'))
+    void client.consume({ queue, prefetch: 1, onDelivery })
+  })
+  expect(end).toBe('delivered')
+})
+
 test('a result that cannot be told before the drain timeout is left to the next worker', async () => {
   const { send, executor, startWorker, broker, waiting } = await setup()
   const mute = withPublish(broker, (messages) => Promise.resolve(messages.map(() => 'unknown' as const)))

@@ -18,8 +18,8 @@ export const mostRejections = 15
 export const rejectionBackoff = { firstMs: 1_000, longestMs: 60_000 }
 /** It is more than one, because a harmless call comes back too when it was beside one that ends workers. */
 export const mostLostWorkers = 3
-/** The last delivery that the limit of an executor queue allows. */
-const lastDelivery = 5
+/** An executor queue allows five returns, and RabbitMQ 4.2 has counted three for the death of one cluster node. */
+const mostCleanReturns = 2
 
 /** A classic queue does not count deliveries, so only a single return can be bounded there. */
 export const mostLostProcesses = (deliveries: readonly Delivery[]): number =>
@@ -43,10 +43,10 @@ export const copyOf = (delivery: Delivery, noted: JsonObject = {}): OutgoingMess
 
 /**
  * Returns a task to an executor queue without using up its delivery limit. RabbitMQ before 4.3 counts each return as it
- * counts a lost worker, so the last one allowed is a copy, whose count begins anew. The delivery's connection must be open.
+ * counts a lost worker, so the third is a copy, which restarts the count but loses its place. The connection must be open.
  */
 export async function returnUnspent(delivery: Delivery, publisher: ResultPublisher): Promise<void> {
-  const isLast = delivery.deliveryCount >= lastDelivery
-  if (isLast && (await publisher.offer(sentAgain(delivery, delivery.queue)))) delivery.ack()
+  const needsCopy = delivery.deliveryCount >= mostCleanReturns
+  if (needsCopy && (await publisher.offer(sentAgain(delivery, delivery.queue)))) delivery.ack()
   else delivery.requeue()
 }
