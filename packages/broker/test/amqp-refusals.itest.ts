@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { refusalOf } from '@celeriac/broker'
 import type { OutgoingMessage } from '@celeriac/core'
+import { createLogger } from '@celeriac/runtime'
 import { message, text, useAmqpBench } from './amqp-fixture.ts'
 
 const use = useAmqpBench()
@@ -76,3 +77,12 @@ test.for([315_360_000_001, Infinity, 1e300, 12.5, -1])(
     ])
   },
 )
+
+test('the reason why the broker refuses a message is logged', async () => {
+  const { rabbit, connect } = use()
+  const lines = []
+  const destination = { write: (line) => lines.push(line) }
+  const broker = await connect({ logger: createLogger({ service: 'test', level: 'warn', destination }) })
+  expect(await broker.publish([refused(rabbit.topology.celeryQueue, 'a')])).toEqual(['rejected'])
+  expect(lines).toContainEqual(expect.stringContaining('PRECONDITION_FAILED'))
+})

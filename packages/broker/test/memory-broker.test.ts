@@ -169,7 +169,7 @@ test('a malformed message that cannot be parked goes back to its queue', async (
   await broker.stop()
 })
 
-test('a malformed message that can never be parked is rejected in the end', async () => {
+test('a malformed message that can never be parked is logged and rejected in the end', async () => {
   const queues = topology.queues.filter(({ name }) => name !== topology.deadLetter)
   const broker = createMemoryBroker({ topology: { ...topology, queues }, clock: new FakeClock() })
   await broker.start()
@@ -178,13 +178,17 @@ test('a malformed message that can never be parked is rejected in the end', asyn
   onTestFinished(() => void vi.useRealTimers())
   let deliveries = 0
   const error = new AppError('BROKER_MESSAGE_MALFORMED', 'the message body is not JSON')
+  const errors = []
+  const logger = { error: (...record) => errors.push(record) }
   // A classic queue, which counts nothing.
   await broker.consume({
     queue: celeryQueue,
     prefetch: 1,
     onDelivery: (delivery) => {
       deliveries++
-      void parkMalformed(broker, topology, delivery, error).then(() => vi.advanceTimersByTime(320_000))
+      void parkMalformed(broker, topology, delivery, error, logger).then(() =>
+        vi.advanceTimersByTime(320_000),
+      )
     },
   })
   await broker.publish([message(celeryQueue, '{'), message(celeryQueue, 'the next one')])
@@ -192,7 +196,22 @@ test('a malformed message that can never be parked is rejected in the end', asyn
   await macrotask()
   expect(await broker.depths([celeryQueue])).toMatchObject([{ messages: 0 }])
   expect(deliveries).toBe(22)
+  const rejection = [{ queue: celeryQueue }, expect.stringContaining('it is rejected')]
+  expect(errors).toMatchObject([rejection, rejection])
 })
+
+test.each(['connecting', 'blocked'])(
+  'tries to park a message are not counted while the broker is %s',
+  async (state) => {
+    const broker = { state, publish: async () => ['unknown'], opened: async () => {} }
+    const delivery = { ...message(local, '{'), queue: local, requeue: vi.fn(), reject: vi.fn() }
+    const error = new AppError('BROKER_MESSAGE_MALFORMED', 'the message body is not JSON')
+    for (let tries = 0; tries < 20; tries++) await parkMalformed(broker, topology, delivery, error)
+    await macrotask()
+    expect(delivery.reject).not.toHaveBeenCalled()
+    expect(delivery.requeue).toHaveBeenCalledTimes(20)
+  },
+)
 
 test('a message whose properties the broker refuses is parked without them', async () => {
   const { broker } = await setup()

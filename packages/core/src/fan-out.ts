@@ -8,12 +8,19 @@ import { AppError } from './app-error.ts'
 import { itemId, maxItems, maxItemsPerRun } from './items.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import type { PlanForEach } from './plan.ts'
-import { valuesIn } from './resolved-operator.ts'
-import { newOperatorTask, type OperatorTask, type TaskFailure, type TaskResult } from './run.ts'
+import { exactValuesIn } from './resolved-operator.ts'
+import {
+  newOperatorTask,
+  type OperatorTask,
+  type TaskFailure,
+  type TaskItem,
+  type TaskResult,
+} from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { FinalOperatorTaskState } from './states.ts'
-import { fillTemplates, placeholdersIn } from './template.ts'
+import { fillExact, placeholdersIn } from './template.ts'
 import { countedAs } from './trigger-rules.ts'
+import { exactItems, isSameExact, listForm, partOf, type Exact, type ValueForm } from './value-form.ts'
 import { maxValuesBytes, showJson, valuesOf } from './values.ts'
 import { beginAttempt, beginWait } from './waiting.ts'
 
@@ -29,12 +36,12 @@ export function beginFanOut(draft: RunDraft, task: OperatorTask, forEach: PlanFo
       const item = draft.task(ordinal)
       if (item.state !== 'pending') continue
       if (value === undefined) draft.finish(item, 'skipped', {})
-      else draft.put({ ...item, item: { of, index, value } })
+      else draft.put({ ...item, item: itemOf(of, index, value) })
     }
     const first = draft.plan.operators.length
     const added = list.slice(ordinals.length).map((value, offset) =>
       Object.assign(newOperatorTask(first + offset), {
-        item: { of, index: ordinals.length + offset, value },
+        item: itemOf(of, ordinals.length + offset, value),
       }),
     )
     draft.addItems(of, added)
@@ -44,27 +51,29 @@ export function beginFanOut(draft: RunDraft, task: OperatorTask, forEach: PlanFo
   else dropItems(draft, of, 'upstream_failed')
 }
 
-/** A rerun of an upstream operator alone may have changed the list under the items that were kept. */
-const hasOutcomeFor = ({ state, result, item }: OperatorTask, value: JsonValue): boolean =>
-  state === 'pending' || ((state !== 'skipped' || result !== null) && isSameJson(item?.value ?? null, value))
+const itemOf = (of: number, index: number, { value, form }: Exact): TaskItem => ({
+  of,
+  index,
+  value,
+  ...(form && { form }),
+})
 
-/** The database does not keep the order of keys. */
-function isSameJson(one: JsonValue, other: JsonValue): boolean {
-  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null)
-    return one === other
-  const [entries, others] = [Object.entries(one), new Map(Object.entries(other))]
-  return (
-    entries.length === others.size &&
-    entries.every(([key, value]) => others.has(key) && isSameJson(value, others.get(key) ?? null))
-  )
-}
+/** A rerun of an upstream operator alone may have changed the list under the items that were kept. */
+const hasOutcomeFor = ({ state, result, item }: OperatorTask, value: Exact): boolean =>
+  state === 'pending' ||
+  ((state !== 'skipped' || result !== null) && isSameExact(item ?? { value: null }, value))
 
 function readList(
   draft: RunDraft,
   of: number,
-  { list: written, templates = [] }: PlanForEach,
-): readonly JsonValue[] {
-  const { list } = fillTemplates({ list: written }, templates, valuesIn(draft))
+  { list: written, form = null, templates = [] }: PlanForEach,
+): readonly Exact[] {
+  const filled = fillExact(
+    { value: { list: written }, form: { '.list': form } },
+    templates,
+    exactValuesIn(draft),
+  )
+  const { list } = filled.value
   const refuse = (message: string): AppError => new AppError('TASK_INVALID_PARAMS', message)
   if (!Array.isArray(list)) throw refuse(`for_each needs a list; got ${showJson(list)}`)
   const advice = 'let each item handle a batch'
@@ -75,7 +84,7 @@ function readList(
     firstItem < 0 ? 0 : draft.plan.operators.length - firstItem - draft.fanOut(of).ordinals.length
   if (others + list.length > maxItemsPerRun)
     throw refuse(`a run has at most ${maxItemsPerRun} items over all its operators; ${advice}`)
-  return list
+  return exactItems({ value: list, form: partOf(filled.form, 'list') })
 }
 
 /** Ends the items that a rerun has reset, when their operator ends without reading its list. */
@@ -127,17 +136,28 @@ function itemsFailure(draft: RunDraft, task: OperatorTask, failed: readonly Oper
  * Turns each value of the items into a list in their order, with null for an item that lacks it. Lists that other
  * operators refer to come first, because those that exceed the size limit are left out.
  */
-export function collectItems(draft: RunDraft, task: OperatorTask): Pick<TaskResult, 'metrics' | 'values'> {
-  const rows = currentItems(draft, task).map(({ state, result }): JsonObject =>
+export function collectItems(
+  draft: RunDraft,
+  task: OperatorTask,
+): Pick<TaskResult, 'metrics' | 'values' | 'values_form'> {
+  const items = currentItems(draft, task)
+  const rows = items.map(({ state, result }): JsonObject =>
     state === 'succeeded' && result !== null ? valuesOf(result) : {},
   )
   const offered = new Set(rows.flatMap((row) => Object.keys(row)))
   const referred = draft.plan.operators
     .flatMap((operator) => (operator.itemOf === undefined ? placeholdersIn(operator) : []))
     .flatMap(({ from, key = '' }) => (from === task.ordinal && offered.has(key) ? key : []))
+  const { id } = draft.operator(task.ordinal)
+  const tested = draft.plan.operators.flatMap(({ condition, params: { expression } }) =>
+    condition?.sources.includes(task.ordinal) && typeof expression === 'string'
+      ? [...offered].filter((name) => expression.includes(`"${id}.${name}"`))
+      : [],
+  )
   const lists: [string, JsonValue][] = []
+  const forms: [string, ValueForm][] = []
   let room = maxValuesBytes
-  for (const name of new Set([...referred, ...offered])) {
+  for (const name of new Set([...referred, ...tested, ...offered])) {
     // Each entry takes two characters at least, so a list that cannot fit is not even built.
     if (rows.length * 2 > room) break
     const list = rows.map((row) => (Object.hasOwn(row, name) ? (row[name] ?? null) : null))
@@ -145,6 +165,12 @@ export function collectItems(draft: RunDraft, task: OperatorTask): Pick<TaskResu
     if (size > room) continue
     room -= size
     lists.push([name, list])
+    const form = listForm(items.map(({ result }) => partOf(result?.values_form, name)))
+    if (form !== null) forms.push([`.${name}`, form])
   }
-  return { metrics: { items: rows.length }, values: Object.fromEntries(lists) }
+  return {
+    metrics: { items: rows.length },
+    values: Object.fromEntries(lists),
+    ...(forms.length > 0 && { values_form: Object.fromEntries(forms) }),
+  }
 }

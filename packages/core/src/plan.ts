@@ -6,6 +6,7 @@ import type { RetryPolicy } from './retry-policy.ts'
 import type { Parameter, ParameterType, Reference } from './run-context.ts'
 import type { Template } from './template.ts'
 import type { TriggerRule } from './trigger-rules.ts'
+import type { ValueForm } from './value-form.ts'
 
 /** What a document, a submission or an operator may say about its turn. */
 export interface PoolChoice {
@@ -59,6 +60,8 @@ export type PlanWait =
 /** Repeats an operator for each item of a list. Its settings, such as `retry` and `timeoutMs`, apply to each item. */
 export interface PlanForEach {
   readonly list: JsonValue
+  /** The form of `list`. */
+  readonly form?: ValueForm
   /** Present when the list is or holds references. Their paths begin with `list`. */
   readonly templates?: readonly Template[]
   /** How many items may be under way at a time; null = no limit. */
@@ -95,6 +98,8 @@ export interface PlanOperator extends PoolChoice {
   /** Present when it uses connections: the params that name them. */
   readonly connectionParams?: readonly string[]
   readonly params: JsonObject
+  /** The form of `{ params }`, or of `{ args, kwargs }` for a plain task. */
+  readonly form?: ValueForm
   /** Present when params or arguments refer to values of the run; `resolvedOperator` fills them in. */
   readonly templates?: readonly Template[]
   /** Present when it has a `when`: the ordinal of the operator that evaluates it. */

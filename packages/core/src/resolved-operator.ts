@@ -2,10 +2,11 @@ import { AppError } from './app-error.ts'
 import { executedOperator } from './items.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PlanCondition, PlanOperator } from './plan.ts'
-import { isLateReference, referenceName, referredValue, type Reference } from './run-context.ts'
+import { isLateReference, referenceName, referredForm, referredValue, type Reference } from './run-context.ts'
 import type { OperatorTask, RunHead, TaskItem } from './run.ts'
-import { fillTemplates, isLateTemplate, type Placeholder, type Template } from './template.ts'
-import { lateValue, valuesOf } from './values.ts'
+import { fillExact, isLateTemplate, type Placeholder, type Template } from './template.ts'
+import { lateExact, valuesOf } from './values.ts'
+import { partOf, replaceParts, type Exact } from './value-form.ts'
 
 type Head = Pick<RunHead, 'id' | 'context'>
 
@@ -32,21 +33,27 @@ export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
   const operator = executedOperator(written)
   const filled = withRunValues(operator, { head: run.head, task: (of) => run.tasks[of] })
   if (operator.condition === undefined) return filled
-  return { ...filled, params: { ...filled.params, ...conditionParams(operator, operator.condition, run) } }
+  const { value, form } = conditionParams(operator, operator.condition, run)
+  return { ...filled, params: { ...filled.params, ...value }, ...(form && { form: { '.params': form } }) }
 }
 
 /** Fills in all references of the operator. Throws as `resolvedOperator` does. */
 export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
   operator.templates === undefined
     ? operator
-    : withTemplates(operator, operator.templates, valuesIn(source, source.task(operator.ordinal)?.item))
+    : withTemplates(operator, operator.templates, exactValuesIn(source, source.task(operator.ordinal)?.item))
+
+export const exactValuesIn =
+  (source: ValueSource, item?: TaskItem) =>
+  (placeholder: Placeholder): Exact =>
+    isLateReference(placeholder)
+      ? lateExact(placeholder, source, item)
+      : requiredValue(placeholder, source.head)
 
 export const valuesIn =
   (source: ValueSource, item?: TaskItem) =>
   (placeholder: Placeholder): JsonValue =>
-    isLateReference(placeholder)
-      ? lateValue(placeholder, source, item)
-      : requiredValue(placeholder, source.head)
+    exactValuesIn(source, item)(placeholder).value
 
 /** The part of `resolvedOperator` that is known before anything has run. Texts that need more stay as written. */
 export function filledOperator(operator: PlanOperator, head: Head): PlanOperator {
@@ -58,17 +65,28 @@ export function filledOperator(operator: PlanOperator, head: Head): PlanOperator
 function withTemplates(
   operator: PlanOperator,
   templates: readonly Template[],
-  valueOf: (placeholder: Placeholder) => JsonValue,
+  valueOf: (placeholder: Placeholder) => Exact,
 ): PlanOperator {
   const { params, task } = operator
-  const fill = <T extends JsonObject>(details: T): T => fillTemplates(details, templates, valueOf)
-  if (task === undefined) return { ...operator, ...fill({ params }) }
-  return { ...operator, task: { ...task, ...fill({ args: task.args, kwargs: task.kwargs }) } }
+  // Code gets the text that an f-string gives. In a path, a URL or a command, the id 7.0 of a float column means 7.
+  const keepsFloats = task !== undefined || /^algo_(local|dc)_python$/.test(operator.algoName)
+  const details: JsonObject = task === undefined ? { params } : { args: task.args, kwargs: task.kwargs }
+  const { value, form } = fillExact<JsonObject>(
+    { value: details, form: operator.form },
+    templates,
+    valueOf,
+    keepsFloats,
+  )
+  return {
+    ...operator,
+    ...(task === undefined ? value : { task: { ...task, ...value } }),
+    ...(form && { form }),
+  }
 }
 
-function requiredValue(reference: Reference, head: Head): JsonValue {
+function requiredValue(reference: Reference, head: Head): Exact {
   const value = referredValue(reference, head)
-  if (value !== undefined) return value
+  if (value !== undefined) return { value, form: referredForm(reference, head) }
   throw new AppError(
     'VALIDATION_PARAMETERS_INVALID',
     `the run has no value for ${referenceName(reference)}, because an older scheduler accepted it; submit it again`,
@@ -80,7 +98,7 @@ function conditionParams(
   { upstream, params }: PlanOperator,
   condition: PlanCondition,
   run: RunSoFar,
-): JsonObject {
+): Exact<JsonObject> {
   const [named, words] = [new Set(condition.sources), new Set(condition.words)]
   const metrics = upstream.flatMap((ordinal): [string, JsonValue][] => {
     const task = run.tasks[ordinal]
@@ -88,23 +106,36 @@ function conditionParams(
     const isRead = named.has(ordinal) || Object.keys(own ?? {}).some((name) => words.has(name))
     return isRead ? [[run.plan.operators[ordinal]?.id ?? '', own]] : []
   })
-  const values = condition.references.map((reference): [string, JsonValue] => [
-    referenceName(reference),
-    { type: reference.type, value: requiredValue(reference, run.head) },
-  ])
+  const values = condition.references.map((reference): NamedValue => ({
+    name: referenceName(reference),
+    type: reference.type,
+    ...requiredValue(reference, run.head),
+  }))
   const expression = typeof params['expression'] === 'string' ? params['expression'] : ''
   const upstreamValues = condition.sources.flatMap((source) => namedValues(expression, source, run))
-  return { values: Object.fromEntries([...upstreamValues, ...values]), metrics: Object.fromEntries(metrics) }
+  const all = [...upstreamValues, ...values]
+  return {
+    value: {
+      values: Object.fromEntries(all.map(({ name, type, value }) => [name, { type, value }])),
+      metrics: Object.fromEntries(metrics),
+    },
+    form: replaceParts(
+      null,
+      all.map(({ name, form }) => [['values', name, 'value'], form]),
+    ),
+  }
 }
 
+type NamedValue = Exact & { readonly name: string; readonly type: string }
+
 /** Values can be large, so a condition gets only those that it names in full. Its expression has such names in quotes. */
-function namedValues(expression: string, source: number, { plan, tasks }: RunSoFar): [string, JsonValue][] {
+function namedValues(expression: string, source: number, { plan, tasks }: RunSoFar): NamedValue[] {
   const task = tasks[source]
   if (task?.state !== 'succeeded' || task.result === null) return []
-  return Object.entries(valuesOf({ ...task.result, metrics: {} })).flatMap(
-    ([key, value]): [string, JsonValue][] => {
-      const name = `${plan.operators[source]?.id}.${key}`
-      return expression.includes(`"${name}"`) ? [[name, { type: 'json', value }]] : []
-    },
-  )
+  return Object.entries(valuesOf({ ...task.result, metrics: {} })).flatMap(([key, value]): NamedValue[] => {
+    const name = `${plan.operators[source]?.id}.${key}`
+    return expression.includes(`"${name}"`)
+      ? [{ name, type: 'json', value, form: partOf(task.result?.values_form, key) }]
+      : []
+  })
 }

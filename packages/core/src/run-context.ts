@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from './json.ts'
 import type { RunOrigin } from './run-origin.ts'
+import { partOf, type ValueForm } from './value-form.ts'
 
 export const parameterTypes = ['string', 'integer', 'number', 'boolean', 'date', 'datetime', 'list'] as const
 export type ParameterType = (typeof parameterTypes)[number]
@@ -10,12 +11,14 @@ export interface Parameter {
   readonly type: ParameterType
   readonly description?: string
   readonly default?: JsonValue
+  readonly defaultForm?: ValueForm
   /** The time of the run that stands in for a default. */
   readonly defaultFrom?: keyof RunTimes
   /** It has no default and the document refers to it, so no run can do without a value. */
   readonly isRequired: boolean
   /** The allowed values, or for a list the allowed items. */
   readonly enum?: readonly JsonValue[]
+  readonly enumForm?: ValueForm
   readonly minimum?: number
   readonly maximum?: number
 }
@@ -34,7 +37,11 @@ export const runTimeTypes = {
 export type RunTimes = Readonly<Record<keyof typeof runTimeTypes, string>>
 
 /** What a run was given. It is fixed when the run is created, so retries and reruns see the same. */
-export type RunContext = RunTimes & { readonly parameters: JsonObject }
+export type RunContext = RunTimes & {
+  readonly parameters: JsonObject
+  /** The form of `parameters`. */
+  readonly form?: ValueForm
+}
 
 /** `parameters.NAME`, `run.NAME`, `operators.ID.KEY`, `item` or `item.NAME` in a document. */
 export interface Reference {
@@ -88,3 +95,8 @@ export function referredValue(
   if (typeof value !== 'string' || !Object.hasOwn(partRanges, part)) return undefined
   return value.slice(...partRanges[part as keyof typeof partRanges]).replaceAll('-', '')
 }
+
+export const referredForm = (
+  { scope, name }: Reference,
+  { context }: { readonly context?: RunContext },
+): ValueForm => (scope === 'parameters' ? partOf(context?.form, name) : null)

@@ -7,6 +7,7 @@ import type { Reuse, RunSelection } from './reuse.ts'
 import type { OperatorTaskState, RunState } from './states.ts'
 import type { TraceContext } from './trace-context.ts'
 import type { UpstreamCounts } from './trigger-rules.ts'
+import type { ValueForm } from './value-form.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -44,6 +45,8 @@ export interface TaskResult {
   readonly metrics: Readonly<Record<string, number>>
   /** Present when the operator set values for those downstream. */
   readonly values?: JsonObject
+  /** The form of all that `valuesOf` returns. */
+  readonly values_form?: ValueForm
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
@@ -101,6 +104,7 @@ export interface TaskItem {
   readonly of: number
   readonly index: number
   readonly value: JsonValue
+  readonly form?: ValueForm
 }
 
 /** One operator within one run. Replaced, never changed in place. */

@@ -1,6 +1,7 @@
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { ScheduleEvent } from './schedule-events.ts'
 import type { CatchUp, OverlapPolicy } from './schedule-policy.ts'
+import type { ValueForm } from './value-form.ts'
 
 /** What a firing starts. */
 export type ScheduleTarget = DagTarget | TaskTarget
@@ -14,6 +15,8 @@ export interface DagTarget {
   readonly version: number | null
   /** Values for the parameters of the document. */
   readonly parameters?: JsonObject
+  /** The form of `{ parameters }`. */
+  readonly form?: ValueForm
 }
 
 /** A plain Celery task. */
@@ -22,6 +25,8 @@ export interface TaskTarget {
   readonly task: string
   readonly args: readonly JsonValue[]
   readonly kwargs: JsonObject
+  /** The form of `{ args, kwargs }`. */
+  readonly form?: ValueForm
   /** Null: the platform's queue for plain tasks. */
   readonly queue: string | null
   /** 0 … 255. */

@@ -1,5 +1,7 @@
+import { stringifyExact } from './exact-json.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import { isLateReference, type Reference } from './run-context.ts'
+import { exactItems, isLongInteger, replaceParts, type Exact } from './value-form.ts'
 
 /** A reference within a text, with the kind of place that it stands in. The place decides how a value is written. */
 export interface Placeholder extends Reference {
@@ -96,52 +98,71 @@ function shapeFault(place: Placeholder['place'], value: JsonValue): string | nul
   return isBroken ? 'cannot contain a NUL or half of a surrogate pair' : null
 }
 
-const sqlString = (value: JsonValue): string => asText(value).replaceAll("'", "''")
+const sqlString = (text: string): string => text.replaceAll("'", "''")
 
-function sqlValue(value: JsonValue): string {
-  if (typeof value === 'string') return `'${sqlString(value)}'`
+function sqlValue({ value, form }: Exact): string {
+  if (typeof value === 'string' && !isLongInteger({ value, form })) return `'${sqlString(value)}'`
+  const text = asText(value)
   // After a minus sign, a bare negative number would begin a comment.
-  return typeof value === 'number' && value < 0 ? `(${value})` : asText(value)
+  return text.startsWith('-') ? `(${text})` : text
 }
 
-function written({ place }: Placeholder, value: JsonValue): string {
-  if (place === 'sql_value') return ` ${itemsOf(value).map(sqlValue).join(', ')} `
-  if (place === 'url_query' || place === 'url_segment') return encodeURIComponent(asText(value))
-  return place === 'sql_string' ? sqlString(value) : asText(value)
+function written({ place }: Placeholder, exact: Exact, keepsFloats: boolean): string {
+  const { value, form } = exact
+  if (place === 'sql_value')
+    return ` ${(Array.isArray(value) ? exactItems({ value, form }) : [exact]).map(sqlValue).join(', ')} `
+  const text = typeof value === 'string' ? value : stringifyExact(exact, keepsFloats ? undefined : 'float')
+  if (place === 'url_query' || place === 'url_segment') return encodeURIComponent(text)
+  return place === 'sql_string' ? sqlString(text) : text
 }
 
 /** A copy through JSON also separates what YAML aliases share. */
 const copyOf = <T extends JsonValue>(value: T): T =>
   typeof value === 'object' ? (JSON.parse(JSON.stringify(value)) as T) : value
 
-type ValueOf = (placeholder: Placeholder) => JsonValue
+type ExactOf = (placeholder: Placeholder) => Exact
 
-function filled({ parts }: Template, valueOf: ValueOf): JsonValue {
+function filled({ parts }: Template, exactOf: ExactOf, keepsFloats: boolean): Exact {
   const [first] = parts
-  if (typeof first === 'object' && first.place === 'whole') return copyOf(valueOf(first))
-  if (typeof first === 'object' && first.place === 'complement') return complementOf(valueOf(first))
-  return parts.map((part) => (typeof part === 'string' ? part : written(part, valueOf(part)))).join('')
+  if (typeof first === 'object' && first.place === 'whole') return exactOf(first)
+  if (typeof first === 'object' && first.place === 'complement')
+    return { value: complementOf(exactOf(first).value) }
+  return {
+    value: parts
+      .map((part) => (typeof part === 'string' ? part : written(part, exactOf(part), keepsFloats)))
+      .join(''),
+  }
 }
+
+/** As `fillExact`, for checks that need no forms. */
+export const fillTemplates = <T extends JsonObject>(
+  details: T,
+  templates: readonly Template[],
+  valueOf: (placeholder: Placeholder) => JsonValue,
+): T => fillExact({ value: details }, templates, (placeholder) => ({ value: valueOf(placeholder) })).value
 
 /**
  * Returns a copy of `details` with the templates filled in. Values are never searched for references themselves. They
- * must have passed `placementFault`.
+ * must have passed `placementFault`. With `keepsFloats`, 1.0 is written as 1.0 inside a text, and otherwise as 1.
  */
-export function fillTemplates<T extends JsonObject>(
-  details: T,
+export function fillExact<T extends JsonObject>(
+  details: Exact<T>,
   templates: readonly Template[],
-  valueOf: ValueOf,
-): T {
+  exactOf: ExactOf,
+  keepsFloats = false,
+): Exact<T> {
   type Branch = Record<string | number, unknown>
   // Bound values go into a mapping that the document may have left out. If it is no mapping, validation reports that.
   const openBranch = (parent: Branch, step: string | number): Branch => {
     const branch = (parent[step] ??= {})
     return typeof branch === 'object' ? (branch as Branch) : {}
   }
-  const copy = copyOf(details)
-  for (const template of templates) {
+  const copy = copyOf(details.value)
+  const forms = templates.map((template) => {
+    const { value, form } = filled(template, exactOf, keepsFloats)
     const parent = template.path.slice(0, -1).reduce<Branch>((branch, step) => openBranch(branch, step), copy)
-    parent[template.path.at(-1) ?? ''] = filled(template, valueOf)
-  }
-  return copy
+    parent[template.path.at(-1) ?? ''] = copyOf(value)
+    return [template.path, form] as const
+  })
+  return { value: copy, form: replaceParts(details.form, forms) }
 }

@@ -3,6 +3,7 @@ import type { JsonObject, JsonValue } from './json.ts'
 import { referenceName } from './run-context.ts'
 import type { OperatorTask, TaskItem, TaskResult } from './run.ts'
 import { placementFault, type Placeholder } from './template.ts'
+import { partOf, type Exact } from './value-form.ts'
 
 /** The values of one operator, as JSON. They travel in its result message, which may have 256 KiB. */
 export const maxValuesBytes = 200_000
@@ -20,36 +21,38 @@ export function valuesOf({ metrics, values, returned }: TaskResult): JsonObject 
 }
 
 /** Looks up an item or a value from upstream. Throws TASK_INVALID_PARAMS if it is missing or unsafe in its place. */
-export function lateValue(
+export function lateExact(
   placeholder: Placeholder,
   source: { task(ordinal: number): OperatorTask | undefined },
   item: TaskItem | undefined,
-): JsonValue {
-  const value =
+): Exact {
+  const found =
     placeholder.scope === 'item'
       ? itemValue(placeholder, item)
       : upstreamValue(placeholder, source.task(placeholder.from ?? -1))
-  const fault = placementFault(placeholder, value)
-  if (fault === null) return value
-  throw unfit(placeholder, `${fault}; got ${showJson(value)}`)
+  const fault = placementFault(placeholder, found.value)
+  if (fault === null) return found
+  throw unfit(placeholder, `${fault}; got ${showJson(found.value)}`)
 }
 
-function itemValue(placeholder: Placeholder, item: TaskItem | undefined): JsonValue {
+export const lateValue = (...given: Parameters<typeof lateExact>): JsonValue => lateExact(...given).value
+
+function itemValue(placeholder: Placeholder, item: TaskItem | undefined): Exact {
   if (item === undefined) throw unfit(placeholder, 'is known only within a for_each')
-  if (placeholder.name === '') return item.value
-  const field = isMapping(item.value) ? ownValue(item.value, placeholder.name) : undefined
+  if (placeholder.name === '') return item
+  const field = ownValue(item, placeholder.name)
   if (field !== undefined) return field
   throw unfit(placeholder, `is missing in item ${item.index}, which is ${showJson(item.value)}`)
 }
 
-function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined): JsonValue {
+function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined): Exact {
   if (task?.state !== 'succeeded' || task.result === null)
     throw unfit(
       placeholder,
       `is missing, because that operator's state is ${task?.state ?? 'unknown'}; run this one only after it has succeeded`,
     )
   const values = valuesOf(task.result)
-  const value = ownValue(values, placeholder.key ?? '')
+  const value = ownValue({ value: values, form: task.result.values_form }, placeholder.key ?? '')
   if (value !== undefined) return value
   if (task.result.returned?.isCutOff === true)
     throw unfit(placeholder, 'is missing, because the task returned too much to keep; return less')
@@ -59,11 +62,13 @@ function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined)
 }
 
 /** A name with dots leads into mappings, unless a value has that very name. */
-function ownValue(values: JsonObject, name: string): JsonValue | undefined {
-  if (Object.hasOwn(values, name)) return values[name]
+function ownValue(values: Exact, name: string): Exact | undefined {
+  const { value, form } = values
+  if (!isMapping(value)) return undefined
+  if (Object.hasOwn(value, name)) return { value: value[name] ?? null, form: partOf(form, name) }
   const dot = name.indexOf('.')
   const inner = dot < 0 ? undefined : ownValue(values, name.slice(0, dot))
-  return isMapping(inner) ? ownValue(inner, name.slice(dot + 1)) : undefined
+  return inner && ownValue(inner, name.slice(dot + 1))
 }
 
 const unfit = (placeholder: Placeholder, fault: string): AppError =>

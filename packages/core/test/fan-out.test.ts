@@ -165,3 +165,14 @@ test('a cancel ends the items that have not begun', () => {
   expect(itemStates(harness)).toEqual(['succeeded', 'cancelled'])
   expect(harness.run.head.state).toBe('cancelled')
 })
+
+test('a list that a condition reads is not crowded out by one that nothing reads', () => {
+  const condition = { references: [], sources: [0], words: [] }
+  const harness = new RunHarness([
+    { id: 'each', with: { forEach: { list: ['a'], maxActive: null, tablePorts: [] } } },
+    { id: 'when', after: ['each'], with: { condition, params: { expression: 'len("each.kept") > 0' } } },
+  ]).start()
+  const values = { note: 'x'.repeat(150_000), kept: 'y'.repeat(60_000) }
+  harness.succeed('each.0', aResult({ values }))
+  expect(Object.keys(harness.task('each').result?.values ?? {})).toEqual(['kept'])
+})

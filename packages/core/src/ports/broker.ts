@@ -1,4 +1,5 @@
 import type { JsonValue } from '../json.ts'
+import type { ValueForm } from '../value-form.ts'
 
 /** AMQP message properties that Celeriac uses, under their AMQP names in camel case. */
 export interface MessageProperties {
@@ -208,6 +209,12 @@ export interface Broker {
 
 /** Nothing bulky of a DAG goes through the broker: larger bodies are refused by both adapters. 256 KiB. */
 export const maxMessageBytes = 262_144
+
+/** A form does not count towards the size of its message, so the limits that users see concern their values alone. */
+export const withRoomForForm = (message: OutgoingMessage, form: ValueForm | undefined): OutgoingMessage =>
+  form == null || message.body.byteLength <= maxMessageBytes
+    ? message
+    : { ...message, maxBytes: maxMessageBytes + encodeURI(JSON.stringify(form)).replace(/%../g, '%').length }
 
 /**
  * Plain tasks carry what their users give them, as in Celery. 16 MiB: the most that RabbitMQ 4 takes unless it is told

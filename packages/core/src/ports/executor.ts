@@ -5,6 +5,7 @@ import type { CacheRequest } from '../reuse.ts'
 import type { Resources } from '../placement/resources.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 import type { StagePlace } from '../stages.ts'
+import type { ValueForm } from '../value-form.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
 export interface OperatorAttempt {
@@ -14,6 +15,8 @@ export interface OperatorAttempt {
   readonly attempt: number
   readonly algoName: string
   readonly params: JsonObject
+  /** Present when `params` has floats, long integers or ordered keys. */
+  readonly paramsForm?: ValueForm
   readonly inputs: Readonly<Record<string, readonly JsonObject[]>>
   /** Present when the operator asks for the cache. An executor may ignore it. */
   readonly cache?: CacheRequest
