@@ -26,6 +26,8 @@ export interface CallOptions {
   /** Submitting again with the same key starts nothing new. */
   readonly idempotencyKey?: string | undefined
   readonly headers?: Readonly<Record<string, string>>
+  /** Writes the JSON of the body, for example to keep 1.0 a float. @default JSON.stringify */
+  readonly stringify?: (body: unknown) => string
   /** Reports the bytes of an upload that have been sent. */
   readonly onProgress?: UploadListener
   /** Size of an upload that is an async iterable, so that the server can refuse it early. */
@@ -145,12 +147,12 @@ export class Transport {
 
   #transmit(
     request: ApiRequest,
-    { onProgress, size }: CallOptions,
+    { onProgress, size, stringify = JSON.stringify }: CallOptions,
     init: { method: string; headers: Record<string, string>; signal: AbortSignal },
   ): Promise<Response> {
     const { fetch = globalThis.fetch } = this.#options
     const url = formatUrl(this.server, request)
-    const given = request.contentType === undefined ? JSON.stringify(request.body) : request.body
+    const given = request.contentType === undefined ? stringify(request.body) : request.body
     const body = typeof given === 'string' && onProgress !== undefined ? new Blob([given]) : given
     const isBlob = body instanceof Blob
     if (isBlob && onProgress !== undefined && typeof XMLHttpRequest !== 'undefined')

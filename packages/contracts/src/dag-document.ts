@@ -22,6 +22,7 @@ export {
   type ProblemCode,
   ProblemList,
   readYaml,
+  exactOf,
   scalarValue,
   createAlgorithmCatalog,
   type AlgorithmManifest,

@@ -2,6 +2,7 @@
  * Values as Celery shows them in `argsrepr` and `kwargsrepr`: Python's `repr`, cut at a length and a depth, every bracket
  * closed. For monitors and logs; nobody reads it back.
  */
+import { ExactNumber, orderedEntries, stringifyExact } from '@celeriac/core'
 import { isUtf8 } from 'node:buffer'
 import { isoTextOf } from '../serializers/iso-date.ts'
 import { isTaggedValue } from '../serializers/tagged-values.ts'
@@ -37,6 +38,7 @@ class ReprWriter {
   }
 
   write(given: TaskValue, depth: number, isTuple = false): void {
+    if (given instanceof ExactNumber) return this.#put(() => cut(stringifyExact(given), this.#room))
     const value = asSent(given)
     if (Array.isArray(value)) {
       const items = value as readonly TaskValue[]
@@ -45,7 +47,7 @@ class ReprWriter {
         this.write(item, depth + 1),
       )
     } else if (isMapping(value)) {
-      this.#writeContainer('{', '}', depth, Object.entries(value), ([key, entry]) => {
+      this.#writeContainer('{', '}', depth, orderedEntries(value), ([key, entry]) => {
         this.#put(() => textRepr(key, this.#room))
         this.#put(() => ': ')
         this.write(entry, depth + 1)

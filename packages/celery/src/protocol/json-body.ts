@@ -47,6 +47,9 @@ export function decodeJsonBody(body: Uint8Array): unknown {
 /** Strings, which stay as they are, and the words for numbers that JSON does not have. */
 const stringOrOddNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?Infinity|NaN/gs
 
+export const nullOddNumbers = (text: string): string =>
+  text.replace(stringOrOddNumber, (word) => (word.startsWith('"') ? word : 'null'))
+
 /**
  * Decodes what Python's `json` writes. `NaN` and the infinities, which are not JSON, are read as null. Throws
  * BROKER_MESSAGE_MALFORMED.
@@ -57,9 +60,7 @@ export function decodePythonJson(body: Uint8Array): unknown {
   } catch (error) {
     const text = looseDecoder.decode(body)
     if (!/NaN|Infinity/.test(text)) throw error
-    return decodeJsonBody(
-      encoder.encode(text.replace(stringOrOddNumber, (word) => (word.startsWith('"') ? word : 'null'))),
-    )
+    return decodeJsonBody(encoder.encode(nullOddNumbers(text)))
   }
 }
 

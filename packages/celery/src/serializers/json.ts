@@ -2,6 +2,7 @@
  * JSON as kombu writes and reads it. Values that plain JSON has a form for take the engine's own `JSON`; only what is
  * beyond that (dates, bytes, integers over 2^53 …) is written and read here.
  */
+import { ExactNumber, isOrdered, orderedEntries } from '@celeriac/core'
 import type { TaskValue } from '../protocol/task-value.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { needsScan, scanJson } from './json-scan.ts'
@@ -81,7 +82,12 @@ function isPlain(value: unknown, depthLeft: number): boolean {
 
 function isPlainObject(value: object, depthLeft: number): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
-  if ((prototype !== Object.prototype && prototype !== null) || 'toJSON' in value || isTagged(value))
+  if (
+    (prototype !== Object.prototype && prototype !== null) ||
+    'toJSON' in value ||
+    isTagged(value) ||
+    isOrdered(value)
+  )
     return false
   for (const key in value) {
     const entry: unknown = (value as Record<string, unknown>)[key]
@@ -134,6 +140,7 @@ class JsonWriter {
       if (tag === null) throw unwritable('the date is not valid', path)
       return JSON.stringify(tag)
     }
+    if (value instanceof ExactNumber) return value.toString()
     if (value instanceof Uint8Array) return JSON.stringify(tagBytes(value))
     if (isTaggedValue(value)) return JSON.stringify(tagValue(value))
     return this.#writeEntries(value, path, depthLeft)
@@ -150,7 +157,7 @@ class JsonWriter {
         'an object with only the keys __type__ and __value__ is reserved for tagged values',
         path,
       )
-    const entries = Object.entries(value)
+    const entries = orderedEntries(value as Record<string, unknown>)
       .filter(([, entry]) => entry !== undefined)
       .map(([key, entry]) => `${JSON.stringify(key)}:${this.write(entry, `${path}.${key}`, depthLeft - 1)}`)
     return `{${entries.join(',')}}`

@@ -3,6 +3,7 @@ import { operatorTaskStates, roles, waitKinds } from '@celeriac/core'
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema } from './common.ts'
 import { named } from './schema-registry.ts'
+import { formField } from '../value-form.ts'
 
 /**
  * A client sends this header with the value 2 if it knows the operator state `waiting` and the notification event
@@ -56,6 +57,7 @@ export const operatorFlowFields = {
   values: jsonObjectSchema
     .exactOptional()
     .describe('The values that it set for operators downstream. Absent if there are none.'),
+  values_form: formField('its values and metrics'),
   values_left_out: z
     .array(z.string())
     .exactOptional()

@@ -1,14 +1,15 @@
 import { parameterTypes } from '@celeriac/core'
-import { fromJson, givenParametersSchema } from '@celeriac/dag/schemas'
+import { givenParametersSchema, parseGivenParameters } from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema } from './common.ts'
+import { formField } from '../value-form.ts'
 
 export { givenParametersSchema }
 
 /** The body of such a request is the document, so its values are one JSON text in the query. */
 export const parametersQueryField = z
   .string()
-  .transform(fromJson)
+  .transform(parseGivenParameters)
   .pipe(givenParametersSchema)
   .optional()
   .describe('Values for the `parameters` of the document, as a JSON object: `{"day":"2026-01-31"}`.')
@@ -16,6 +17,7 @@ export const parametersQueryField = z
 export const runContextField = z
   .object({
     parameters: jsonObjectSchema.describe('With defaults filled in.'),
+    form: formField('`parameters`'),
     due_at: instantSchema,
     due_date: z.string().describe("In the schedule's time zone."),
     interval_start: instantSchema.describe('The due time before this one.'),
@@ -33,6 +35,7 @@ export const declaredParametersField = z
       required: z.boolean(),
       description: z.string().optional(),
       default: z.unknown().optional(),
+      default_form: formField('`default`'),
       default_from: z
         .string()
         .optional()

@@ -8,6 +8,7 @@ import { z } from 'zod'
 import { instantSchema, jsonObjectSchema, pageSchema, textSchema } from './common.ts'
 import { givenParametersSchema } from './run-context.ts'
 import { named } from './schema-registry.ts'
+import { formField } from '../value-form.ts'
 
 export { catchUpKinds } from '@celeriac/dag/schemas'
 
@@ -37,6 +38,7 @@ const dagTargetSchema = z.strictObject({
     .default(null)
     .describe('DAG version; null: the newest at the time of the firing.'),
   parameters: givenParametersSchema.exactOptional(),
+  form: formField('this target, by default read from the JSON text'),
 })
 
 const taskTargetSchema = z
@@ -44,6 +46,7 @@ const taskTargetSchema = z
     task: textSchema(255).describe('Name of a Celery task.'),
     args: z.array(z.unknown()).default([]),
     kwargs: jsonObjectSchema.default({}),
+    form: formField('this target, by default read from the JSON text'),
     queue: textSchema(255)
       .nullable()
       .default(null)

@@ -18,10 +18,10 @@ export const downloadFormats = [...outputFormats, 'spreadsheet'] as const
 
 export const downloadQuerySchema = z.strictObject({
   format: z
-    .enum(downloadFormats)
+    .enum([...downloadFormats, 'frame'])
     .default('parquet')
     .describe(
-      '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front.',
+      '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front. `frame` is for the Python SDK: the index and the pandas types of a table whose sidecar has `frame_hash`.',
     ),
 })
 

@@ -5,11 +5,13 @@ import { operatorTaskName } from './names.ts'
 import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
 import { requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
+import { valueFormSchema } from '../value-form.ts'
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
 
 const contextSchema = z.object({
   parameters: jsonObject,
+  form: valueFormSchema.exactOptional(),
   due_at: z.string(),
   due_date: z.string(),
   interval_start: z.string(),
@@ -24,6 +26,7 @@ const kwargsSchema = z.object({
   attempt: z.number().int().positive(),
   algo_name: z.string().min(1),
   params: jsonObject,
+  params_form: valueFormSchema.optional(),
   inputs: z.record(z.string().regex(/^\d+$/), z.array(artifactRef)),
   cache: z.object({ dag: z.string(), refresh: z.boolean() }).optional(),
   view_ports: z.array(z.int().nonnegative()).optional(),
@@ -52,6 +55,7 @@ export function operatorTaskMessage(
     attempt: attempt.attempt,
     algo_name: attempt.algoName,
     params: attempt.params,
+    ...(attempt.paramsForm && { params_form: attempt.paramsForm }),
     inputs: attempt.inputs,
     output_prefix: attempt.outputPrefix,
     artifact_root: attempt.artifactRoot,
@@ -96,6 +100,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     attempt: kwargs.attempt,
     algoName: kwargs.algo_name,
     params: kwargs.params,
+    ...(kwargs.params_form && { paramsForm: kwargs.params_form }),
     inputs: kwargs.inputs as Record<string, readonly JsonObject[]>,
     outputPrefix: kwargs.output_prefix,
     artifactRoot: kwargs.artifact_root,

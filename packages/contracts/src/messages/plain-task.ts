@@ -2,7 +2,7 @@ import type { Delivery, PlainTask, RunTimes } from '@celeriac/core'
 import { z } from 'zod'
 import { decodePythonJson, jsonArray, jsonObject, parseWith } from './json-body.ts'
 import { taskFailedName, taskSucceededName } from './names.ts'
-import { returnedResult, unreadResult } from './plain-task-result.ts'
+import { readReturned, unreadResult } from './plain-task-result.ts'
 import { plainFailureOf, type ReadFailure } from './result-failure.ts'
 import type { TaskEvent } from './result-meta.ts'
 import type { TaskMessage, TaskSignature } from './task-message.ts'
@@ -103,7 +103,10 @@ export function decodeTaskCallback(delivery: Delivery): TaskEvent {
     const [args, kwargs] = parseWith(callbackSchema, decodePythonJson(delivery.body), 'body')
     const { task_id: taskId, exception, traceback, revoked } = kwargs
     if (hasSucceeded)
-      return { taskId, event: { status: 'SUCCESS', result: returnedResult(args[0] ?? null), ...nobody } }
+      return {
+        taskId,
+        event: { status: 'SUCCESS', result: readReturned(args[0] ?? null, delivery.body, [0, 0]), ...nobody },
+      }
     const read = exception ? plainFailureOf(exception, traceback ?? null) : failedSomehow
     if (revoked === true) return { taskId, event: { status: 'REVOKED', reason: read.failure.message } }
     return { taskId, event: { status: 'FAILURE', ...read, ...nobody } }

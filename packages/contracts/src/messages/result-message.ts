@@ -1,6 +1,7 @@
 import { writeResult } from '@celeriac/celery/protocol'
 import {
   maxValuesBytes,
+  withRoomForForm,
   type AttemptOutcome,
   type Delivery,
   type Instant,
@@ -28,6 +29,7 @@ import {
   type TaskEvent,
 } from './result-meta.ts'
 import { requireKnownVersion, unknownVersion, versionHeaders } from './versions.ts'
+import { valueFormSchema } from '../value-form.ts'
 
 const states = [...celeryStates, returnedState] as const
 
@@ -66,6 +68,7 @@ export const taskResultSchema = z.object({
     .refine((values) => encodeJson(values).byteLength <= maxValuesBytes)
     .optional()
     .catch(undefined),
+  values_form: valueFormSchema.optional().catch(undefined),
   deployment: jsonObject.optional(),
   written_dataset: writtenDatasetSchema.optional(),
   skipped: z.string().optional(),
@@ -89,7 +92,7 @@ export function decodeResultMessage(
   const meta = parseWith(compileOnce(resultSchema), decodePythonJson(delivery.body), 'result')
   return {
     taskId: meta.task_id,
-    event: isPlainTask(meta.task_id) ? plainTaskEvent(meta) : attemptEvent(meta),
+    event: isPlainTask(meta.task_id) ? plainTaskEvent(meta, delivery.body) : attemptEvent(meta),
   }
 }
 
@@ -170,7 +173,10 @@ export function encodeOutcome(
 ): OutgoingMessage {
   switch (outcome.status) {
     case 'succeeded':
-      return encodeMeta(taskId, replyTo, 'SUCCESS', outcome.result as unknown as JsonObject, null, runner)
+      return withRoomForForm(
+        encodeMeta(taskId, replyTo, 'SUCCESS', outcome.result as unknown as JsonObject, null, runner),
+        outcome.result.values_form,
+      )
     case 'failed': {
       const { failure, retryable } = outcome
       const result: JsonObject = {

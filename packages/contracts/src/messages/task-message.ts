@@ -9,11 +9,14 @@ import {
 } from '@celeriac/celery/protocol'
 import {
   AppError,
+  partOf,
+  stringifyExact,
   type Delivery,
   type JsonObject,
   type JsonValue,
   type OutgoingMessage,
   type RunTimes,
+  type ValueForm,
 } from '@celeriac/core'
 import { z } from 'zod'
 import { compileOnce, jsonObject, parseWith } from './json-body.ts'
@@ -26,6 +29,8 @@ type SharedField = 'id' | 'task' | 'rootId' | 'parentId' | 'retries' | 'timelimi
 export interface TaskMessage extends Pick<TaskCall, SharedField> {
   readonly args: readonly JsonValue[]
   readonly kwargs: JsonObject
+  /** The form of `{ args, kwargs }`, which goes into their JSON text. @default none */
+  readonly form?: ValueForm | undefined
   readonly replyTo: string
   readonly origin: string
   readonly expirationMs?: number
@@ -75,7 +80,8 @@ export function encodeTaskMessage(task: TaskMessage, queue: string): OutgoingMes
     callbacks: (task.callbacks ?? null) as TaskCall['callbacks'],
     errbacks: (task.errbacks ?? null) as TaskCall['errbacks'],
   }
-  const content = jsonContent(JSON.stringify(bodyOf(call)))
+  const form = task.form && { '.0': partOf(task.form, 'args'), '.1': partOf(task.form, 'kwargs') }
+  const content = jsonContent(stringifyExact({ value: bodyOf(call) as JsonValue, form }))
   const message = writeTask(call, { exchange: '', routingKey: queue }, content)
   if (task.expirationMs !== undefined) message.expirationMs = task.expirationMs
   if (task.isLeasable === true) message.headers[leaseHeader] = true

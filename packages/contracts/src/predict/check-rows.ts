@@ -65,9 +65,10 @@ export function checkRows(
     }
     let mayBeMisspelt: boolean | undefined
     return inputs.map((column, at) => {
-      const value: unknown = isList
+      const given: unknown = isList
         ? (row as readonly unknown[])[places?.[at] ?? at]
         : (row as Readonly<Record<string, unknown>>)[column.name]
+      const value = column.long === true || typeof given === 'bigint' ? spellLong(given, column) : given
       if (isFitting(value, column)) return value
       // Names that every object has are not in the row.
       if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
@@ -75,7 +76,7 @@ export function checkRows(
         if (mayBeMisspelt || !column.nullable) reportAbsent(index, column, row)
       } else if (column.long === true && Number.isInteger(value))
         report(`rows[${index}].${column.name}`, 'the digits as text', 'a number beyond 2^53')
-      else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, show(value))
+      else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, showCell(value))
       return null
     })
   })
@@ -105,16 +106,29 @@ function renaming(
 
 const digits = /^-?\d{1,20}$/
 
+/** An integer beyond 2^53 travels as text to code that computes with it, and as the nearest double to other inputs. */
+function spellLong(value: unknown, { long, integer }: SignatureColumn): unknown {
+  if (typeof value !== 'bigint' && typeof value !== 'number') return value
+  const double = Number(value)
+  const isLong = Math.abs(double) >= 2 ** 53 && Math.abs(double) <= 2 ** 64
+  return isLong && long === true && integer !== true ? String(BigInt(value)) : double
+}
+
+/** JSON.stringify throws on a bigint, which a nested cell may hold. */
+function showCell(value: unknown): string {
+  if (typeof value !== 'object') return show(value)
+  return show(
+    JSON.parse(JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? Number(part) : part))),
+  )
+}
+
 function isFitting(value: unknown, column: SignatureColumn): value is Cell {
   const { type, nullable, integer } = column
   if (value === null) return nullable
   switch (type) {
     case 'number':
-      if (integer !== true) return Number.isFinite(value)
-      return (
-        Number.isSafeInteger(value) ||
-        (column.long === true && typeof value === 'string' && digits.test(value))
-      )
+      if (typeof value === 'string') return column.long === true && digits.test(value)
+      return integer === true ? Number.isSafeInteger(value) : Number.isFinite(value)
     case 'datetime':
       return typeof value === 'string' && isMoment(value)
     case 'string':

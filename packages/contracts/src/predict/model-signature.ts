@@ -9,7 +9,7 @@ export const signatureColumnSchema = z.looseObject({
   nullable: z.boolean(),
   /** Narrows `number` to whole numbers. It is a flag so that clients that know only the four types keep working. */
   integer: z.boolean().optional(),
-  /** Marks an `integer` with categories beyond 2^53. It also takes its digits as text, which JSON does not round. */
+  /** The model needs every digit of an integer, and also takes them as text. With `integer`, long ones must be text. */
   long: z.boolean().optional(),
 })
 export type SignatureColumn = z.output<typeof signatureColumnSchema>

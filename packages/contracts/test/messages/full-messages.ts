@@ -10,7 +10,7 @@ const times = {
   interval_end: at,
   interval_date: '2026-01-30',
 }
-const context = { parameters: { region: 'eu' }, ...times }
+const context = { parameters: { region: 'eu', share: 1 }, form: { '.share': 'float' }, ...times }
 const resources = { milliCpu: 500, memoryMib: 256, gpu: 1, labels: { disk: 'ssd' } }
 const sender = { replyTo: 'q', origin: 's' }
 const progress = {
@@ -96,6 +96,13 @@ export const writtenInFull = {
     ...event('operator.decide', { ...decision, approved: true, comment: 'fine' }),
     ...event('operator.skip', { ...decision, queued: true }),
     'operator task': task,
+    'operator task with forms': contracts.encodeTaskMessage(
+      contracts.operatorTaskMessage(
+        { ...attempt, params: { share: 1 }, paramsForm: { '.share': 'float' } },
+        sender,
+      ),
+      'celeriac.local',
+    ),
     assignment: contracts.encodeAssignment(task, 'w', { id: 'as1', executor: 'local', wait_ms: 50 }),
     'plain task': contracts.encodeTaskMessage(
       contracts.plainTaskMessage(
@@ -117,7 +124,8 @@ export const writtenInFull = {
       },
       reuse,
       warnings: [{ code: 'leakage', message: 'm' }],
-      values: { shops: ['a'] },
+      values: { shops: ['a'], share: 1 },
+      values_form: { '.share': 'float' },
       written_dataset: {
         id: 8,
         name: 'orders',

@@ -15,6 +15,8 @@ export const golden = (commit: string): Readonly<Record<string, GoldenMessage>> 
 export const deliveryOf = ({ body, ...properties }: GoldenMessage): Delivery =>
   ({ queue: 'q', redelivered: false, ...properties, body: contracts.encodeJson(body) }) as unknown as Delivery
 
+const decodeAttempt = (delivery: Delivery) =>
+  contracts.operatorAttemptOf(contracts.decodeTaskMessage(delivery))
 const requestOf = (schema) => (delivery: Delivery) =>
   schema.parse(contracts.decodeControlMessage(delivery).arguments)
 const replyOf = (schema) => (delivery: Delivery) =>
@@ -30,7 +32,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   succeeded: contracts.decodeResultMessage,
   failed: contracts.decodeResultMessage,
   revoked: contracts.decodeResultMessage,
-  'operator task': (delivery) => contracts.operatorAttemptOf(contracts.decodeTaskMessage(delivery)),
+  'operator task': decodeAttempt,
   'worker heartbeat': contracts.decodeWorkerEvent,
   revoke: contracts.decodeControlMessage,
   // These came with e50da97.
@@ -64,6 +66,8 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
+  // This came after 304f33d8.
+  'operator task with forms': decodeAttempt,
 }
 
 export const decodeAll = (messages: Readonly<Record<string, GoldenMessage>>): Record<string, unknown> =>

@@ -91,17 +91,20 @@ const eventOf = (status: string, result: JsonValue, more: object = {}) =>
   decodeResultMessage(delivered({ task_id: 'attempt-1', status, result, ...more } as JsonValue), isPlain)
     .event
 
-test.each([[3], [null], ['text'], [[1, { a: null }]], [{ outputs: 'mine', deployment: { name: 'm' } }]])(
-  'whatever it returns is its value: %j',
-  (value) => {
-    expect(eventOf('SUCCESS', value)).toEqual({
-      status: 'SUCCESS',
-      result: { outputs: {}, metrics: {}, compat: [], returned: { value, isCutOff: false } },
-      worker: null,
-      startedAt: null,
-    })
-  },
-)
+test.each<[JsonValue, object?]>([
+  [3],
+  [null],
+  ['text'],
+  [[1, { a: null }]],
+  [{ outputs: 'mine', deployment: { name: 'm' } }, { '.result': { order: ['outputs', 'deployment'] } }],
+])('whatever it returns is its value: %j', (value, form) => {
+  expect(eventOf('SUCCESS', value)).toEqual({
+    status: 'SUCCESS',
+    result: { outputs: {}, metrics: {}, compat: [], returned: { value, isCutOff: false }, values_form: form },
+    worker: null,
+    startedAt: null,
+  })
+})
 
 test('of a value that is larger than what is kept, the beginning of its JSON stays', () => {
   const fits = 'x'.repeat(maxReturnedCharacters - 2)
@@ -223,4 +226,20 @@ test('numbers that only Python has are read as null, and texts that look like th
   expect(decodeResultMessage(message, isPlain).event).toMatchObject({
     result: { returned: { value: [null, null, 'NaN " NaN', { Infinity: null }] } },
   })
+})
+
+test('floats, long integers and the order of keys pass from one task to the next', () => {
+  const json = '{"2":1.0,"1":9007199254740993}'
+  const body = new TextEncoder().encode(`[[${json}],{"task_id":"a"},{}]`)
+  const { result } = decodeTaskCallback({
+    ...delivered(null, { task: 'celeriac.task_succeeded' }),
+    body,
+  }).event
+  const task = { name: 't', args: [], kwargs: result.returned.value, queue: null }
+  const message = plainTaskMessage(
+    { attemptId: 'b', runId: 'r', task, softTimeLimitS: null, timeLimitS: null },
+    { replyTo: 'q', answerExchange: 'x', origin: 's' },
+  )
+  const next = encodeTaskMessage({ ...message, form: { '.kwargs': result.values_form['.result'] } }, 'q')
+  expect(new TextDecoder().decode(next.body)).toContain(`[[],${json},`)
 })
