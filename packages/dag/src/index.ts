@@ -30,7 +30,9 @@ export {
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
 export { usualSchedule } from './document/settings/usual-schedule.ts'
 export { composeYaml } from './document/yaml/compose-yaml.ts'
+export { mapChildren } from './document/yaml/map-children.ts'
 export { readYaml } from './document/yaml/read-yaml.ts'
+export { exactOf } from './document/yaml/node-form.ts'
 export { scalarValue } from './document/yaml/scalars.ts'
 export type {
   Punctuation,
@@ -53,6 +55,7 @@ export {
   createParamsValidator,
   type ParamsValidator,
 } from './manifest/create-params-validator.ts'
+export { withExactDefaults } from './manifest/exact-defaults.ts'
 export { baseOfManifest, extendManifest } from './manifest/extend-manifest.ts'
 export {
   algorithmCategories,

@@ -5,17 +5,17 @@ import { findRounding } from '../src/parameters/parameter-value.ts'
 const id = '3544790567247868102'
 
 test.each<[Parameter['type'], JsonValue]>([
-  ['integer', id],
-  ['number', `-${id}`],
+  ['integer', -Number(id)],
   ['number', Number(id)],
-  ['list', `[1, ${id}]`],
   ['list', [1, Number(id)]],
-])('a value of the type %s that would lose digits is refused: %j', (type, given) =>
+])('a value of the type %s that may have lost digits is refused: %j', (type, given) =>
   expect(findRounding({ type }, given)).toMatch(/too large.*in quotes/),
 )
 
 test.each<[Parameter['type'], JsonValue]>([
   ['string', id],
+  ['integer', id],
+  ['list', `[1, ${id}]`],
   ['list', `["${id}"]`],
   ['list', [id]],
   ['integer', Number.MAX_SAFE_INTEGER],

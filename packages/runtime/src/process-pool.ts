@@ -12,6 +12,8 @@ export interface ChildRequest<Child> {
   readonly isUrgent?: boolean
   /** Tells whether an idle child will do. @default any child will do */
   readonly accepts?: (child: Child) => boolean
+  /** Chooses among several idle children that will do. @default the one that has been idle longest */
+  readonly prefers?: (child: Child) => boolean
   onChild(child: Child): void
   onUnavailable(error: AppError): void
 }
@@ -121,14 +123,19 @@ export abstract class ProcessPool<Child extends PooledChild> {
   }
 
   #lendTo(request: ChildRequest<Child>): boolean {
+    let chosen: Child | null = null
     for (const child of this.#idle) {
       // A child that is dying stays in the set until its last output is read.
       if (child.state !== 'idle' || request.accepts?.(child) === false) continue
-      this.#idle.delete(child)
-      request.onChild(child)
-      return true
+      chosen ??= child
+      if (request.prefers?.(child) === false) continue
+      chosen = child
+      break
     }
-    return false
+    if (chosen === null) return false
+    this.#idle.delete(chosen)
+    request.onChild(chosen)
+    return true
   }
 
   #lend(child: Child, queue: Set<ChildRequest<Child>>): boolean {

@@ -6,6 +6,7 @@ import {
   decodeText,
   extendManifest,
   type ManifestCheckOptions,
+  withExactDefaults,
 } from '@celeriac/dag'
 import { readFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
@@ -21,16 +22,22 @@ export interface ManifestFault extends JsonObject {
 export type ReadManifest =
   { readonly manifest: AlgorithmManifest } | { readonly faults: readonly ManifestFault[] }
 
-async function readJson(file: string): Promise<unknown> {
+async function readText(file: string): Promise<string> {
   const decoded = decodeText(await readFile(file))
   if ('problem' in decoded) throw new Error(decoded.problem)
-  return JSON.parse(decoded.text)
+  return decoded.text
 }
 
 /** Reads `<algo_name>.json`. Never throws: a file may be gone, or be something else than it looks. */
 export async function readManifest(file: string, options: ManifestCheckOptions): Promise<ReadManifest> {
   const fault = (message: string, path = ''): ReadManifest => ({ faults: [{ file, path, message }] })
   let content: unknown
+  const texts: string[] = []
+  const readJson = async (path: string): Promise<unknown> => {
+    const text = await readText(path)
+    texts.push(text)
+    return JSON.parse(text)
+  }
   try {
     content = await readJson(file)
     if (typeof content === 'object' && content !== null && !Array.isArray(content))
@@ -43,7 +50,9 @@ export async function readManifest(file: string, options: ManifestCheckOptions):
   }
   const checked = checkManifest(content, options)
   if (!checked.ok) return { faults: checked.problems.map(({ path, message }) => ({ file, path, message })) }
-  const { manifest } = checked
+  // Only built-in manifests are compiled later, and their algorithms convert their own numbers.
+  const manifest =
+    options.compileLater === true ? checked.manifest : withExactDefaults(checked.manifest, texts)
   return basename(file, '.json') === manifest.algo_name
     ? { manifest }
     : fault(`must be the file's name, got ${manifest.algo_name}`, 'algo_name')

@@ -1,6 +1,8 @@
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { partOf, stringifyExact } from '@celeriac/core'
+import { parseDagDocument } from '@celeriac/dag'
 import { builtinAlgorithmsDir, loadAlgorithms } from '@celeriac/runtime'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 
@@ -95,4 +97,39 @@ test('a manifest changes and removes parts of the one it extends', async () => {
   expect(mine?.outputs).toHaveLength(2)
   expect(mine?.params.properties).not.toHaveProperty('seed')
   expect(mine?.params.properties['ext1']).toEqual({ ...base?.params.properties['ext1'], default: null })
+})
+
+test.each([
+  ['base', '{}', '{"share":1.0,"weights":{"10":2.0,"9":1}}'],
+  ['base', '{ part: 1, weights: { 10: 2 }, seed: 7 }', '{"share":1,"weights":{"10":2},"seed":7}'],
+  [
+    'base',
+    '{ seed: 1000000000000000000 }',
+    '{"share":1.0,"weights":{"10":2.0,"9":1},"seed":1000000000000000000}',
+  ],
+  ['base', null, '{"share":1.0,"weights":{"10":2.0,"9":1}}'],
+  ['heir', '{}', '{"share":1,"weights":{"10":2.0,"9":1},"seed":3}'],
+])('the algorithm %s with the params %s gets its defaults as written', async (name, given, sent) => {
+  // The worker reads a long integer from the manifest itself, so none is sent.
+  await writeFile(
+    join(directory, 'algo_local_base.json'),
+    `{ "inputs": [], "params": { "properties": {
+      "share": { "type": "number", "minimum": 0.0, "default": 1.0, "x-plain-name": "part" },
+      "weights": { "type": "object", "default": { "10": 2.0, "9": 1 } },
+      "seed": { "type": "integer", "default": 999999999999999999 } } } }`,
+  )
+  await writeFile(
+    join(directory, 'algo_local_heir.json'),
+    `{ "extends": "algo_local_base",
+      "params": { "properties": { "share": { "default": 1 }, "seed": { "default": 3 } } } }`,
+  )
+  const parsed = parseDagDocument(
+    `dag:
+  operator_details:
+    mine: { algo_name: ${name}${given === null ? '' : `, params: ${given}`} }`,
+    { algorithms: await loadAlgorithms([builtinAlgorithmsDir(), directory]) },
+  )
+  if (!parsed.ok) throw new Error(parsed.problems[0].message)
+  const { params, form } = parsed.plan.operators[0]
+  expect(stringifyExact({ value: params, form: partOf(form, 'params') })).toBe(sent)
 })

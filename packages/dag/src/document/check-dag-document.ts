@@ -20,6 +20,7 @@ import { adviseOnQuotes } from './problems/needless-quotes.ts'
 import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
+import { withFrames } from './settings/read-frames.ts'
 import { withPools } from './settings/read-pools.ts'
 import { readNotify } from './settings/read-notify.ts'
 import { readRunTimeout } from './settings/read-run-timeout.ts'
@@ -132,7 +133,7 @@ function checkParts(
       ...parameters,
       ...(notify && { notify }),
       ...(timeoutMs !== null && { timeoutMs }),
-      operators: withGuards(plan.operators, conditions),
+      operators: withGuards(withFrames(plan.operators, shape.frames), conditions),
     },
     name: shape.name,
     schedule: shape.schedule,

@@ -39,6 +39,7 @@ export function compilePlan(
       ...(operator.conf && { conf: operator.conf }),
       ...findConnectionParams(operator),
       params: operator.params,
+      ...(operator.form !== null && { form: operator.form }),
       ...(operator.templates !== null && { templates: operator.templates }),
       inputs: inputs.get(operator) ?? [],
       ...(cached.has(operator) && { cache: true }),

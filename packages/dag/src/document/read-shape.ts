@@ -11,6 +11,7 @@ import { listDescribedOperators, readOperatorList } from './read-operator-list.t
 import { readPools, type PoolChoices } from './settings/read-pools.ts'
 import { readSchedule } from './settings/read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
+import { type Frames, readFrames } from './settings/read-frames.ts'
 
 /** The parts of a document, each with a sound outer type. */
 export interface DagShape {
@@ -23,6 +24,7 @@ export interface DagShape {
   readonly timeouts: readonly DagSetting[]
   readonly timezone: DagSetting | undefined
   readonly maxActiveRuns: number | null
+  readonly frames: Frames | null
   /** Operator id → its path in operator_list, in the order of the list; without a list, all described operators. */
   readonly listed: ReadonlyMap<string, DocumentPath>
   readonly details: ReadonlyMap<string, YamlEntry>
@@ -72,6 +74,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     timeouts: listSettings('timeout', document, dag),
     timezone: ['timezone', 'tz'].flatMap((key) => listSettings(key, document))[0],
     schedule: readSchedule(writtenSchedule, document, problems),
+    frames: readFrames(setting('frames'), problems),
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,

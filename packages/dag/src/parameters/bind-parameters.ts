@@ -17,6 +17,7 @@ import {
   type RunContext,
   type RunTimes,
   type Template,
+  type ValueForm,
 } from '@celeriac/core'
 import { concerns } from '../document/context/template-validator.ts'
 import { formatPath } from '../document/problems/document-path.ts'
@@ -51,6 +52,7 @@ export function bindParameters(
     .slice(0, maxFaults)
     .map((name) => unknownName(name, [...names]))
   const parameters: Record<string, JsonValue> = {}
+  const form: Record<string, ValueForm> = {}
   for (const parameter of declared) {
     const { name, type, defaultFrom } = parameter
     const path = `parameters.${name}`
@@ -59,7 +61,9 @@ export function bindParameters(
     if (value !== undefined) {
       // The document's reader has checked the digits of a default, which a rerun gives back.
       const rounding = JSON.stringify(value) === JSON.stringify(usual) ? null : findRounding(parameter, value)
-      const read = rounding === null ? readValue(parameter, value) : { fault: rounding }
+      const givenForm = Object.hasOwn(given, name) ? null : parameter.defaultForm
+      const read = rounding === null ? readValue(parameter, value, givenForm) : { fault: rounding }
+      if ('value' in read && read.form) form[`.${name}`] = read.form
       if ('value' in read) parameters[name] = read.value
       else faults.push({ code: 'invalid_value', path, message: `${name} ${read.fault}` })
     } else if (parameter.isRequired) {
@@ -69,7 +73,9 @@ export function bindParameters(
   }
   if (JSON.stringify(parameters).length > maxValueCharacters)
     faults.push(tooLarge(`the values have more than ${maxValueCharacters} characters`))
-  return { context: { ...times, parameters }, faults }
+  // The times may be the whole context of another run.
+  const { form: _other, ...own }: RunContext = { ...times, parameters }
+  return { context: Object.keys(form).length === 0 ? own : { ...own, form }, faults }
 }
 
 function unknownName(name: string, known: readonly string[]): BindingFault {

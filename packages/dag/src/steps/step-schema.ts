@@ -2,7 +2,7 @@
  * The subset of JSON Schema in which a Python step describes its `params`. Any viewer can send a schema, so it is
  * interpreted and never compiled, and it has no patterns or references.
  */
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { hasLongDigits, type JsonObject, type JsonValue } from '@celeriac/core'
 import { isMapping } from '../manifest/param-names.ts'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 import { nearestName } from '../names/nearest-name.ts'
@@ -103,7 +103,9 @@ function isAmong(value: JsonValue, choices: readonly JsonValue[]): boolean {
 
 function* checkValue(value: JsonValue, schema: JsonObject, path: Path): Generator<ParamViolation> {
   const { minimum, maximum, items } = schema
-  const [types, actual, choices] = [typesIn(schema['type']), typeNameOf(value), listOrNull(schema['enum'])]
+  const [types, choices] = [typesIn(schema['type']), listOrNull(schema['enum'])]
+  // The worker has the form, and checks again whether these digits are text or a number.
+  const actual = hasLongDigits(value) && !types.includes('string') ? 'integer' : typeNameOf(value)
   if (types.length > 0 && !types.includes(actual) && !(actual === 'integer' && types.includes('number')))
     yield violation(
       'type',

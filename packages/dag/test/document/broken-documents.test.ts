@@ -69,6 +69,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_bundle',
   // See apps/cli/test/step-files.test.ts.
   'unpackable_file',
+  'differs_in_run',
   'file_left_out',
 ]
 

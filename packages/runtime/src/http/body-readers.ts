@@ -2,11 +2,11 @@
  * Bodies that are held in memory. Each is bounded in bytes and in time before it is looked at; compressed bodies are
  * refused, so that the limit on the wire is the limit in memory. Streams (data sets) are read by their own module.
  */
-import { AppError, findRoundedNumber, type JsonValue } from '@celeriac/core'
+import { AppError, type JsonValue } from '@celeriac/core'
 import { isAscii } from 'node:buffer'
 import type { IncomingMessage } from 'node:http'
 import type { z } from 'zod'
-import { checkInput, fieldProblem, invalidInput } from './check-input.ts'
+import { checkInput } from './check-input.ts'
 import { inTime, type HttpTimes } from './arriving-body.ts'
 import { checkJsonDepth } from './json-depth.ts'
 
@@ -39,8 +39,8 @@ export const jsonBody = <S extends z.ZodType>(
     readonly isSecret?: boolean
     /** True for what is sure to fit the schema as it is, where the schema itself would take too long. */
     readonly fits?: (value: JsonValue) => boolean
-    /** True for a body whose numbers reach the user's code, so that none may be rounded. */
-    readonly needsExactNumbers?: (body: z.output<S>) => boolean
+    /** Completes a checked body with what only its text shows, such as the difference between 1.0 and 1. */
+    readonly revise?: (body: z.output<S>, text: string) => z.output<S>
   } = {},
 ): BodyReader<z.output<S>> => ({
   content: { [jsonType]: schema },
@@ -54,17 +54,9 @@ export const jsonBody = <S extends z.ZodType>(
     const value = checkJsonDepth(parseJson(text, options.isSecret), text)
     if (options.fits?.(value) === true) return value as z.output<S>
     const body = checkInput(schema, value, 'body')
-    if (options.needsExactNumbers?.(body) === true) refuseRounding(text)
-    return body
+    return options.revise === undefined ? body : options.revise(body, text)
   },
 })
-
-function refuseRounding(text: string): void {
-  const rounded = findRoundedNumber(text)
-  if (rounded === undefined) return
-  const message = `${rounded.slice(0, 80)} is too large to be represented exactly; write it in quotes`
-  throw invalidInput('a number in the body would lose digits', [fieldProblem('body', message)])
-}
 
 /** Media type of the body, without parameters; '' when it has none. */
 export const mediaTypeOf = ({ headers: { 'content-type': type = '' } }: IncomingMessage): string =>

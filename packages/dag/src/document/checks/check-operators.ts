@@ -8,6 +8,7 @@ import { checkSchema } from '../problems/schema-problems.ts'
 import { asMapping, type DagShape } from '../read-shape.ts'
 import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedOperator, OperatorKind } from './operator.ts'
+import { readOperatorForm } from './operator-form.ts'
 import { readKind, readMaterialize, readOutcomeSettings, refuseIdleSettings } from './operator-kinds.ts'
 import { readOperatorSettings } from './operator-settings.ts'
 import {
@@ -115,6 +116,7 @@ function checkOperator(
     algoName: work.algoName ?? '',
     executor,
     params: work.params ?? {},
+    form: readOperatorForm(kind, work, site),
     templates: work.templates ?? null,
     triggerRule: settings.triggerRule,
     retry: settings.retry,
@@ -165,6 +167,7 @@ const unreadOperator = {
   resources: null,
   conf: null,
   params: {},
+  form: null,
   templates: null,
   triggerRule: 'all_success',
   retry: { max: 0, backoffMs: 0, backoffMaxMs: 0, jitter: false },

@@ -7,6 +7,7 @@ import type {
   RetryPolicy,
   Template,
   TriggerRule,
+  ValueForm,
 } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
@@ -42,6 +43,7 @@ export interface CheckedOperator {
   readonly resources: Resources | null
   readonly conf: Readonly<Record<string, string>> | null
   readonly params: JsonObject
+  readonly form: ValueForm
   /** Null when nothing in its params or arguments refers to values of the run. */
   readonly templates: readonly Template[] | null
   readonly triggerRule: TriggerRule

@@ -14,8 +14,10 @@ import { show } from '../../values/show-value.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { checkSchema } from '../problems/schema-problems.ts'
+import { formOf } from '../yaml/node-form.ts'
 import { present } from '../yaml/yaml-tree.ts'
 import type { CheckedOperator, OperatorKind } from './operator.ts'
+import { readPythonTypes } from './operator-form.ts'
 import { reportSetting } from './operator-kinds.ts'
 import { type OperatorSite, templatesIn } from './operator-site.ts'
 
@@ -53,7 +55,8 @@ export function readForEach(
   const fault = Array.isArray(list) ? lengthFault(list) : referenceFault(list, templates?.[0], itemUses, site)
   if (fault !== null) problems.add({ code: 'invalid_value', message: `for_each ${fault}`, path })
   else if (Array.isArray(list)) checkItems(list, itemUses, templates ?? [], path, problems)
-  return { list, ...(templates !== null && { templates }), maxActive }
+  const form = formOf(present(details, 'for_each'), readPythonTypes('for_each', site))
+  return { list, ...(form !== null && { form }), ...(templates !== null && { templates }), maxActive }
 }
 
 const lengthFault = ({ length }: readonly JsonValue[]): string | null =>

@@ -1,6 +1,9 @@
 import {
+  needsForm,
   parameterTypes,
+  partOf,
   runTimeTypes,
+  type Exact,
   type JsonValue,
   type Parameter,
   type ParameterType,
@@ -55,7 +58,10 @@ export function isSpelledOut(written: JsonValue): boolean {
 }
 
 /** Reads one entry of `parameters`: a mapping, or a default alone, which then gives the type. */
-export function readDeclaration(name: string, written: JsonValue): Declaration | DeclarationFault {
+export function readDeclaration(
+  name: string,
+  { value: written, form }: Exact,
+): Declaration | DeclarationFault {
   if (!/^[A-Za-z]\w{0,63}$/.test(name))
     return {
       fault: 'its name must be a letter and up to 63 further letters, digits or underscores',
@@ -69,9 +75,19 @@ export function readDeclaration(name: string, written: JsonValue): Declaration |
   if (!parsed.success) return faultOf(parsed.error.issues[0])
   const { default: usual, ...terms } = parsed.data
   const defaultFrom = timeNamedBy(usual)
+  const usualForm = isMapping ? partOf(form, 'default') : form
   const type =
-    terms.type ?? (defaultFrom === undefined ? typeOf(usual ?? terms.enum?.[0]) : runTimeTypes[defaultFrom])
-  const declaration = { name, ...terms, type }
+    terms.type ??
+    (defaultFrom === undefined
+      ? typeOf(usual ?? terms.enum?.[0], usualForm ?? partOf(form, 'enum', 0))
+      : runTimeTypes[defaultFrom])
+  const enumForm = partOf(form, 'enum')
+  const declaration = {
+    name,
+    ...terms,
+    type,
+    ...(needsForm({ value: terms.enum ?? null, form: enumForm }) && { enumForm }),
+  }
   const misfit = misfitOf(declaration)
   if (misfit !== null) return misfit
   if (usual === undefined) return declaration
@@ -87,9 +103,9 @@ export function readDeclaration(name: string, written: JsonValue): Declaration |
       fault: `a default can only refer, as a whole, to one of run.${Object.keys(runTimeTypes).join(', run.')}`,
       path: ['default'],
     }
-  const read = readValue(declaration, usual)
+  const read = readValue(declaration, usual, usualForm)
   return 'value' in read
-    ? { ...declaration, default: read.value }
+    ? { ...declaration, default: read.value, ...(read.form && { defaultForm: read.form }) }
     : { fault: `its default ${read.fault}`, path: ['default'] }
 }
 
@@ -127,9 +143,9 @@ function timeNamedBy(usual: unknown): keyof RunTimes | undefined {
   return isRunTime(name) ? name : undefined
 }
 
-/** YAML reads 1.0 as 1, so a whole default says only that the parameter is a number. */
-function typeOf(usual: unknown): ParameterType {
+/** A default of 1 does not rule out 1.5, so it says only that the parameter is a number. */
+function typeOf(usual: unknown, form: Exact['form']): ParameterType {
   if (Array.isArray(usual)) return 'list'
-  const type = typeof usual
+  const type = form === 'integer' ? 'number' : typeof usual
   return type === 'number' || type === 'boolean' ? type : 'string'
 }

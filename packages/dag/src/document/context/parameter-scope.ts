@@ -4,6 +4,7 @@ import {
   referenceName,
   runFactTypes,
   runTimeTypes,
+  spellParameters,
   type DagPlan,
   type JsonObject,
   type JsonValue,
@@ -26,6 +27,7 @@ import {
 } from './declared-parameters.ts'
 import { LateScope, type Reader } from './late-scope.ts'
 import { earlyBraces, holdsReference, lateBraces } from './references.ts'
+import { exactOf, formOf } from '../yaml/node-form.ts'
 
 type KnownValue = Declaration & Pick<ValueTerms, 'isDigits'>
 
@@ -72,7 +74,7 @@ export class ParameterScope {
     this.#isMapping = entries !== null
     let characters = 0
     for (const [name, { node }] of entries ?? []) {
-      const read = this.#declared.size < maxParameters ? readDeclaration(name, node.value) : tooMuch
+      const read = this.#declared.size < maxParameters ? readDeclaration(name, exactOf(node)) : tooMuch
       if ('default' in read) characters += JSON.stringify({ [name]: read.default }).length
       this.#declared.set(name, characters > maxValueCharacters ? tooMuch : read)
     }
@@ -185,12 +187,13 @@ export class ParameterScope {
     const values = [...given.entries].map(([name, entry]): [string, JsonValue] => {
       const at = [...path, 'parameters', name]
       const declaration = this.use({ scope: 'parameters', name }, at)
-      const read = declaration === null ? { value: null } : readValue(declaration, entry.node.value)
+      const read =
+        declaration === null ? { value: null } : readValue(declaration, entry.node.value, formOf(entry.node))
       if ('fault' in read)
         this.#problems.add({ code: 'invalid_value', message: `${name} ${read.fault}`, path: at })
       return [name, entry.node.value]
     })
-    return Object.fromEntries(values)
+    return spellParameters(Object.fromEntries(values), formOf(given))
   }
 }
 

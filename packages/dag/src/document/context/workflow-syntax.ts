@@ -22,7 +22,7 @@ export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, 
     if (part === undefined) return false
     const [whole = ''] = name.split('.')
     if (scope === 'run') return isRunTime(whole)
-    const declaration = readDeclaration(whole, declared?.get(whole)?.node.value ?? null)
+    const declaration = readDeclaration(whole, { value: declared?.get(whole)?.node.value ?? null })
     return 'type' in declaration && partsOfType(declaration.type).length > 0
   }
   const hasBraces = text.includes('${{')

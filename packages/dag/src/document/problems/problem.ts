@@ -24,7 +24,7 @@ export const problemCodes = {
   recursive_alias: error('An alias is inside the node that it refers to.'),
   unsupported_tag: error('A YAML tag denotes a value that JSON cannot represent.'),
   unsupported_number: error(
-    'A number that JSON cannot represent exactly: not finite, or an integer beyond 2^53.',
+    'A number that JSON cannot represent exactly: not finite, or an integer beyond 2^53 where none is allowed.',
   ),
   invalid_key: error('A mapping key is not a plain name.'),
   invalid_character: error(
@@ -82,6 +82,7 @@ export const problemCodes = {
   unpackable_file: error(
     "The command line cannot pack a Python operator's file, or a file that the operator needs.",
   ),
+  differs_in_run: warning('A line of a Python file behaves differently in a run than on your machine.'),
   file_left_out: warning('The command line did not pack a file that a Python operator names.'),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),

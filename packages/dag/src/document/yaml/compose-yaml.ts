@@ -6,14 +6,21 @@ import {
   EVENT_ID,
   getScalarValue,
   type MappingEvent,
-  SCALAR_STYLE,
   type ScalarEvent,
   type SequenceEvent,
 } from 'js-yaml'
 import type { DagLimits } from '../limits.ts'
 import type { ProblemList, ProblemReport } from '../problems/problem-list.ts'
-import { scalarOffset, scalarValue, unstorable, unsupportedTagOf } from './scalars.ts'
-import type { Punctuation, ScalarForm, Span, YamlEntry, YamlNode } from './yaml-tree.ts'
+import { checkLongInteger, scalarOffset, scalarValue, unstorable, unsupportedTagOf } from './scalars.ts'
+import { keepSentTexts } from './sent-texts.ts'
+import {
+  noPunctuation,
+  scalarForms,
+  type Punctuation,
+  type Span,
+  type YamlEntry,
+  type YamlNode,
+} from './yaml-tree.ts'
 
 /**
  * Builds the tree of a document from js-yaml's events. Compared with js-yaml's own constructor it keeps the place of
@@ -61,21 +68,7 @@ interface MappingParts {
 
 type ProblemSink = Pick<ProblemList, 'add' | 'spoil' | 'nearest' | 'isFull'>
 
-const forms: Readonly<Record<number, ScalarForm>> = {
-  [SCALAR_STYLE.PLAIN]: 'plain',
-  [SCALAR_STYLE.SINGLE_QUOTED]: 'single',
-  [SCALAR_STYLE.DOUBLE_QUOTED]: 'double',
-  [SCALAR_STYLE.LITERAL_BLOCK]: 'literal',
-  [SCALAR_STYLE.FOLDED_BLOCK]: 'folded',
-}
-
 const noMerges: readonly YamlEntry[] = []
-
-const noPunctuation: Punctuation = {
-  colonEnd: (keyEnd) => keyEnd,
-  bracketEnd: (lastValueEnd) => lastValueEnd,
-  blockScalar: ({ valueStart, valueEnd }) => ({ start: valueStart, end: valueEnd }),
-}
 
 /** Reads one document; null when a problem leaves nothing to go on with. */
 export function composeYaml(
@@ -85,7 +78,8 @@ export function composeYaml(
   problems: ProblemSink,
   punctuation: Punctuation = noPunctuation,
 ): YamlNode | null {
-  return new Composer(source, limits, problems, punctuation).compose(events)
+  const root = new Composer(source, limits, problems, punctuation).compose(events)
+  return root && keepSentTexts(root)
 }
 
 class Composer {
@@ -136,7 +130,7 @@ class Composer {
 
   #scalar(event: ScalarEvent): void {
     const at = scalarOffset(this.#source, event) ?? this.#fallbackOffset()
-    const form = event.valueStart < 0 ? 'empty' : (forms[event.style] ?? 'plain')
+    const form = event.valueStart < 0 ? 'empty' : (scalarForms[event.style] ?? 'plain')
     let { valueStart: start, valueEnd: end } = event
     if (form === 'empty') start = end = Math.max(event.anchorEnd, event.tagEnd, this.#emptyPlace())
     else if (form === 'single' || form === 'double') {
@@ -147,12 +141,19 @@ class Composer {
       this.#startPair(this.#intern(getScalarValue(this.#source, event)), at, start, end)
       return
     }
-    const { value, problem } = scalarValue(this.#source, event)
+    const read = scalarValue(this.#source, event)
+    const { numberForm } = read
+    const problem =
+      numberForm === 'integer' ? checkLongInteger(String(read.value), this.#path()) : read.problem
+    const value = problem === null ? read.value : null
     if (problem !== null) this.#addUnreadable({ ...problem, path: this.#path(), offset: at })
     const weight = typeof value === 'string' ? value.length + 1 : 4
     const outer = outerStart(event, start)
+    const digits = numberForm === 'integer' ? String(read.value) : undefined
+    const numberText = typeof value === 'number' ? getScalarValue(this.#source, event) : digits
+    // prettier-ignore
     this.#add(
-      { kind: 'scalar', at, start, end, outer, isAlias: false, value, weight, height: 1, form },
+      { kind: 'scalar', at, start, end, outer, isAlias: false, value, weight, height: 1, form, numberForm, numberText },
       this.#anchorOf(event),
     )
   }

@@ -1,6 +1,8 @@
+import { floatForm } from '@celeriac/core'
 import { CORE_SCHEMA, getScalarValue, SCALAR_STYLE, type ScalarEvent } from 'js-yaml'
 import { show } from '../../values/show-value.ts'
 import type { ProblemCode } from '../problems/problem.ts'
+import type { DocumentPath } from '../problems/document-path.ts'
 
 interface ScalarProblem {
   readonly code: ProblemCode
@@ -10,7 +12,9 @@ interface ScalarProblem {
 
 export interface ScalarReading {
   readonly value: string | number | boolean | null
-  /** Why the value could not be read; it is then null. */
+  /** Present for a float, and for an integer that a double would round. The value of the latter is its digits. */
+  readonly numberForm?: string
+  /** Why the value could not be read; the value is then null. */
   readonly problem: ScalarProblem | null
 }
 
@@ -79,26 +83,44 @@ export function scalarValue(source: string, event: ScalarEvent): ScalarReading {
     const message = `${show(text)} cannot be read as !!${tag}`
     return { value: null, problem: { code: 'wrong_type', message } }
   }
-  return jsonValue(resolved, text)
+  return typeof resolved === 'number'
+    ? numberValue(resolved, text, tag === 'float')
+    : jsonValue(resolved, text)
 }
 
 function jsonValue(value: unknown, text: string): ScalarReading {
   if (typeof value === 'number') return numberValue(value, text)
+  // js-yaml takes an integer beyond the largest double for text.
+  if (typeof value === 'string' && /^-?[1-9]\d+$/.test(text))
+    return { value, numberForm: 'integer', problem: null }
   if (typeof value === 'string') return stringValue(value)
   return { value: typeof value === 'boolean' ? value : null, problem: null }
 }
 
-function numberValue(value: number, text: string): ScalarReading {
+function numberValue(value: number, text: string, isFloat = !integerText.test(text)): ScalarReading {
   if (!Number.isFinite(value)) {
     const message = `${text} is not a number that JSON can represent; write null or omit the key`
     return { value: null, problem: { code: 'unsupported_number', message } }
   }
-  if (integerText.test(text) && !isExact(value, text)) {
-    const message = `${text.slice(0, 80)} is too large to be represented exactly; write it in quotes`
-    const suggestion = JSON.stringify(text.slice(0, 200))
-    return { value: null, problem: { code: 'unsupported_number', message, suggestion } }
-  }
-  return { value: value === 0 ? 0 : value, problem: null } // JSON has no negative zero
+  // Adding 0 removes a negative zero, which JSON does not have.
+  if (isFloat) return { value: value + 0, numberForm: floatForm(value), problem: null }
+  if (isExact(value, text)) return { value: value + 0, problem: null }
+  const digits = `${value < 0 ? '-' : ''}${BigInt(text.replace(/^[-+]/, ''))}`
+  return { value: digits, numberForm: 'integer', problem: null }
+}
+
+const operatorValues =
+  /^(args|kwargs|for_each|params\.(params|schema|parameters)|(run|wait)\.parameters|http\.body)\./
+
+/** A long integer is accepted only in values that are handed on with their form. */
+export function checkLongInteger(digits: string, path: DocumentPath): ScalarProblem | null {
+  const isHandedOn =
+    path[1] === 'operator_details'
+      ? operatorValues.test(`${path.slice(3).join('.')}.`)
+      : /^(dag\.)?(schedule\.)?parameters\./.test(path.join('.'))
+  if (isHandedOn) return null
+  const message = `${digits.slice(0, 80)} is too large to be represented exactly; use a smaller number, or write it in quotes if this field takes text`
+  return { code: 'unsupported_number', message, suggestion: JSON.stringify(digits.slice(0, 200)) }
 }
 
 /** An integer beyond 2^53 is fine as long as it is printed as it was written. */

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import type { ScalarEvent } from 'js-yaml'
+import { SCALAR_STYLE, type ScalarEvent } from 'js-yaml'
 import type { DocumentPath } from '../problems/document-path.ts'
 
 /** A YAML node with its place in the source. Collections that are aliased are shared between their places. */
@@ -25,10 +25,22 @@ interface NodeFacts {
 
 export type ScalarForm = 'plain' | 'single' | 'double' | 'literal' | 'folded' | 'empty'
 
+export const scalarForms: Readonly<Record<number, ScalarForm>> = {
+  [SCALAR_STYLE.PLAIN]: 'plain',
+  [SCALAR_STYLE.SINGLE_QUOTED]: 'single',
+  [SCALAR_STYLE.DOUBLE_QUOTED]: 'double',
+  [SCALAR_STYLE.LITERAL_BLOCK]: 'literal',
+  [SCALAR_STYLE.FOLDED_BLOCK]: 'folded',
+}
+
 export interface YamlScalar extends NodeFacts {
   readonly kind: 'scalar'
   readonly value: string | number | boolean | null
   readonly form: ScalarForm
+  /** The `ValueForm` of a float or a long integer. */
+  readonly numberForm?: string | undefined
+  /** A number as it is written. For a long integer, its decimal digits. */
+  readonly numberText?: string | undefined
 }
 
 export interface YamlSequence extends NodeFacts {
@@ -75,6 +87,12 @@ export interface Punctuation {
   bracketEnd(lastValueEnd: number): number
   /** From the `|` or `>` to the end of the text. */
   blockScalar(event: ScalarEvent): Span
+}
+
+export const noPunctuation: Punctuation = {
+  colonEnd: (keyEnd) => keyEnd,
+  bracketEnd: (lastValueEnd) => lastValueEnd,
+  blockScalar: ({ valueStart, valueEnd }) => ({ start: valueStart, end: valueEnd }),
 }
 
 /** Offset of the node at `path`, or of its key; of the nearest ancestor that exists when the path leads nowhere. */

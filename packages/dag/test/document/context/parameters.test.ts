@@ -40,7 +40,7 @@ test.each<[string, JsonValue, JsonValue]>([
 
 test.each<[object, JsonObject, string]>([
   [{ type: 'integer' }, { x: 1.5 }, 'x must be a whole number; got 1.5'],
-  [{ type: 'integer' }, { x: '9007199254740993' }, 'must be a whole number'],
+  [{ type: 'integer' }, { x: '9007199254740993.0' }, 'must be a whole number'],
   [{ type: 'number' }, { x: '' }, 'must be a number'],
   [{ type: 'number' }, { x: '1e999' }, 'must be a number'],
   [{ type: 'date' }, { x: '2026-02-29' }, 'must be a date'],
