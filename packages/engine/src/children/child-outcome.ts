@@ -32,12 +32,19 @@ export function childOutcome(child: EndedChild, output: string | undefined): Chi
     const details = { run_id: head.id, state: head.state, operator_id: output }
     return { failure: { code: 'TASK_CHILD_FAILED', message, details }, retryable: true }
   }
-  const { outputs, metrics, warnings } = task.result
+  const { outputs, metrics, warnings, values_form: form } = task.result
   // Integer keys are listed in ascending order.
   const table = Object.values(outputs).find(({ type }) => type === 'Table')
   const values = { ...valuesOf({ ...task.result, metrics: {} }), run_id: head.id }
   return {
-    result: { ...empty, outputs: table ? { 0: table } : {}, metrics, values, ...(warnings && { warnings }) },
+    result: {
+      ...empty,
+      outputs: table ? { 0: table } : {},
+      metrics,
+      values,
+      ...(form && { values_form: form }),
+      ...(warnings && { warnings }),
+    },
   }
 }
 

@@ -1,9 +1,11 @@
 import {
+  partOf,
   priorityOf,
   resolvedOperator,
-  type OperatorTask,
+  spellParameters,
   type CreatedChildRun,
   type JsonObject,
+  type OperatorTask,
   type PlanOperator,
   type PoolChoice,
   type Run,
@@ -52,7 +54,10 @@ export function childRequest(run: Run, ordinal: number): ChildRequest | null {
     parent: { runId: head.id, ordinal, attempt: task.attempt, operatorId: operator.id, depth },
     dag: operator.wait.dag,
     output: operator.wait.output,
-    parameters: (operator.params['parameters'] ?? {}) as JsonObject,
+    parameters: spellParameters(
+      (operator.params['parameters'] ?? {}) as JsonObject,
+      partOf(operator.form, 'params', 'parameters'),
+    ),
     pool: operator.pool ?? head.pool ?? plan.pool,
     priority: priorityOf(run, operator) || undefined,
   }

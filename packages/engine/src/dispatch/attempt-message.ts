@@ -5,8 +5,10 @@ import {
   connectionsOf,
   isDagPinKey,
   maxMessageBytes,
+  partOf,
   resolvedOperator,
   stageOf,
+  withRoomForForm,
 } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
@@ -59,11 +61,14 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       { attemptId, runId, task, times: context, ...limits },
       { replyTo, answerExchange, origin },
     )
-    return withinLimit(encodeTaskMessage(message, task.queue ?? topology.celeryQueue))
+    return withinLimit(
+      encodeTaskMessage({ ...message, form: operator.form }, task.queue ?? topology.celeryQueue),
+    )
   }
   const key = { runId, operatorId: operator.id, attempt }
   const poll = state.wait?.polls === undefined ? '' : `.${state.wait.polls}`
   const viewPorts = deps.viewPorts?.(run, operator)
+  const paramsForm = partOf(operator.form, 'params')
   const stage = stageOf(run.plan, operator)
   const message = operatorTaskMessage(
     {
@@ -73,6 +78,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       attempt,
       algoName: operator.algoName,
       params: operator.forEach === undefined ? operator.params : { list_uri: itemListUri(artifacts, key) },
+      paramsForm,
       inputs: inputsOf(run, operator),
       outputPrefix: artifacts.attemptPrefix(key),
       artifactRoot: artifacts.root,
@@ -99,7 +105,9 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
     },
     { replyTo, origin },
   )
-  return withinLimit(encodeTaskMessage(message, topology.executorQueue(operator.executor)))
+  return withinLimit(
+    withRoomForForm(encodeTaskMessage(message, topology.executorQueue(operator.executor)), paramsForm),
+  )
 }
 
 /** Only the scheduler needs them, and operators would take them for data sets. */
@@ -116,7 +124,7 @@ function mustCompute({ head }: Run, attempt: number): boolean {
 
 function withinLimit(message: OutgoingMessage): OutgoingMessage {
   const bytes = message.body.byteLength
-  if (bytes <= maxMessageBytes) return message
+  if (bytes <= (message.maxBytes ?? maxMessageBytes)) return message
   const advice = 'the task message is too large; pass large parameters as a data set'
   throw new AppError('BROKER_MESSAGE_TOO_LARGE', advice, { details: { bytes, limit: maxMessageBytes } })
 }

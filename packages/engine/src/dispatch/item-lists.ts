@@ -1,5 +1,14 @@
 import { isStoreFailure, objectAt } from '@celeriac/artifacts'
-import { listItems, messageOf, valuesOf, type ArtifactRef, type Run } from '@celeriac/core'
+import {
+  listForm,
+  listItems,
+  messageOf,
+  stringifyExact,
+  valuesOf,
+  type ArtifactRef,
+  type Exact,
+  type Run,
+} from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
 import { itemListUri } from './attempt-message.ts'
 import { failureOf } from './outbox.ts'
@@ -50,7 +59,7 @@ export class ItemLists {
     this.#writing.add(attemptId)
     try {
       const uri = itemListUri(artifacts, { runId, operatorId: operator.id, attempt: attempt.attempt })
-      await putArtifact(uri, JSON.stringify(itemList(run, ordinal)))
+      await putArtifact(uri, stringifyExact(itemList(run, ordinal), 'integer'))
     } catch (error) {
       if (!isStoreFailure(error))
         return release(() => inbox.send(runId, failedForGood(attempt, failureOf(error))))
@@ -69,13 +78,18 @@ async function putObject(uri: string, content: string): Promise<void> {
   await store.put(key, content)
 }
 
-function itemList({ plan, tasks }: Run, ordinal: number): object {
+function itemList({ plan, tasks }: Run, ordinal: number): Exact {
   const items = listItems(tasks, ordinal).flatMap(({ state, item, result }) => {
     if (state !== 'succeeded' || item === undefined || result === null) return []
     const outputs = Object.fromEntries(Object.entries(result.outputs).map(toOutput))
-    return { index: item.index, item: item.value, outputs, values: valuesOf(result) }
+    const value = { index: item.index, item: item.value, outputs, values: valuesOf(result) }
+    return { value, form: { '.item': item.form ?? null, '.values': result.values_form ?? null } }
   })
-  return { ports: plan.operators[ordinal]?.forEach?.tablePorts ?? [], items }
+  const ports = plan.operators[ordinal]?.forEach?.tablePorts ?? []
+  return {
+    value: { ports, items: items.map(({ value }) => value) },
+    form: { '.items': listForm(items.map(({ form }) => form)) },
+  }
 }
 
 const toOutput = ([port, { uri, type }]: [string, ArtifactRef]) => [port, { uri, type }] as const

@@ -1,5 +1,5 @@
 import { headersSentAgain, headersWithDeaths, sentAgain } from '@celeriac/broker'
-import { maxMessageBytes, type Delivery, type JsonObject, type OutgoingMessage } from '@celeriac/core'
+import type { Delivery, JsonObject, OutgoingMessage } from '@celeriac/core'
 
 /** How often a message of an event queue was returned to it. */
 const returnsHeader = 'x-celeriac-returns'
@@ -20,14 +20,11 @@ export function queueOfDeath({ headers }: Delivery): string | null {
 }
 
 /** Copies the message for the queue that it was in. */
-export function returnedMessage(delivery: Delivery, queue: string): OutgoingMessage {
-  const { body, headers } = delivery
-  return {
-    ...sentAgain(delivery, queue, { ...headersSentAgain(headers), [returnsHeader]: returnsOf(delivery) + 1 }),
-    // What is too large to be published again cannot be read by the engine either, which says so to whoever waits.
-    body: body.subarray(0, maxMessageBytes),
-  }
-}
+export const returnedMessage = (delivery: Delivery, queue: string): OutgoingMessage =>
+  sentAgain(delivery, queue, {
+    ...headersSentAgain(delivery.headers),
+    [returnsHeader]: returnsOf(delivery) + 1,
+  })
 
 /**
  * After this many deliveries a copy takes the place of an undelivered message. Its queue has no dead-letter queue, and

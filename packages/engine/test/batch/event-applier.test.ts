@@ -1,7 +1,8 @@
-import { partitionOf } from '@celeriac/core'
+import { partitionOf, wakeOfRun } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
+import { RunHarness } from '../../../core/test/builders.ts'
 import { BatchDraft } from '../../src/batch/batch-draft.ts'
 import { EventApplier, type BatchDeps } from '../../src/batch/event-applier.ts'
 import { Ownership } from '../../src/partitions/ownership.ts'
@@ -31,6 +32,23 @@ function setup(storedPartition = partitionOf(runId)) {
   }
   return { clock, setAside, told }
 }
+
+test('a cancel waits 15 seconds for the worker of a running operator', async () => {
+  const harness = new RunHarness([{ id: 'a' }]).start()
+  harness.begin('a')
+  const { id } = harness.run.head
+  const [clock, cache] = [new FakeClock(), new RunCache()]
+  const { run } = cache.add({ ...harness.run, id })
+  const applier = new EventApplier({
+    clock,
+    cache,
+    random: () => 0,
+    ownership: { owns: () => true, epochOf: () => 1 },
+    metrics: { event() {} },
+  })
+  await applier.take(new BatchDraft(), { kind: 'event', runId: id, event: { type: 'cancel_requested' } })
+  expect(wakeOfRun(run.head)).toMatchObject({ at: clock.now() + 15_000, event: { type: 'cancel_deadline' } })
+})
 
 test('an attempt that was replaced is told to stop', async () => {
   const { told } = setup()

@@ -38,12 +38,13 @@ test.each(['error', 'never'] as const)(
   'a database that is gone (%s) is noticed within two seconds',
   async (answer) => {
     const { database, told, watch, pass } = setup()
-    await pass(5_000)
+    // It goes right after a ping, which takes longest to notice.
+    await pass(5_250)
     expect(told).toEqual([])
     database.answer = answer
     await pass(1_000)
     expect(watch.isAway).toBe(false)
-    await pass(1_250)
+    await pass(1_000)
     expect(told).toEqual(['away'])
     expect(watch.awaySince).not.toBeNull()
   },

@@ -83,9 +83,22 @@ async function setup() {
         topology.eventQueue(partition),
       ),
     ])
-  const peerBeats = () =>
-    peer.publish([encodeSchedulerBeat(topology.liveExchange, { name: 's2', partitions: [] })])
-  return { consumers, broker, received, lost, scans, unsettled, handOvers, pass, send, peerBeats, ofPeer }
+  const peerBeats = (owned = []) =>
+    peer.publish([encodeSchedulerBeat(topology.liveExchange, { name: 's2', partitions: owned })])
+  return {
+    ownership,
+    consumers,
+    broker,
+    received,
+    lost,
+    scans,
+    unsettled,
+    handOvers,
+    pass,
+    send,
+    peerBeats,
+    ofPeer,
+  }
 }
 
 const surplus = partitionCount - 1
@@ -158,3 +171,41 @@ test('a scheduler without a partition leaves no queued run waiting', async () =>
   await consumers.scan()
   expect(scans).toEqual([true])
 })
+
+test('the owner of a partition looks for queued runs every second', async () => {
+  const { consumers, scans, pass } = await setup()
+  for (let second = 0; second < 3; second++) {
+    scans.length = 0
+    await pass(1_000)
+    expect(scans).toHaveLength(1)
+  }
+  await consumers.stop()
+})
+
+test('an idle partition that the broker has passed on reaches its next owner within a second', async () => {
+  const { ownership, consumers, received, pass } = await setup()
+  ownership.giveUp(3)
+  await pass(1_000)
+  expect(received).toEqual([3])
+  await consumers.stop()
+})
+
+test.each([
+  [8, 1],
+  [9, 3],
+])(
+  'with %i partitions, an idle one that a dead scheduler has just listed is taken over at beat %i',
+  async (count, beat) => {
+    const { ownership, consumers, received, pass, peerBeats } = await setup()
+    ownership.follow({ count, counts: [count] })
+    // The delay is longest if the last beat of the peer comes just before our own.
+    await pass(900)
+    await peerBeats([3])
+    ownership.giveUp(3)
+    await pass((beat - 1) * 1_000)
+    expect(received).not.toContain(3)
+    await pass(200)
+    expect(received).toContain(3)
+    await consumers.stop()
+  },
+)

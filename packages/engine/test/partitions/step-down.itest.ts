@@ -1,5 +1,6 @@
 /** A scheduler that is cut off from the database while its peer is not, on RabbitMQ. */
 import type { Store } from '@celeriac/core'
+import { createMetrics } from '@celeriac/runtime'
 import { succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { EngineHarness, planOf } from '../engine-harness.ts'
@@ -44,7 +45,8 @@ function behindCut(store: Store) {
 
 test('its partitions go to the peer, what it had in doubt changes nothing, and it takes part again', async () => {
   const { store, cut, begin } = behindCut(harness.store)
-  const first = await harness.startEngine('s1', store)
+  const registry = createMetrics({ processMetrics: false })
+  const first = await harness.startEngine('s1', store, { registry })
   await expect.poll(() => first.engine.partitions.length).toBe(8)
   let release = (): void => {}
   const gate = new Promise<void>((resolve) => (release = resolve))
@@ -61,6 +63,7 @@ test('its partitions go to the peer, what it had in doubt changes nothing, and i
   await expect.poll(() => first.engine.partitions).toEqual([])
   await expect.poll(() => first.engine.load).toMatchObject({ openRuns: 0, backlog: 0 })
   expect(first.engine.load.databaseAwaySince).not.toBeNull()
+  expect(await registry.expose()).toMatch(/^celeriac_scheduler_step_downs_total [1-9]/m)
   // Also those in which there was no run.
   await expect.poll(() => second.engine.partitions).toHaveLength(8)
 

@@ -42,3 +42,13 @@ test('what is set aside goes with its partition', () => {
   aside.forget(partitionOf('r'))
   expect(aside.has('r')).toBe(false)
 })
+
+test('a run that is set aside is logged once as an error, with its id and the cause', () => {
+  const errors = []
+  const logger = { error: (...record) => errors.push(record), debug() {} }
+  const aside = new SetAside({ clock: new FakeClock(), logger })
+  const err = new Error('corrupt')
+  aside.add('r', err)
+  aside.add('r', err)
+  expect(errors).toEqual([[{ run_id: 'r', err }, expect.stringContaining('run set aside')]])
+})
