@@ -20,6 +20,24 @@ const outputErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT']
 export const viewErrors = ['TABLE_PREPARING', 'EXECUTOR_UNAVAILABLE', 'BROKER_UNAVAILABLE'] as const
 const tableErrors = [...outputErrors, ...viewErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
 
+const downloads = {
+  parquet: {
+    file: 'table.parquet',
+    type: 'application/vnd.apache.parquet',
+    missing: 'a file of the table is gone or damaged',
+  },
+  csv: {
+    file: 'table.csv',
+    type: 'text/csv; charset=utf-8',
+    missing: 'the table has no CSV file; download it as Parquet',
+  },
+  frame: {
+    file: 'frame.json.zst',
+    type: 'application/zstd',
+    missing: 'the table has no notes for pandas; download it as Parquet',
+  },
+} as const
+
 export interface OutputDeps extends MaterializeDeps {
   readonly store: Store
 }
@@ -114,12 +132,12 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
       const { uri } = await findTable(params, details, { store })
       if (format === 'parquet') await materializeView(uri, deps)
-      const type = format === 'parquet' ? 'application/vnd.apache.parquet' : 'text/csv; charset=utf-8'
+      const { file, type, missing } = downloads[format === 'spreadsheet' ? 'csv' : format]
       try {
         const { bytes, content } =
           format === 'parquet'
             ? await joinParquet(await tableParts(uri, artifacts))
-            : await artifactFile(uri, 'table.csv', artifacts)
+            : await artifactFile(uri, file, artifacts)
         const isForPeople = format === 'spreadsheet'
         const fileName = `${params.id}-${params.port}.${isForPeople ? 'csv' : format}`
         return {
@@ -135,11 +153,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
         }
       } catch (cause) {
         if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause
-        const message =
-          format === 'parquet'
-            ? 'a file of the table is gone or damaged'
-            : 'the table has no CSV file; download it as Parquet'
-        throw new AppError('NOT_FOUND_OUTPUT', message, { cause, details })
+        throw new AppError('NOT_FOUND_OUTPUT', missing, { cause, details })
       }
     },
   }),

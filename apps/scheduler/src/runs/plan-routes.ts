@@ -18,6 +18,7 @@ import {
 import { documentBody } from '../dags/document-body.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+import { withExactParameters } from '../http/exact-parameters.ts'
 
 export const selectionErrors = [
   'NOT_FOUND_OPERATOR',
@@ -61,7 +62,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     summary: 'Shows what a run of a published DAG would do; stores nothing.',
     access: 'editor',
     params: dagParams,
-    body: jsonBody(createRunBodySchema, { optional: true }),
+    body: jsonBody(createRunBodySchema, { optional: true, revise: withExactParameters }),
     answers,
     errors: ['NOT_FOUND_DAG', ...errors],
     async handle({ params, body }, deps) {

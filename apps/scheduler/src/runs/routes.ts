@@ -38,6 +38,7 @@ import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { countsFor, revisionHeader, runFor } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { dagParams, runParams } from '../http/path-params.ts'
+import { withExactParameters } from '../http/exact-parameters.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
@@ -113,7 +114,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     audit: { action: 'run.submit', target: (_params, { id }) => id },
     params: dagParams,
     headers: idempotencyHeader,
-    body: jsonBody(createRunBodySchema, { optional: true }),
+    body: jsonBody(createRunBodySchema, { optional: true, revise: withExactParameters }),
     answers: { 202: submitted },
     errors: [
       'NOT_FOUND_DAG',

@@ -5,6 +5,7 @@ import { backfill, type BackfillDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import { withExactParameters } from '../http/exact-parameters.ts'
 
 /** For the audit log: how many runs were made, and for which due times. */
 function madeBy(answer: unknown): JsonObject {
@@ -26,7 +27,7 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
     access: 'editor',
     audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
     params: dagParams,
-    body: jsonBody(backfillBodySchema, { maxBytes: 262_144 }),
+    body: jsonBody(backfillBodySchema, { maxBytes: 262_144, revise: withExactParameters }),
     answers: {
       200: { description: 'The outcome, or planned outcome, for each due time', schema: backfillSchema },
     },

@@ -26,10 +26,9 @@ import {
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
+import { withExactTarget } from '../http/exact-parameters.ts'
 
-const exactArguments = {
-  needsExactNumbers: ({ target = {} }: { readonly target?: object | undefined }) => 'task' in target,
-}
+const exactArguments = { revise: withExactTarget }
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
 const shown = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({

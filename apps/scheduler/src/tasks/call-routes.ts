@@ -30,6 +30,7 @@ import type { AuditAction } from '../http/audit-actions.ts'
 import type { Caller } from '../http/caller.ts'
 import { taskParams } from '../http/path-params.ts'
 import { defineRoute, type AuditSpec, type Route } from '../http/route.ts'
+import { withExactArguments } from './exact-bodies.ts'
 
 /** Arguments often hold personal data. Results are as visible as in `GET /tasks/{id}`. */
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
@@ -86,7 +87,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
       target: (_params, { id }) => id,
       details: ({ name, queue }) => ({ task: String(name), queue: String(queue) }),
     },
-    body: jsonBody(callTaskBodySchema, { isSecret: true }),
+    body: jsonBody(callTaskBodySchema, { isSecret: true, revise: withExactArguments }),
     answers: { 202: { description: 'The broker has the call', schema: sentTaskCallSchema } },
     errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: async ({ body }, deps) => ({ status: 202, body: await callTask(body, deps) }),
@@ -120,7 +121,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
       details: (answer) => ({ retried_as: String(answer['retried_as']) }),
     },
     params: taskParams,
-    body: jsonBody(retryTaskCallBodySchema, { optional: true, isSecret: true }),
+    body: jsonBody(retryTaskCallBodySchema, { optional: true, isSecret: true, revise: withExactArguments }),
     answers: { 200: { description: 'The new call was sent, now or earlier', schema: taskCallOutcomeSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_RETRY', 'CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: async ({ params, body }, deps) => ({ status: 200, body: await retryCall(params.id, body, deps) }),

@@ -10,6 +10,7 @@ import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { modelParams } from '../http/path-params.ts'
+import { withTrainingForm } from './exact-bodies.ts'
 
 export const submittedTask = {
   description: 'Accepted; the task is a run that was created for it',
@@ -33,7 +34,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     access: 'editor',
     audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
     headers: idempotencyHeader,
-    body: jsonBody(trainBodySchema),
+    body: jsonBody(trainBodySchema, { revise: withTrainingForm }),
     answers: { 202: submittedTask },
     errors: [
       'VALIDATION_TRAINING_INVALID',

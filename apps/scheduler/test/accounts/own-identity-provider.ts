@@ -14,6 +14,8 @@ const page =
 export class OwnIdentityProvider {
   /** Claims by subject. */
   readonly people = new Map<string, Record<string, unknown>>()
+  /** The tokens that it has given to clients. */
+  readonly issued: string[] = []
   /** True: all connections are reset. */
   isDown = false
   readonly #server = createServer()
@@ -45,6 +47,7 @@ export class OwnIdentityProvider {
       ttl: { AccessToken: 600, Grant: 600, IdToken: 600, Interaction: 600, Session: 600 },
       findAccount: (_context, sub) => ({ accountId: sub, claims: () => ({ sub, ...this.people.get(sub) }) }),
     })
+    provider.on('grant.success', ({ body }) => this.issued.push(body.access_token, body.id_token))
     const serve = provider.callback()
     this.#server.on('request', (request, response) => {
       if (this.isDown) request.socket.destroy()

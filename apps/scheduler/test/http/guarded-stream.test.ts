@@ -1,7 +1,7 @@
 import { AppError, type ErrorCode } from '@celeriac/core'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { guardedStream, recheckMs } from '../../src/http/guarded-stream.ts'
+import { guardedStream } from '../../src/http/guarded-stream.ts'
 
 /** What a reader gets of five chunks, ten seconds apart, whose right is asked for with this outcome. */
 async function read(outcome: ErrorCode | null) {
@@ -11,7 +11,7 @@ async function read(outcome: ErrorCode | null) {
     try {
       for (let chunk = 1; chunk <= 5; chunk++) {
         yield chunk
-        clock.advance((recheckMs * 2) / 3)
+        clock.advance(10_000)
       }
     } finally {
       left.push('left')
@@ -41,4 +41,13 @@ test.each(['AUTH_TOKEN_INVALID', 'AUTH_FORBIDDEN'] as const)('%s ends the stream
 
 test('an outage of the database ends no stream', async () => {
   expect(await read('STORE_UNAVAILABLE')).toEqual({ got: [1, 2, 3, 4, 5], asked: 2, left: ['left'] })
+})
+
+test('the right to a stream is checked again after 15 seconds', async () => {
+  const clock = new FakeClock()
+  const pass = () => Promise.reject(new AppError('AUTH_TOKEN_INVALID', 'revoked'))
+  const stream = guardedStream([1, 2], { pass, clock })
+  await stream.next()
+  clock.advance(15_000)
+  await expect(stream.next()).rejects.toThrow('revoked')
 })

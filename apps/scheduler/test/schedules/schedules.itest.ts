@@ -69,7 +69,7 @@ test.each([
   expect(`${path}: ${message}`).toMatch(reason)
 })
 
-test('an argument that would lose digits is refused, unlike a quoted or a round one', async () => {
+test('an argument keeps its digits, and one that no float can hold is refused', async () => {
   const name = aName()
   const write = (method: string, args: string) =>
     api.call(method, `/api/v1/schedules${method === 'POST' ? '' : `/${name}`}`, {
@@ -81,14 +81,19 @@ test('an argument that would lose digits is refused, unlike a quoted or a round 
     '["1234567890123456789", 1e18, 1000000000000000000, 0.12345678901234567890]',
   )
   expect(exact.body.target.args).toEqual(['1234567890123456789', 1e18, 1e18, 0.12345678901234568])
-  for (const method of ['POST', 'PUT', 'PATCH'])
-    for (const number of ['1234567890123456789', '1000000000000000001', '1e999'])
-      expect(await write(method, `[{"id": ${number}}]`)).toMatchObject({
-        status: 400,
-        body: {
-          problems: [{ message: `${number} is too large to be represented exactly; write it in quotes` }],
-        },
+  for (const method of ['PUT', 'PATCH'])
+    for (const id of ['1234567890123456789', '1000000000000000001'])
+      expect((await write(method, `[{"id": ${id}}]`)).body.target).toMatchObject({
+        args: [{ id }],
+        form: { '.args': { '.0': { '.id': 'integer' } } },
       })
+  for (const method of ['POST', 'PUT', 'PATCH'])
+    expect(await write(method, '[{"id": 1e999}]')).toMatchObject({
+      status: 400,
+      body: {
+        problems: [{ message: 'a number is too large to be represented exactly; write it in quotes' }],
+      },
+    })
 })
 
 test('a name that is too long is refused, wherever it stands', async () => {

@@ -373,3 +373,10 @@ test('an error that was not masked is hidden, whether it arrives before or after
       { error: { message: '***', traceback: null } },
     ])
 })
+
+test('plain args and kwargs keep their floats and their order', async () => {
+  const body = '{"name": "new", "args": [2.0, 2], "kwargs": {"by": {"9": 1, "2": 1}}}'
+  const { id } = (await api.call('POST', '/api/v1/task-calls', { type: 'application/json', body })).body
+  await expect.poll(() => sent.find((each) => each.id === id)).toBeDefined()
+  expect(sent.find((each) => each.id === id)?.body).toContain('[[2.0,2],{"by":{"9":1,"2":1}},')
+})

@@ -73,6 +73,21 @@ test('a training is a DAG and a task', async () => {
   expect((await getTask(id)).stages.map((stage: { id: string }) => stage.id)).toEqual(['read', 'train'])
 })
 
+test('a training keeps a float where it differs from an integer, and refuses a number that it would round', async () => {
+  const train = async (params: string) => {
+    const body = `{"algorithm": "gbdt", "dataset": 7, "target": "y", "name": "share", "params": {${params}}}`
+    return (await api.call('POST', '/api/v1/train', { type: 'application/json', body })).body
+  }
+  expect((await train('"max_features": 1, "subsample": 1')).dag_version).toBe(1)
+  expect((await train('"max_features": 1, "subsample": 1.0')).dag_version).toBe(1)
+  expect((await train('"max_features": 1.0, "subsample": 1')).dag_source).toContain('max_features: 1.0')
+  const { plan } = (await api.store.findDagVersion({ idOrName: 'train-share' }))!
+  expect(plan.operators.find(({ id }) => id === 'train')?.form).toEqual({
+    '.params': { '.max_features': 'float' },
+  })
+  expect(JSON.stringify(await train('"seed": 9007199254740993'))).toContain('would lose digits')
+})
+
 test('the same key with the same request is the same task, and with another one a conflict', async () => {
   const key = { 'idempotency-key': 'train-once' }
   const first = await post('/api/v1/train', training, key)

@@ -6,6 +6,7 @@ import type { BackfillBody, BackfillView } from '@celeriac/contracts'
 import {
   backfillPoolChoice,
   isAppError,
+  spellParameters,
   type DagVersionRecord,
   type Instant,
   type ScheduleRecord,
@@ -137,7 +138,12 @@ async function carryOut(
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
     const { context } = step
     const { head, isNew } = await submitRun(
-      { runId: nextRunId(dag.dagId, step), parameters: context.parameters, times: context, ...shared },
+      {
+        runId: nextRunId(dag.dagId, step),
+        parameters: spellParameters(context.parameters, context.form),
+        times: context,
+        ...shared,
+      },
       { ...deps, admission },
     )
     return {

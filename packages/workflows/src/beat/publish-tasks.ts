@@ -1,6 +1,12 @@
 import { declareMissingQueues } from '@celeriac/broker'
 import { encodeTaskCall, newCall, type MessageCodec } from '@celeriac/celery'
-import { isAppError, type OutgoingMessage, type PublishOutcome, type ScheduledTask } from '@celeriac/core'
+import {
+  decodeExact,
+  isAppError,
+  type OutgoingMessage,
+  type PublishOutcome,
+  type ScheduledTask,
+} from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
 import type { BeatDeps } from './beat-deps.ts'
 
@@ -92,8 +98,9 @@ function messageOf(
   { topology, clock, name }: Pick<BeatDeps, 'topology' | 'clock' | 'name'>,
 ): OutgoingMessage {
   const expires = task.expiresS === null ? null : new Date(createdAt + task.expiresS * 1_000)
+  const { args, kwargs } = decodeExact({ value: { args: task.args, kwargs: task.kwargs }, form: task.form })
   const call = {
-    ...newCall(id, task.task, task.args, task.kwargs),
+    ...newCall(id, task.task, args, kwargs),
     expires: expires === null ? null : expires.toISOString().replace('Z', '+00:00'),
     timelimit: [task.timeLimitS, task.softTimeLimitS] as const,
     origin: name,

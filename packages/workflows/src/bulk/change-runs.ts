@@ -2,6 +2,7 @@
 import type { ChangeRunsBody, ChangedRunsView, ChangedRunView } from '@celeriac/contracts'
 import {
   isAppError,
+  spellParameters,
   type CodeRole,
   type DagVersionRecord,
   type Grant,
@@ -91,7 +92,10 @@ async function replace(
   const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
   const isScheduled = run.trigger !== 'hand' && run.context !== null
   // The schedule of the newest version may give values for parameters that the run did not have.
-  const values = Object.entries({ ...(isScheduled && dag.plan.scheduleValues), ...run.context?.parameters })
+  const values = Object.entries({
+    ...(isScheduled && dag.plan.scheduleValues),
+    ...spellParameters(run.context?.parameters ?? {}, run.context?.form),
+  })
   const parameters = Object.fromEntries(
     values.filter(([name, value]) => declared.has(name) && value !== null),
   )

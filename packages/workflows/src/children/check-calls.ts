@@ -3,6 +3,8 @@ import type { ProblemView } from '@celeriac/contracts'
 import {
   listCalledDags,
   maxChildDepth,
+  partOf,
+  spellParameters,
   type DagPlan,
   type DagVersionRecord,
   type JsonObject,
@@ -100,10 +102,11 @@ async function checkCall(
 }
 
 /** A value that holds a reference is known only when the child is created, so only its name is checked. */
-function checkParameters({ params, templates = [] }: PlanOperator, dag: DagVersionRecord): Fault[] {
+function checkParameters({ params, form, templates = [] }: PlanOperator, dag: DagVersionRecord): Fault[] {
   const given = params['parameters'] ?? {}
   if (typeof given !== 'object' || Array.isArray(given)) return []
   const declared = dag.plan.parameters ?? []
+  const spelled = spellParameters(given as JsonObject, partOf(form, 'params', 'parameters'))
   const referring = new Set(templates.map(({ path }) => path[2]))
   const times = runTimes(dag.createdAt)
   const names = new Set([...Object.keys(given), ...declared.map(({ name }) => name)])
@@ -121,16 +124,14 @@ function checkParameters({ params, templates = [] }: PlanOperator, dag: DagVersi
       return [{ code: 'unknown_parameter', path, message, suggestion }]
     }
     if (referring.has(name)) return []
-    return bindParameters([parameter], pick(given as JsonObject, name), times).faults.map(
-      ({ code, message }) => ({
-        code,
-        path,
-        message:
-          code === 'missing_parameter'
-            ? `the DAG ${dag.name} needs a value for ${name} (${parameter.type}); add it to parameters`
-            : `for the DAG ${dag.name}, ${message}`,
-      }),
-    )
+    return bindParameters([parameter], pick(spelled, name), times).faults.map(({ code, message }) => ({
+      code,
+      path,
+      message:
+        code === 'missing_parameter'
+          ? `the DAG ${dag.name} needs a value for ${name} (${parameter.type}); add it to parameters`
+          : `for the DAG ${dag.name}, ${message}`,
+    }))
   })
 }
 

@@ -1,5 +1,13 @@
 import type { ProblemView, ValidationView } from '@celeriac/contracts'
-import { AppError, isAppError, planFormatOf, type DagPlan } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  partOf,
+  planFormatOf,
+  type DagPlan,
+  type Parameter,
+  type PlanOperator,
+} from '@celeriac/core'
 import {
   dagNameFault,
   datasetUsesOf,
@@ -18,6 +26,7 @@ import type { CallingDocument } from '../children/check-calls.ts'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import type { FollowingDocument } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
+import { isBuiltinAlgorithm } from './builtin-algorithms.ts'
 import { problemView, readSentDocument, type SentDocument } from './sent-document.ts'
 import { connectionUsesOf, type ConnectionUse } from './unknown-connections.ts'
 import { parameterView } from './views.ts'
@@ -67,7 +76,7 @@ export function checkDocument(
     documentJson: JSON.stringify(parsed.document),
     planJson: JSON.stringify(parsed.plan),
     operatorCount: parsed.plan.operators.length,
-    contentHash,
+    contentHash: dependsOnForms(parsed.plan, rules.algorithms) ? hashWithForms(contentHash) : contentHash,
     maxActiveRuns: parsed.maxActiveRuns,
     datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
     bundleUses: parsed.bundleUses ?? [],
@@ -151,8 +160,32 @@ export const hashOf = (source: string): string => createHash('sha256').update(so
  * Release 0.2 registered documents while it ignored keys such as `for_each`. With the same hash, registering one of them
  * again would return that old version and its plan. No valid source holds a NUL, so none has this hash by itself.
  */
-const contentHashOf = (source: string, plan: DagPlan): string =>
+export const contentHashOf = (source: string, plan: DagPlan): string =>
   hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
+
+/** Release 0.3 stored the plan of the same source without forms. The digits that name a nameless DAG stay. */
+const hashWithForms = (hash: string): string => hash.slice(0, 12) + hashOf(`${hash}\0forms`).slice(12)
+
+function dependsOnForms(
+  { operators, parameters = [], scheduleValues = {} }: DagPlan,
+  algorithms: AlgorithmCatalog,
+): boolean {
+  const readsForm = ({ algoName, params, form }: PlanOperator): boolean =>
+    !isBuiltinAlgorithm(algoName) ||
+    // To a built-in algorithm, 1.0 and 1 differ only in a parameter that has several meanings.
+    Object.entries(params).some(
+      ([name, value]) =>
+        partOf(form, 'params', name) !== null &&
+        (typeof value !== 'number' ||
+          algorithms.get(algoName)?.params.properties[name]?.['anyOf'] !== undefined),
+    )
+  const isSpelled = ({ name, type }: Parameter): boolean =>
+    (type === 'number' || type === 'list') && typeof scheduleValues[name] === 'string'
+  return (
+    parameters.some((each) => (each.defaultForm ?? each.enumForm) !== undefined || isSpelled(each)) ||
+    operators.some((each) => each.forEach?.form !== undefined || (each.form !== undefined && readsForm(each)))
+  )
+}
 
 const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
 

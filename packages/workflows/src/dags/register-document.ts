@@ -14,7 +14,7 @@ import { checkDocumentSources } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
-import { invalidDag } from './check-document.ts'
+import { contentHashOf, invalidDag } from './check-document.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
@@ -77,6 +77,8 @@ export async function registerDocument(
       : settingsAt(await store.readClock(), schedule.spec, { ...schedule.settings, enabled: true })
   const registered = await store.registerDag({
     ...dag,
+    // A repeated training request must find the version that release 0.3 made, which never wrote 1.0.
+    ...(isMade && { contentHash: contentHashOf(dag.source, plan) }),
     document: JSON.parse(documentJson) as JsonObject,
     plan,
     schedule: settings,

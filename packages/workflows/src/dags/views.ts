@@ -47,10 +47,13 @@ function inWrittenOrder({ document, plan }: DagVersionRecord): JsonObject {
 export const parameterView = ({
   isRequired,
   defaultFrom,
+  defaultForm,
+  enumForm: _enumForm,
   ...terms
 }: Parameter): NonNullable<DagView['parameters']>[number] => ({
   ...terms,
   required: isRequired,
+  ...(defaultForm && { default_form: defaultForm }),
   default_from: defaultFrom,
 })
 

@@ -3,6 +3,7 @@
  * `NaN`, so such numbers are held as marked strings in between.
  */
 import type { TaskValue } from '@celeriac/celery'
+import { decodeExact, parseExact, stringifyDecoded } from '@celeriac/core'
 import { randomUUID } from 'node:crypto'
 
 const mark = `number-${randomUUID()}:`
@@ -13,11 +14,13 @@ const survivesRoundTrip = /^(?:"|\d{1,15}$)/
 
 /** @throws SyntaxError */
 export const parseExactJson = (text: string): TaskValue =>
-  JSON.parse(
-    text.replace(stringOrNumber, (token) => (survivesRoundTrip.test(token) ? token : `"${mark}${token}"`)),
-  ) as TaskValue
+  decodeExact(
+    parseExact(
+      text.replace(stringOrNumber, (token) => (survivesRoundTrip.test(token) ? token : `"${mark}${token}"`)),
+    ),
+  )
 
-export const stringifyExactJson = (value: TaskValue): string => JSON.stringify(value).replace(marked, '$1')
+export const stringifyExactJson = (value: TaskValue): string => stringifyDecoded(value).replace(marked, '$1')
 
 /** Does the same for the Python repr of a value. */
 export const restoreNumbers = (repr: string): string => repr.replace(markedInRepr, '$1')

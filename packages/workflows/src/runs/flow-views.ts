@@ -1,14 +1,17 @@
 /** How waits, items, child runs and values appear in the view of an operator task. */
 import type { OperatorTaskView, OperatorWaitView } from '@celeriac/contracts'
 import {
+  joinParts,
+  partOf,
+  valuesOf,
   waitDeadlineOf,
   type ItemCounts,
-  type JsonObject,
   type JsonValue,
   type OperatorTask,
   type PlanOperator,
   type RunOutline,
   type RunRecord,
+  type TaskResult,
   type TaskWait,
   type WaitKind,
 } from '@celeriac/core'
@@ -71,13 +74,13 @@ function waitView(operator: PlanOperator, { state }: OperatorTask, wait: TaskWai
 
 /** Keeps the values that fit into `room` characters of JSON, and names the first of the others. */
 export function valuesView(
-  values: JsonObject | undefined,
+  result: TaskResult | null,
   room: number,
-): Pick<OperatorTaskView, 'values' | 'values_left_out'> {
+): Pick<OperatorTaskView, 'values' | 'values_form' | 'values_left_out'> {
   const kept: [string, JsonValue][] = []
   const leftOut: string[] = []
   let left = room
-  for (const [name, value] of Object.entries(values ?? {})) {
+  for (const [name, value] of Object.entries(result?.values ?? {})) {
     const size = name.length + JSON.stringify(value).length
     if (size > left) leftOut.push(name)
     else {
@@ -85,7 +88,11 @@ export function valuesView(
       left -= size
     }
   }
+  const hidden = new Set(leftOut)
+  const shown = result?.values_form ? Object.keys(valuesOf(result)).filter((name) => !hidden.has(name)) : []
+  const form = joinParts(shown.map((name) => [name, partOf(result?.values_form, name)]))
   return {
+    ...(form && { values_form: form }),
     ...(kept.length > 0 && { values: Object.fromEntries(kept) }),
     ...(leftOut.length > 0 && { values_left_out: leftOut.slice(0, 50) }),
   }

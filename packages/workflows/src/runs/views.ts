@@ -106,7 +106,7 @@ function taskView(
     kind: operatorKindOf(operator),
     ...taskStateView(operator, task, itemCounts),
     ...(item && { item: { of: idOf(item.of), index: item.index, value: item.value } }),
-    ...valuesView(result?.values, valuesRoom),
+    ...valuesView(result, valuesRoom),
     ...(operator.allowFailure && { allow_failure: true }),
     ...(isFinally(operator, plan) && { is_finally: true }),
     error: task.error === null ? null : failureView(task.error),

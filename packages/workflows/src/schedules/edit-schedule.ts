@@ -2,7 +2,9 @@ import type { putScheduleBodySchema, PatchScheduleBody, ScheduleTargetView } fro
 import {
   AppError,
   followsPrevious,
+  partOf,
   sourcesOf,
+  spellParameters,
   type Instant,
   type NewSchedule,
   type ScheduleRecord,
@@ -130,7 +132,8 @@ async function requireValues(
   if (!('dag' in target)) return
   const { dag: idOrName, version, parameters = {} } = target
   const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
-  if (dag !== null) checkValues(dag, parameters, algorithms)
+  const given = spellParameters(parameters, partOf(target.form, 'parameters'), { isFromClient: true })
+  if (dag !== null) checkValues(dag, given, algorithms)
 }
 
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */

@@ -4,6 +4,8 @@ import {
   isAppError,
   listCalledDags,
   maxEventDepth,
+  partOf,
+  spellParameters,
   type AppError,
   type DagPlan,
   type FiringRecord,
@@ -117,7 +119,9 @@ export const resolveStart = async (
 /** The values that a schedule gives its runs. Those of a document's own schedule are part of each version. */
 export function valuesOf({ target, ownerDagId }: ScheduleRecord, plan: DagPlan): JsonObject {
   if (ownerDagId !== null) return plan.scheduleValues ?? {}
-  return (target.kind === 'dag' ? target.parameters : undefined) ?? {}
+  return target.kind === 'dag'
+    ? spellParameters(target.parameters ?? {}, partOf(target.form, 'parameters'))
+    : {}
 }
 
 /** A firing keeps one sentence, so it has to name the value or the data set at fault. */

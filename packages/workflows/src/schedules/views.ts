@@ -86,11 +86,13 @@ const targetView = (target: ScheduleTarget): ScheduleView['target'] =>
         dag: target.dag,
         version: target.version,
         ...(target.parameters && { parameters: target.parameters }),
+        ...(target.form && { form: target.form }),
       }
     : {
         task: target.task,
         args: [...target.args],
         kwargs: { ...target.kwargs },
+        ...(target.form && { form: target.form }),
         queue: target.queue,
         priority: target.priority,
         expires_s: target.expiresS,
@@ -107,6 +109,7 @@ export const targetOf = (view: ScheduleTargetView): ScheduleTarget =>
         task: view.task,
         args: view.args as readonly JsonValue[],
         kwargs: view.kwargs as JsonObject,
+        ...(view.form && { form: view.form }),
         queue: view.queue,
         priority: view.priority,
         expiresS: view.expires_s,

@@ -1,4 +1,4 @@
-import type { ProblemView, SubmittedTaskView, TrainBody } from '@celeriac/contracts'
+import type { ProblemView, SubmittedTaskView } from '@celeriac/contracts'
 import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
 import { dumpDagDocument } from '@celeriac/dag'
 import { isoOf } from '@celeriac/runtime'
@@ -7,6 +7,7 @@ import { registerDocument, type RegisteredDocument } from '../dags/register-docu
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { datasetPreviews } from './dataset-previews.ts'
 import { canonicalRequest } from './canonical-request.ts'
+import { withExactParams, type ExactTrainBody } from './exact-params.ts'
 import { type MadeDocument, plainDocument } from './plain-document.ts'
 import { checkTraining } from './check-training.ts'
 import { choosePreparation } from './choose-preparation.ts'
@@ -21,7 +22,7 @@ import { problemOf } from './training-problems.ts'
 export type Requester = Pick<Submission, 'idempotencyKey' | 'submittedBy'>
 
 export interface TrainingRequest extends Requester {
-  readonly body: TrainBody
+  readonly body: ExactTrainBody
 }
 
 /** Throws VALIDATION_TRAINING_INVALID with every problem, and what submitting a document may throw. */
@@ -39,11 +40,12 @@ export async function submitTraining(
       ? checked
       : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
-  const document = trainDocument(chosen.training, deps.algorithms)
+  const training = withExactParams(chosen.training, given, deps.algorithms)
+  const document = trainDocument(training, deps.algorithms)
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
   const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
-  return { ...task, dag_source: trainSource(chosen.training, deps.algorithms) }
+  return { ...task, dag_source: trainSource(training, deps.algorithms) }
 }
 
 /** Workers read some files that the scheduler cannot, such as Parquet with a rare compression. Then the types alone decide. */

@@ -1,5 +1,5 @@
 /** Firing of schedules on PostgreSQL: once per due time, by any number of beats, through deaths at any moment. */
-import { maxTaskBytes, type Broker, type OverlapPolicy } from '@celeriac/core'
+import { maxTaskBytes, parseExact, type Broker, type OverlapPolicy } from '@celeriac/core'
 import { newId, silentLogger, systemClock } from '@celeriac/runtime'
 import { parseExposition, valueOf } from '@celeriac/testkit'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
@@ -350,6 +350,24 @@ test('a scheduled task is the call that the entry says, in a queue that is made 
   const [firing] = await harness.firings(schedule)
   expect(firing?.id).toBe(firingId(schedule.id, firing?.dueAt ?? 0))
   expect(topology.celeryQueue).not.toBe(queue)
+})
+
+test('a scheduled task gets its floats, long integers and order of keys', async () => {
+  const queue = `made-${newId()}`
+  const [args, kwargs] = ['[2.0,9007199254740993]', '{"long":{"9":1,"2":1},"a":2}']
+  const { value, form = null } = parseExact(`{"args":${args},"kwargs":${kwargs}}`)
+  await harness.schedule({ target: aTask({ queue, ...(value as object), form }) })
+  const broker = await harness.connect()
+  await (await harness.beat()).passOnce()
+  const bodies: string[] = []
+  await broker.consume({
+    queue,
+    prefetch: 0,
+    noAck: true,
+    onDelivery: ({ body }) => void bodies.push(Buffer.from(body).toString()),
+  })
+  await expect.poll(() => bodies.length).toBe(1)
+  expect(bodies[0]).toContain(`[${args},${kwargs},`)
 })
 
 test('the metrics tell outcomes and lateness', async () => {

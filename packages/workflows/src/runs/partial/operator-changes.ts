@@ -3,16 +3,22 @@ import {
   filledOperator,
   isLateReference,
   isLateTemplate,
+  isSameExact,
+  partOf,
   placeholdersOf,
   referenceName,
+  referredForm,
   referredValue,
+  stringifyExact,
   type DagPlan,
+  type Exact,
   type FieldChange,
+  type JsonValue,
   type PlanOperator,
   type RunHead,
+  type ValueForm,
 } from '@celeriac/core'
 import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/dag'
-import { isDeepStrictEqual } from 'node:util'
 import { isBuiltinAlgorithm } from '../../dags/builtin-algorithms.ts'
 import { listModelPinKeys } from '../../inputs/model-pins.ts'
 
@@ -21,7 +27,7 @@ export interface RunSetting {
   readonly head: Pick<RunHead, 'id' | 'context' | 'datasets' | 'trigger' | 'isDraft'>
 }
 
-type Definition = ReadonlyMap<string, unknown>
+type Definition = ReadonlyMap<string, Exact>
 
 const longestValue = 60
 
@@ -36,31 +42,38 @@ export function definitionOf(
 ): Definition {
   const operator = filledOperator(planned, head)
   const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? ''
-  const fields = new Map<string, unknown>([
-    ['task', operator.task],
-    ['wait', operator.wait],
-    ['for_each', operator.forEach?.list],
-    ['trigger_rule', operator.triggerRule],
-    ['upstream', operator.upstream.map(idOf).toSorted()],
-    ['inputs', operator.inputs.map(({ port, from, fromPort }) => `${idOf(from)}.${fromPort}>${port}`)],
-  ])
-  for (const [name, value] of Object.entries(operator.params)) fields.set(`params.${name}`, value)
+  const fields = new Map<string, Exact>()
+  const note = (field: string, value: unknown, form?: ValueForm): void => {
+    if (value !== undefined) fields.set(field, { value: value as JsonValue, form })
+  }
+  note('task', operator.task, operator.form)
+  note('wait', operator.wait)
+  note('for_each', operator.forEach?.list, operator.forEach?.form)
+  note('trigger_rule', operator.triggerRule)
+  note('upstream', operator.upstream.map(idOf).toSorted())
+  note(
+    'inputs',
+    operator.inputs.map(({ port, from, fromPort }) => `${idOf(from)}.${fromPort}>${port}`),
+  )
+  for (const [name, value] of Object.entries(operator.params))
+    note(`params.${name}`, value, partOf(operator.form, 'params', name))
   for (const { datasetId } of datasetUsesOf({ operators: [operator] }, algorithms))
-    fields.set(`dataset.${datasetId}`, head.datasets[datasetId])
-  for (const key of listModelPinKeys({ operators: [operator] })) fields.set(key, head.datasets[key])
+    note(`dataset.${datasetId}`, head.datasets[datasetId])
+  for (const key of listModelPinKeys({ operators: [operator] })) note(key, head.datasets[key])
   const { wait, forEach, templates = [], condition } = operator
-  if (wait?.kind === 'run') fields.set(dagPinKey(wait.dag), head.datasets[dagPinKey(wait.dag)])
+  if (wait?.kind === 'run') note(dagPinKey(wait.dag), head.datasets[dagPinKey(wait.dag)])
   // These texts are still as written, so the values of the run that they refer to are compared by themselves.
   const unfilled = [...templates.filter(isLateTemplate), ...(forEach?.templates ?? [])].flatMap(
     placeholdersOf,
   )
   for (const reference of [...(condition?.references ?? []), ...unfilled])
-    if (!isLateReference(reference)) fields.set(referenceName(reference), referredValue(reference, head))
+    if (!isLateReference(reference))
+      note(referenceName(reference), referredValue(reference, head), referredForm(reference, head))
   // The user's code may read any value from `ctx.parameters`, which the document does not show. An approval was
   // given for all the values of its run.
   if (isOwnAlgorithm(operator) || wait?.kind === 'approval')
     for (const [name, value] of Object.entries(head.context?.parameters ?? {}))
-      fields.set(referenceName({ scope: 'parameters', name }), value)
+      note(referenceName({ scope: 'parameters', name }), value, partOf(head.context?.form, name))
   return fields
 }
 
@@ -73,10 +86,13 @@ export function isSameShape(earlier: PlanOperator, present: PlanOperator): boole
 
 export const changesBetween = (earlier: Definition, present: Definition): FieldChange[] =>
   [...new Set([...present.keys(), ...earlier.keys()])]
-    .filter((field) => !isDeepStrictEqual(earlier.get(field), present.get(field)))
+    .filter((field) => !isSame(earlier.get(field), present.get(field)))
     .map((field) => {
       const [was, is] = [textOf(earlier.get(field)), textOf(present.get(field))]
       return Math.max(was.length, is.length) > longestValue ? { field } : { field, was, is }
     })
 
-const textOf = (value: unknown): string => (value === undefined ? 'absent' : JSON.stringify(value))
+const isSame = (one?: Exact, other?: Exact): boolean =>
+  one !== undefined && other !== undefined && isSameExact(one, other)
+
+const textOf = (exact?: Exact): string => (exact === undefined ? 'absent' : stringifyExact(exact))

@@ -2,6 +2,7 @@ import { openFolder } from '@celeriac/artifacts'
 import {
   AppError,
   isAppError,
+  spellParameters,
   type DagPlan,
   type GridRun,
   type JsonObject,
@@ -66,16 +67,18 @@ export async function planSelection(
 
 /** A value that was only the default is not inherited, or an edit of that default would have no effect. */
 function inheritedValues(
-  { parameters, ...times }: RunContext,
+  { parameters, form, ...times }: RunContext,
   earlier: DagPlan,
   present: DagPlan,
 ): JsonObject {
-  const defaultsOf = (plan: DagPlan): JsonObject =>
-    bindParameters(plan.parameters ?? [], {}, times).context.parameters
+  const defaultsOf = (plan: DagPlan): JsonObject => {
+    const { context } = bindParameters(plan.parameters ?? [], {}, times)
+    return spellParameters(context.parameters, context.form)
+  }
   const [were, are] = [defaultsOf(earlier), defaultsOf(present)]
   const declared = new Set(present.parameters?.map(({ name }) => name))
   return Object.fromEntries(
-    Object.entries(parameters).filter(([name, value]) => {
+    Object.entries(spellParameters(parameters, form)).filter(([name, value]) => {
       const takesDefault = Object.hasOwn(are, name) && isDeepStrictEqual(value, were[name])
       return declared.has(name) && value !== null && !takesDefault
     }),
