@@ -120,3 +120,30 @@ def test_an_imported_model_answers_long_labels_as_text(workspace):
     frame = pd.DataFrame({"x": [0.0, 9.0] * 5})
     served = imported(workspace, LogisticRegression().fit(frame, IDS[:2] * 5))
     assert [answer["predict_result"] for answer in served.predict([[0], [9]])] == [str(IDS[0]), str(IDS[1])]
+
+
+REMAINDERS = {
+    "expression": ("derive", {"expressions": [{"name": "shop", "expression": "shop % 5"}]}),
+    "python": ("python", {"code": "def run(i, p): return i[0].assign(shop=i[0].shop % 5)", "row_wise": True}),
+}
+
+
+@pytest.mark.parametrize("remainder", REMAINDERS.values(), ids=REMAINDERS)
+def test_served_code_gets_every_digit_even_if_training_had_only_short_ids(workspace, remainder):
+    filled = ("fill_missing", {"columns": ["shop"], "strategy": "mode"})
+    deployed, trained = deploy(workspace, [filled, remainder], [11, 12, 13, 14])
+    uri, ids = deployed.out()["uri"], [10**18 + 1, 10**18 + 2, 3, 10**18 + 4]
+    served = Deployment.load(uri)
+    assert ask(served, [str(ids[0]), ids[1], 3.0, str(ids[3]), None])[:4] == trained
+    assert scores_of(batch(workspace, uri, as_parquet(workspace, ids))) == trained
+    assert scores_of(batch(workspace, uri, as_csv(workspace, ids))) == trained
+    assert scores_of(batch(workspace, uri, as_csv(workspace, [1.5]))) == pytest.approx(ask(served, [1.5]))
+    with pytest.raises(InvalidInput, match=f'"shop" has {ids[0]}, which would lose digits'):
+        ask(served, [1.5, ids[0]])
+    with pytest.raises(InvalidInput, match=f"shop.*{ids[0]}"):
+        batch(workspace, uri, as_csv(workspace, [1.5, ids[0]]))
+
+
+def test_an_expression_over_long_ids_passes_the_serving_check(workspace):
+    deployed, _ = deploy(workspace, [REMAINDERS["expression"]])
+    assert deployed.raw["deployment"]["serving_check"]["status"] == "passed"

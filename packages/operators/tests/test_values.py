@@ -38,6 +38,7 @@ DAY = "2026-01-31"
         (pd.Series(["a", "a"]).unique(), ["a"]),
         (pd.DataFrame({"n": [1], "x": np.float32([0.1])}), [{"n": 1, "x": 0.1}]),
         ((Decimal("1.50"), Decimal("2.00"), 2**53), [1.5, 2, 2**53]),
+        ([np.int64(2**53 + 1), Decimal("1e20")], [2**53 + 1, 10**20]),
         ({np.int64(1): pa.array([1, None])}, {"1": [1, None]}),
     ],
 )
@@ -52,8 +53,6 @@ def test_a_value_becomes_plain_json(given, expected):
     [
         ({"a": pd.Series([1.0, None])}, "\"v\"['a'][1] is NaN"),
         (Decimal("Infinity"), "is infinite"),
-        (np.int64(2**53 + 1), "past 2^53"),
-        (Decimal("1e20"), "past 2^53"),
         (Decimal("12345678901234567.89"), "is a number past 2^53"),
         (np.timedelta64(1, "ns"), "type timedelta64"),
         ({1}, "use sorted"),

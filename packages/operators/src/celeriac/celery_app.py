@@ -6,6 +6,7 @@ Celery is imported here only: the rest of the package does not need it.
 
 from __future__ import annotations
 
+import contextlib
 import os
 from typing import Any
 
@@ -13,9 +14,12 @@ from celery import Celery
 from celery.exceptions import Ignore
 from kombu import Exchange, Queue
 
+from .context import Reporter
 from .errors import NotYet, describe
 from .logs.capture import capture_output
 from .operator_task import execute
+from .runner import user_code
+from .runner.own_process import run_in_own_process
 
 TASK_NAME = "celeriac.run_operator"
 
@@ -63,8 +67,23 @@ def run_operator(self: Any, **task: Any) -> dict[str, Any]:
     task = {"attempt_id": self.request.id, **task}
     try:
         with capture_output(task):
-            return execute(task, report if self.request.id else None)
+            return _execute_isolated(task, report if self.request.id else None)
     except NotYet as waiting:
         # For a raised error, Celery would log a traceback, send task-failed and drop the details.
         self.update_state(state="FAILURE", meta=describe(waiting))
         raise Ignore from None
+
+
+def _execute_isolated(task: dict[str, Any], report: Reporter | None) -> dict[str, Any]:
+    """A task cannot retire Celery's process, so one that reaches a user's code starts over in another."""
+    with contextlib.suppress(user_code.NeedsOwnProcess), user_code.refuse():
+        return execute(task, report)
+    answer = run_in_own_process(task, report)
+    if answer["status"] == "SUCCESS":
+        return answer["result"]
+    described = answer["error"]
+    if described["code"] == NotYet.code:
+        raise NotYet(described["exc_message"][0], described.get("details"))
+    error = app.backend.exception_to_python(described)
+    error.add_note(described["traceback"])
+    raise error

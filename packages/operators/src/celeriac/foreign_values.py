@@ -70,3 +70,10 @@ def _hide(value: Any, connection: Connection, level: int = 0) -> Any:
     if isinstance(value, list):
         return [_hide(item, connection, level + 1) for item in value]
     return UNSTORABLE.sub("\ufffd", connection.redact(value)) if isinstance(value, str) else value
+
+
+def format_value(value: Any) -> str:
+    """The text that a program or server gets. Python alone would turn a written 0.00005 into 5e-05."""
+    if isinstance(value, float) and 1e-6 <= abs(value) < 1:
+        return format(decimal.Decimal(repr(value)), "f")
+    return value if isinstance(value, str) else json.dumps(value)

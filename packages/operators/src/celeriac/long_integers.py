@@ -1,7 +1,8 @@
-"""Inputs whose categories are integers beyond 2^53. A double would round them, so they travel as text."""
+"""Integers beyond 2^53 that a model needs exactly. A double would round them, so they travel as text."""
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Iterable
 from typing import Any
@@ -11,8 +12,11 @@ import pyarrow.compute as pc
 
 from .artifacts.columns import LARGEST_INT64, is_numeric
 from .artifacts.models import ModelArtifact
+from .compat import zip
+from .errors import InvalidInput
 from .transforms import Transform
 from .transforms.base import Need
+from .transforms.derive import Derive
 from .transforms.python_step import PythonStep
 from .unknown_categories import encoded_categories, feature_categories
 
@@ -59,12 +63,54 @@ def _find_long_columns(categories: dict[str, list[Any]], specs: list[dict[str, A
     }
 
 
+def _find_computed_inputs(chain: list[Transform]) -> set[str]:
+    """The 64-bit integers that reach an expression or a Python operator, where any digit may matter."""
+    needed: dict[str, Need] = {}
+    for step in reversed(chain):
+        if isinstance(step, Derive):
+            needed |= {spec["name"]: {"dtype": None, "nullable": True} for spec in step.state["columns"]}
+        if needed or isinstance(step, PythonStep):
+            needed = step.requires(needed)
+    return {name for name, need in needed.items() if need["dtype"] in ("int64", "uint64")}
+
+
 def mark_long_inputs(inputs: list[dict[str, Any]], model: ModelArtifact, chain: list[Transform]) -> None:
     """Adds the flags by which gateways refuse rounded numbers and let digits through."""
-    names = find_long_inputs(model, chain)
+    names, computed = find_long_inputs(model, chain), _find_computed_inputs(chain)
     for spec in inputs:
         if spec["name"] in names and spec["type"] == "number":
             spec.update(integer=True, long=True)
+        elif spec["name"] in computed and spec["type"] == "number":
+            spec.update(long=True)
+
+
+def read_digits(value: object) -> int | None:
+    """The integer that a cell spells, as a number or as text."""
+    return int(text) if not isinstance(value, float) and _DIGITS.fullmatch(text := str(value).strip()) else None
+
+
+def build_exact_array(name: str, values: list[Any]) -> pa.Array:
+    """Doubles, unless these would round a value. Raises InvalidInput if no type holds all values."""
+    long = next((value for value in values if is_long(value) and value != float(value)), None)
+    if long is None:
+        return pa.array([None if value is None else float(value) for value in values], pa.float64())
+    if all(value is None or value % 1 == 0 for value in values):
+        for kind in ("int64", "uint64"):
+            with contextlib.suppress(OverflowError, pa.ArrowInvalid):
+                return pa.array([None if value is None else int(value) for value in values], kind)
+    raise InvalidInput(
+        f'column "{name}" has {long}, which would lose digits because not all values are 64-bit integers; '
+        "score the other values separately",
+        column=name,
+    )
+
+
+def restore_digits(name: str, cells: pa.ChunkedArray, doubles: pa.ChunkedArray) -> pa.Array | pa.ChunkedArray:
+    """The column `doubles`, with any digits that were lost when it was read from `cells`."""
+    if (pc.max(pc.abs(doubles)).as_py() or 0) < LONG:
+        return doubles
+    pairs = zip(cells.to_pylist(), doubles.to_pylist(), strict=True)
+    return build_exact_array(name, [None if near is None else read_digits(cell) or near for cell, near in pairs])
 
 
 def read_integer(value: object, kind: str) -> int | None:

@@ -16,7 +16,8 @@ from .context import Context, Reporter
 from .error_places import locate
 from .errors import InvalidInput, InvalidParams, OperatorError, Skipped
 from .plain_names import add_plain_names
-from .steps.ports import with_declared_ports
+from .steps.ports import PYTHON_STEP, with_declared_ports
+from .values.messages import encode_result, restore_task
 
 RESULT_LIMIT_BYTES = 64 * 1024
 
@@ -37,6 +38,7 @@ def execute(
     for name in ("algo_name", "output_prefix"):
         if not isinstance(task.get(name), str):
             raise InvalidParams(f"the operator task has no {name}")
+    task = restore_task(task)
     if "preview" in task:
         from .preview.step import run_step
 
@@ -60,7 +62,9 @@ def _execute(
 ) -> dict[str, Any]:
     algorithm = registry.find(task["algo_name"])
     manifest = algorithm.manifest
-    given = params.prepare(algorithm.name, manifest["params"], task.get("params") or {})
+    given = params.prepare(
+        algorithm.name, manifest["params"], task.get("params") or {}, is_custom=algorithm.folder is not None
+    )
     manifest = with_declared_ports(manifest, given)
     algorithm = algorithm._replace(manifest=manifest)
     prefix, earlier = choose_prefix(task["output_prefix"], task.get("attempt_id"))
@@ -72,7 +76,8 @@ def _execute(
     ctx.outputs.attempt_id = task.get("attempt_id")
     ctx.outputs.has_other_writers = not (algorithm.name.startswith("algo_local_") and algorithm.folder is None)
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
-        ctx.outputs.task = {"algo_name": algorithm.name, "params": given, "inputs": task.get("inputs") or {}}
+        stored = params.omit_defaults(manifest["params"], given) if algorithm.name == PYTHON_STEP else given
+        ctx.outputs.task = {"algo_name": algorithm.name, "params": stored, "inputs": task.get("inputs") or {}}
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
             _check_absent_input(ctx, port)
@@ -82,7 +87,7 @@ def _execute(
     try:
         cached = CachedAttempt(task, algorithm, ctx) if isinstance(ctx, WatchedContext) else None
         result = cached.result(lambda: _computed(algorithm, ctx)) if cached else _computed(algorithm, ctx)
-        size = len(strict_json.dumps(result | {"values": {}}))  # Values have a limit of their own.
+        size = len(strict_json.dumps(result | {"values": {}, "values_form": {}}))  # Values have a limit of their own.
         if size > RESULT_LIMIT_BYTES:
             raise OperatorError(f"the result has {size} bytes, more than {RESULT_LIMIT_BYTES}; write a report instead")
         with shield():
@@ -114,4 +119,4 @@ def _computed(algorithm: registry.Algorithm, ctx: Context) -> dict[str, Any]:
         problem.message = add_plain_names(problem.message, algorithm.manifest)
         problem.args = (problem.message,)
         raise
-    return strict_json.plain(ctx.result())
+    return strict_json.plain(encode_result(ctx.result(), algorithm.name))

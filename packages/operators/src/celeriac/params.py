@@ -16,6 +16,9 @@ from typing import Any, NamedTuple
 
 from .errors import InvalidParams, did_you_mean
 
+# The key under which the params of a Python operator hold the form of its arguments. No document can set it.
+PYTHON_TYPES = "python_types"
+
 
 class Problem(NamedTuple):
     """One violation: `path` is dotted (`ext1`, `strategies.age`), empty for the whole object."""
@@ -24,7 +27,9 @@ class Problem(NamedTuple):
     message: str
 
 
-def prepare(algo_name: str, schema: dict[str, Any], given: dict[str, Any]) -> dict[str, Any]:
+def prepare(
+    algo_name: str, schema: dict[str, Any], given: dict[str, Any], *, is_custom: bool = False
+) -> dict[str, Any]:
     """Parameters with defaults filled in and whole floats turned into integers where an integer is meant.
 
     Raises InvalidParams that names every problem. Parameters of the user interface (`x-ui`) are checked and left out.
@@ -37,13 +42,24 @@ def prepare(algo_name: str, schema: dict[str, Any], given: dict[str, Any]) -> di
         if name not in given:
             params.pop(name, None)
     params.update(given)
-    params = {name: _as_integer(value) for name, value in params.items()}
+    types = None if PYTHON_TYPES in properties else params.pop(PYTHON_TYPES, None)
+    read = _fit_integers if is_custom else _read_count
+    params = {name: read(value, properties.get(name)) for name, value in params.items()}
+    if algo_name == "algo_local_python":
+        params["params"] = _fit_integers(params["params"], params["schema"])
     problems = list(check(schema, params))
     if problems:
         text = "; ".join(f"{p.path}: {p.message}" if p.path else p.message for p in problems)
         details = [{"param": p.path, "message": p.message} for p in problems]
         raise InvalidParams(f"{algo_name}: {text}", problems=details)
-    return {name: value for name, value in params.items() if not properties[name].get("x-ui")}
+    params = {name: value for name, value in params.items() if not properties[name].get("x-ui")}
+    return params | {PYTHON_TYPES: types} if types else params
+
+
+def omit_defaults(schema: dict[str, Any], params: dict[str, Any]) -> dict[str, Any]:
+    """Leaves out the defaults of new parameters, which a worker of the previous release would refuse."""
+    defaults = {name: spec.get("default") for name, spec in schema["properties"].items() if spec.get("x-omit-default")}
+    return {name: value for name, value in params.items() if name not in defaults or value != defaults[name]}
 
 
 def check(schema: Any, value: Any, path: str = "") -> Iterator[Problem]:
@@ -83,7 +99,7 @@ def _kind(value: Any) -> str:
     if isinstance(value, bool):
         return "boolean"
     if isinstance(value, (int, float)):
-        return "integer" if float(value).is_integer() else "number"
+        return "integer" if isinstance(value, int) or value.is_integer() else "number"
     return {str: "string", list: "array", dict: "object"}.get(type(value), type(value).__name__)
 
 
@@ -92,8 +108,34 @@ def _has_type(value: Any, name: str) -> bool:
     return kind == name or (name == "number" and kind == "integer")
 
 
+def _read_count(value: Any, spec: Any) -> Any:
+    """To a built-in algorithm 3.0 means 3, unless the parameter takes a count or a fraction and this is a fraction."""
+    if not isinstance(value, float) or not isinstance(spec, dict):
+        return value
+    fitting = [option.get("type") for option in spec.get("anyOf", ()) if is_valid(option, value)]
+    return value if "integer" in fitting and "number" in fitting else _as_integer(value)
+
+
+def _fit_integers(value: Any, spec: Any) -> Any:
+    """The user's code gets 3.0 as 3 only where its schema takes an integer and no other number."""
+    if not isinstance(spec, dict):
+        return value
+    if isinstance(value, list):
+        return [_fit_integers(item, spec.get("items")) for item in value]
+    if isinstance(value, dict):
+        known, other = spec.get("properties", {}), spec.get("additionalProperties")
+        return {key: _fit_integers(item, known.get(key, other)) for key, item in value.items()}
+    if not isinstance(value, float):
+        return value
+    options = [each for each in (*spec.get("anyOf", ()), *spec.get("oneOf", ())) if isinstance(each, dict)]
+    types = [each.get("type", "") for each in options if is_valid(each, value)] or [spec.get("type", "")]
+    if any("number" in each for each in types):
+        return value
+    is_listed = any(type(choice) is int and choice == value for choice in spec.get("enum", ()))
+    return int(value) if value.is_integer() and (is_listed or any("integer" in each for each in types)) else value
+
+
 def _as_integer(value: Any) -> Any:
-    """JSON has one kind of number: 3.0 means 3, a count."""
     return int(value) if isinstance(value, float) and value.is_integer() and abs(value) < 2**53 else value
 
 

@@ -19,14 +19,18 @@ import stat
 import sys
 from collections.abc import Callable
 from pathlib import Path
+from types import ModuleType
 from typing import Any, NamedTuple
 
 from .errors import AlgorithmNotFound, did_you_mean
 from .manifest_defaults import complete_manifest
+from .runner import user_code
 
 BUILTIN_DIR = Path(__file__).parent / "algorithms"
 DIRECTORIES_VARIABLE = "CELERIAC_ALGORITHMS_DIR"
 NAME = re.compile(r"algo_[a-z0-9]+(_[a-z0-9]+)*")
+
+user_modules: dict[str, ModuleType] = {}
 
 
 class Algorithm(NamedTuple):
@@ -48,6 +52,7 @@ def find(algo_name: str) -> Algorithm:
         return _builtin(algo_name)
     for source, manifest in _list_candidates(os.environ.get(DIRECTORIES_VARIABLE, ""), algo_name):
         if (source_time := _read_mtime(source)) is not None and (manifest_time := _read_mtime(manifest)) is not None:
+            user_code.admit()
             return _from_files(source, manifest, source_time, manifest_time)
     names = [manifest["algo_name"] for manifest in manifests(include_hidden=True)]
     raise AlgorithmNotFound(
@@ -152,10 +157,12 @@ def _builtin(algo_name: str) -> Algorithm:
 
 @functools.lru_cache(maxsize=64)
 def _from_files(source: Path, manifest: Path, *_mtimes: int) -> Algorithm:
-    spec = importlib.util.spec_from_file_location(f"celeriac_user_algorithms.{source.stem}", source)
+    spec = importlib.util.spec_from_file_location(f"{user_code.ALGORITHMS_PACKAGE}.{source.stem}", source)
     if spec is None or spec.loader is None:
         raise AlgorithmNotFound(f"{source} cannot be loaded as a Python module")
-    module = importlib.util.module_from_spec(spec)
+    module = user_modules[spec.name] = importlib.util.module_from_spec(spec)
+    if user_code.ALGORITHMS_PACKAGE in sys.modules:
+        sys.modules[spec.name] = module
     text = source.read_bytes()
     # Python's cache of compiled files would miss an edit that keeps the size and falls into the same second.
     exec(compile(text, source, "exec", dont_inherit=True), module.__dict__)

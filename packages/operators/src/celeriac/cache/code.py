@@ -17,6 +17,7 @@ import time
 from importlib.machinery import PathFinder
 from pathlib import Path
 
+from ..runner.user_code import ALGORITHMS_PACKAGE
 from .contents import digest, file_digest
 
 _PACKAGE = Path(__file__).parents[1]
@@ -57,7 +58,7 @@ def installed() -> dict[str, str]:
         raise ChangedCode("the installed libraries")
     for path in _package_files():
         _require_unchanged(path)
-    return {"python": platform.python_version(), "celeriac": _package_digest(), **_LIBRARIES_AT_START}
+    return {"python": platform.python_version(), "celeriac": digest_package(), **_LIBRARIES_AT_START}
 
 
 def loose_modules(folder: Path) -> Modules:
@@ -66,7 +67,11 @@ def loose_modules(folder: Path) -> Modules:
     found: Modules = {}
     for name in list(sys.modules):
         file = _loaded_from(name)
-        if file is None or name.startswith("__") or any(part in file for part in _LIBRARY_FOLDERS):
+        if (
+            file is None
+            or name.startswith(("__", ALGORITHMS_PACKAGE))
+            or any(part in file for part in _LIBRARY_FOLDERS)
+        ):
             continue
         if any(map(Path(file).is_relative_to, covered)):
             continue
@@ -130,5 +135,5 @@ def _package_files() -> list[Path]:
 
 
 @functools.cache
-def _package_digest() -> str:
+def digest_package() -> str:
     return digest([file_digest(path) for path in _package_files()])
