@@ -1,18 +1,21 @@
 import type { JsonObject } from '@celeriac/core'
 import { join } from 'node:path'
 
-/** For CELERIAC_ALGORITHMS_DIR. It holds `algo_local_lodger`, which keeps memory and stays until a file appears. */
+/** For CELERIAC_ALGORITHMS_DIR. It holds `algo_local_lodger`, which stays until a file appears. */
 export const lodgerDir = join(import.meta.dirname, 'algorithms')
 
 /** A document of independent lodgers without retries, from their parameters by operator id. */
-export const lodgers = (operators: Readonly<Record<string, JsonObject>>): string =>
+export const lodgers = (
+  operators: Readonly<Record<string, JsonObject>>,
+  algoName = 'algo_local_lodger',
+): string =>
   JSON.stringify({
     name: 'lodgers',
     dag: {
       operator_list: Object.keys(operators),
       operator_rels: {},
       operator_details: Object.fromEntries(
-        Object.entries(operators).map(([id, params]) => [id, { algo_name: 'algo_local_lodger', params }]),
+        Object.entries(operators).map(([id, params]) => [id, { algo_name: algoName, params }]),
       ),
     },
   })

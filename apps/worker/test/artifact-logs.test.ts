@@ -93,3 +93,21 @@ test('the log of an algorithm that has just printed is created ahead, and that o
   const files = await readdir(path.dirname(pathOf(layout.logUri(attempt))))
   expect(files.toSorted()).toEqual(['2.log.jsonl', '3.log.jsonl', '4.log.jsonl'])
 })
+
+test('the log of an attempt that a second worker takes over contains both executions', async () => {
+  const { attempt, logs: lost } = await setup()
+  const file = pathOf(artifactLayout(attempt.artifactRoot).logUri(attempt))
+  async function readLog() {
+    const { lines } = await readLogPage(file, { offset: 0, attemptId: attempt.attemptId })
+    return lines.map(({ text }) => text)
+  }
+  // A worker that dies does not close its log.
+  onTestFinished(() => lost.close(attempt))
+  lost.append(attempt, [{ at: 1, stream: 'stdout', text: 'first' }])
+  await expect.poll(readLog).toEqual(['first'])
+  const next = createArtifactLogs(silentLogger())
+  next.begin(attempt)
+  next.append(attempt, [{ at: 2, stream: 'stdout', text: 'second' }])
+  await next.close(attempt)
+  expect(await readLog()).toEqual(['first', 'second'])
+})

@@ -140,6 +140,15 @@ test('a message becomes a running Python operator, its log a file, its end a res
   expect((await fetch(`${worker.url}/readyz`)).status).toBe(200)
 })
 
+test('the memory limit of the worker applies to its operators', async () => {
+  const { heard, send, anAttempt } = await setup({ queues: ['local'], concurrency: 1, taskMemoryMib: 200 })
+  await send(anAttempt('algo_local_test_crash', { mode: 'memory' }))
+  await expect.poll(() => heard.at(-1)?.event.status).toBe('FAILURE')
+  expect(heard.at(-1)?.event).toMatchObject({
+    failure: { code: 'TASK_OUT_OF_MEMORY', message: expect.stringContaining('200 MiB') },
+  })
+})
+
 test('an operator that kills its process fails as such, and the worker goes on', async () => {
   const { heard, send, anAttempt } = await setup()
   await send(anAttempt('algo_local_test_crash', { mode: 'kill9' }))

@@ -8,6 +8,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   attempt_id: attempt.attemptId,
   algo_name: attempt.algoName,
   params: attempt.params,
+  ...(attempt.paramsForm && { params_form: attempt.paramsForm }),
   inputs: attempt.inputs,
   output_prefix: attempt.outputPrefix,
   artifact_root: attempt.artifactRoot,

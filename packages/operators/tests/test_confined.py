@@ -31,6 +31,16 @@ print(json.dumps({
 }))
 """
 
+LOOK_LATER = """
+import sys
+from pathlib import Path
+from celeriac import confined
+directory = Path(sys.argv[1])
+confined.hide(directory)
+print("hidden", flush=True)
+print(*(name for name in input().split() if (directory / name).exists()), end="")
+"""
+
 
 @pytest.fixture
 def directory(tmp_path: Path) -> Path:
@@ -68,3 +78,17 @@ def test_nothing_is_laid_over_a_folder_that_others_may_enter(directory):
     directory.chmod(0o755)
     assert not confined.is_own(directory)
     assert not confined.is_own(directory / "token")
+
+
+def test_top_level_files_added_later_stay_hidden_until_a_restart(directory):
+    if not confined.can_hide(directory):
+        pytest.skip("needs user namespaces")
+    environment = {**os.environ, "PYTHONPATH": str(Path(confined.__file__).parents[1])}
+    command = [sys.executable, "-c", LOOK_LATER, str(directory)]
+    added = "later.csv artifacts/later"
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment) as first:
+        assert first.stdout.readline() == "hidden\n"
+        for name in added.split():
+            (directory / name).write_text("x")
+        assert first.communicate(added)[0] == "artifacts/later"
+    assert subprocess.check_output(command, input=added, text=True, env=environment) == f"hidden\n{added}"

@@ -125,6 +125,21 @@ def test_each_host_draws_its_own_random_numbers(wheels):
     assert draws[0] != draws[1]
 
 
+def test_a_library_with_its_own_generator_draws_new_numbers_in_each_host(private_wheels):
+    write_wheel(private_wheels, "dice", "1.0", {"dice.py": "import random\nown = random.Random()\nfind = lambda: own"})
+    environment = prepare(["dice"])
+    assert len({environment.start("dice:find").call("random") for _ in range(2)}) == 2
+
+
+def test_an_attempt_logs_its_versions_and_warns_of_those_that_its_host_chose(workspace, wheels, caplog):
+    caplog.set_level("INFO", "requirements")
+    table = workspace.table({"x": [1]})
+    assert "warnings" not in workspace.run(STEP, step(SCALE, "rates==2.0"), table).raw
+    assert caplog.messages == ["rates==2.0, units==1.0"]
+    (warning,) = workspace.run(STEP, step(SCALE, "Rates==3.*", "numpy"), table).raw["warnings"]
+    assert "resolved to rates==3.0 on this host" in warning["message"]
+
+
 def test_builders_take_turns_and_one_finishes_what_a_killed_one_left(private_wheels, tmp_path):
     gate = tmp_path / "gate"
     os.mkfifo(gate)

@@ -8,14 +8,12 @@ from runner_client import RunnerClient
 
 STEP = "algo_local_python"
 POOL = """
-import multiprocessing, sys
+import multiprocessing
 from concurrent.futures import ProcessPoolExecutor
 def double(x):
     return 2 * x
 def run(inputs, params):
     assert multiprocessing.get_start_method(allow_none=True) is None  # The step can still choose.
-    if sys.platform == "darwin":
-        multiprocessing.set_start_method("fork")
     with ProcessPoolExecutor(1) as pool:
         assert list(pool.map(double, [1, 2])) == [2, 4]
     return inputs[0]
@@ -33,3 +31,13 @@ def test_a_lazy_hint_may_name_a_type_that_is_not_imported(workspace):
     head = "" if sys.version_info >= (3, 14) else "from __future__ import annotations\n"
     code = head + "def run(inputs: list[Frame], params) -> Frame:\n    return inputs[0]"
     assert workspace.run(STEP, {"code": code}, workspace.table({"x": [1]})).columns() == {"x": [1]}
+
+
+def test_the_threads_of_a_forest_leave_its_process_ready_for_a_step(workspace):
+    table = workspace.table({"x": [1.0, 2.0, 3.0, 4.0], "y": [0, 1, 0, 1]})
+    forest = workspace.task("algo_local_model_forest", {"y_col": "y", "n_estimators": 4, "n_jobs": 2}, table)
+    with RunnerClient() as runner:
+        child = runner.fork("pool")
+        result = child.run(forest)
+        assert (result["status"], result["is_last"]) == ("SUCCESS", False)
+        assert child.run(workspace.task(STEP, {"code": POOL}, table)).get("error") is None

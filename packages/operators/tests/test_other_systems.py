@@ -24,6 +24,7 @@ MACOS = {
     "PYTHONPATH": f"{SOURCES.parents[2] / 'test/support/other-systems'}{os.pathsep}{SOURCES}",
     **{name: "" for name in os.environ if name.lower().endswith("_proxy")},
 }
+SLEEP = "algo_local_test_sleep"
 HOG = "data = os.urandom(1 << 20) * 200; threading.Event().wait()"
 
 
@@ -73,18 +74,19 @@ def wait_for(condition):
         time.sleep(0.01)
 
 
-def test_the_memory_limit_is_polled_and_the_child_goes_on(child, step):
+def test_the_memory_limit_is_polled_and_the_child_goes_on(child, step, workspace):
     for earlier_mib in (0, 400):
-        child.run(step(f"data = os.urandom(1 << 20) * {earlier_mib}"))
-        frame = child.run(step(HOG), memory_limit_bytes=100 * MIB)
+        child.run(workspace.task(SLEEP, {"seconds": 0, "keep_mib": earlier_mib}))
+        frame = child.run(workspace.task(SLEEP, {"seconds": 999, "keep_mib": 150}), memory_limit_bytes=100 * MIB)
         assert "exceeded its memory limit of 100 MiB" in frame["error"]["message"]
         assert (frame["is_last"], frame.get("had_processes")) == (False, None)
     assert read_value(child.run(step("ctx.value('v', 1)"), memory_limit_bytes=100 * MIB)) == 1
 
 
 def test_code_that_cannot_be_interrupted_is_killed_above_the_limit(child, step):
-    child.run(step("sys.modules['celeriac.runner.limits'].MEMORY_REPEAT_S = 0"))
-    child.start(step(f"signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG]); {HOG}"), memory_limit_bytes=100 * MIB)
+    hurry = "sys.modules['celeriac.runner.limits'].MEMORY_REPEAT_S = 0"
+    block = "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGURG])"
+    child.start(step(f"{hurry}; {block}; {HOG}"), memory_limit_bytes=100 * MIB)
     assert child.end() == (None, "SIGKILL")
     wait_for(lambda: "above the memory limit" in child.text("stderr"))
 
@@ -99,8 +101,8 @@ def test_trials_share_a_limit_that_setrlimit_refuses(monkeypatch):
     assert limits.memory_left() is None
 
 
-def test_a_child_reports_the_memory_that_it_keeps(child, step):
-    child.run(step("sys.kept = os.urandom(1 << 20) * 300"))
+def test_a_child_reports_the_memory_that_it_keeps(child, workspace):
+    child.run(workspace.task(SLEEP, {"seconds": 0, "keep_mib": 300}))
     assert 300 * MIB < child.until("ready")["held_bytes"] < 900 * MIB
 
 
@@ -116,10 +118,12 @@ def test_what_a_step_started_ends_with_it(child, step, start):
     assert not is_running(read_value(child.run(step(f"ctx.value('v', int({start}))"))))
 
 
-def test_a_fork_uses_the_proxy_of_the_system_without_asking_for_it(child, step):
-    assert read_value(child.run(step("ctx.value('v', os.environ['no_proxy'])"))) == "localhost,127.0.0.1,::1,local"
+def test_a_fork_uses_the_proxy_of_the_system_without_asking_for_it(runner, child, step):
+    variables = step("ctx.value('v', [os.environ['no_proxy'], os.environ['http_proxy']])")
+    direct, proxy = read_value(runner.fork("variables").run(variables))
+    assert direct == "localhost,127.0.0.1,::1,local"
     # This spelling of the loopback address is not in no_proxy. Only a proxy is sent the whole URL.
-    url = read_value(child.run(step("ctx.value('v', os.environ['http_proxy'])"))).replace("127.0.0.1", "127.1") + "/a"
+    url = proxy.replace("127.0.0.1", "127.1") + "/a"
     fetch = step(f"ctx.value('v', urllib.request.urlopen({url!r}).read().decode())")
     assert read_value(child.run(fetch)) == f"proxied {url}"
 

@@ -159,7 +159,7 @@ def test_garbage_on_the_control_connection_is_a_violation(child: ChildHandle, wo
 def test_a_frame_the_child_does_not_know_ends_it(child: ChildHandle) -> None:
     child.send("dance")
     assert child.end() == (70, None)
-    assert "takes no dance frame" in child.text("stderr")
+    eventually(lambda: "takes no dance frame" in child.text("stderr"))
 
 
 def test_the_memory_limit_is_an_error_and_is_lifted_again(child: ChildHandle, workspace: Workspace) -> None:
@@ -169,8 +169,8 @@ def test_the_memory_limit_is_an_error_and_is_lifted_again(child: ChildHandle, wo
     assert "exceeded its memory limit of 200 MiB" in error["message"]
     child.until("ready")
     code = "from celeriac.runner import limits\ndef run(inputs, params): assert limits.memory_left() is None"
-    assert child.run(workspace.task("algo_local_python", {"code": code, "outputs": []}))["status"] == "SUCCESS"
     assert child.run(workspace.task("algo_local_pass_through", {}))["status"] == "SUCCESS"
+    assert child.run(workspace.task("algo_local_python", {"code": code, "outputs": []}))["status"] == "SUCCESS"
 
 
 def test_the_soft_time_limit_raises_in_the_operator(child: ChildHandle, workspace: Workspace) -> None:

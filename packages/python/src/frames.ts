@@ -54,7 +54,7 @@ const progressSchema = z.looseObject({
   total: z.number().nonnegative(),
   message: z.string().nullish(),
 })
-/** The process ends after this: the operator had left others behind, which were ended. */
+/** The process ends after this: it has loaded a user's code, used a GPU or left other processes behind. */
 const isLast = z.boolean().optional()
 const anyResult = z.looseObject({
   v,
@@ -70,6 +70,7 @@ const resultSchema = z.discriminatedUnion('status', [
     status: z.literal('FAILURE'),
     error: errorSchema,
     had_processes: z.boolean().optional(),
+    needs_own_process: z.boolean().optional(),
   }),
 ])
 const childFrameSchema = z.union([resultSchema, readySchema, progressSchema])
@@ -118,6 +119,8 @@ export type RequestFrame =
       readonly type: 'load'
       readonly delivery_id: string
       readonly model_uri: string
+      /** Other models use the process, so one with a user's code fails with `needs_own_process`. */
+      readonly is_shared?: boolean
       /** Models that leave the process first. */
       readonly unload: readonly string[]
       /** Rows to score once it is there, in batches of one, two and three. */

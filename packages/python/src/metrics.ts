@@ -29,7 +29,7 @@ export const executorMetricTable = {
   restarts: {
     type: 'counter',
     name: 'executor_process_restarts_total',
-    help: 'Python processes that were replaced. recycled: reached its attempt or memory limit; killed: its attempt was stopped or left it unusable; died: crashed or was ended by its operator; start_failed: was never ready.',
+    help: 'Python processes that were replaced. recycled: ran user code, or reached its attempt or memory limit; killed: its attempt was stopped or left it unusable; died: crashed or was ended by its operator; start_failed: was never ready.',
     labels: { executor: poolNames, reason: replacementReasons },
   },
   leaked: {

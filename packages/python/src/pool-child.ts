@@ -161,7 +161,10 @@ export class PoolChild {
     this.#state = 'dead'
     // Whatever it started in its process group must not outlive it; this also closes the streams they share.
     killGroup(this.pid)
-    this.#control.destroy()
+    // The parent's report can overtake the last result, so the connection is read to its end.
+    if (exit.exit_code === 0 && this.#running?.result === null)
+      this.#cancelKill = this.#clock.after(drainMs, () => setImmediate(() => this.#control.destroy()))
+    else this.#control.destroy()
     this.#settleDeath()
   }
 
@@ -206,7 +209,7 @@ export class PoolChild {
     if (frame.type === 'progress') return running.job.onProgress(frame)
     running.result = frame
     frame.spans?.forEach(relaySpan)
-    if (frame.is_last === true) this.#end ??= 'recycled'
+    if (frame.is_last === true && this.#end !== 'killed') this.#end = 'recycled'
     if (running.openLogs.size > 0)
       running.cancelDrain = this.#clock.after(drainMs, () => {
         // The child does not write its log to us any more; it must not run another attempt.

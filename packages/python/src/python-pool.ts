@@ -37,6 +37,8 @@ const failuresBeforeRestart = 5
  * The pool of Python processes, which are forked from one warm parent.
  * - After `failuresBeforeRestart` failed starts in a row the parent is replaced, since its children inherit its faults.
  * - When the pool has had no process for `startTimeoutMs`, the requests that wait fail with EXECUTOR_UNAVAILABLE.
+ * - Once a process has ended with its job, as after a user's code, the pool keeps a successor forked ahead of time. It
+ *   is not lent until another process has left, so no more than `size` jobs run at once.
  */
 export class PythonPool extends ProcessPool<PoolChild> {
   readonly runner: Runner
@@ -49,6 +51,8 @@ export class PythonPool extends ProcessPool<PoolChild> {
   #started: Promise<void> | null = null
   #forks = 0
   #extra = 0
+  #forksAhead = false
+  #successor: PoolChild | null = null
   #cancelOutage: (() => void) | null = null
   #lastError = new AppError('EXECUTOR_UNAVAILABLE', 'no Python process is available')
 
@@ -70,7 +74,7 @@ export class PythonPool extends ProcessPool<PoolChild> {
   }
 
   get counts(): PoolCounts {
-    const { live } = this
+    const live = this.live.filter((child) => child !== this.#successor)
     const busy = live.filter(({ state }) => state === 'busy').length
     return { starting: this.#starting.size, idle: live.length - busy, busy }
   }
@@ -115,6 +119,10 @@ export class PythonPool extends ProcessPool<PoolChild> {
 
   /** The job is over and the child is fine. Unless it is recycled, it is lent again once it says that it is ready. */
   release(child: PoolChild): void {
+    if (child.end === 'recycled') {
+      this.#forksAhead = true
+      return this.remove(child)
+    }
     if (child.jobs < this.#options.maxJobsPerChild) return
     child.retire(this.#options.stopGraceMs)
     this.refill()
@@ -122,7 +130,12 @@ export class PythonPool extends ProcessPool<PoolChild> {
 
   protected startMissing(): void {
     const { size, clock, startTimeoutMs } = this.#options
-    while (this.live.length + this.#starting.size < size + this.#extra) {
+    const successor = this.#successor
+    if (successor !== null && this.#hasRoomFor(successor)) {
+      this.#successor = null
+      this.giveBack(successor)
+    }
+    while (this.live.length + this.#starting.size < size + this.#extra + Number(this.#forksAhead)) {
       const childId = `c${++this.#forks}`
       if (!this.runner.fork(childId)) return
       const giveUp = (): void => this.#onStartFailed(childId, `not ready within ${startTimeoutMs} ms`)
@@ -143,6 +156,11 @@ export class PythonPool extends ProcessPool<PoolChild> {
   protected override onIdle(child: PoolChild): void {
     this.#endOutage()
     if (endTimeout(this.#unproven, child)) this.#options.onReady?.(child)
+    if (this.#forksAhead && child.jobs === 0 && !this.#hasRoomFor(child)) {
+      this.failedStarts = 0
+      this.#successor = child
+      return
+    }
     const { memoryBound = null } = this.#options
     const keeper = memoryBound === null ? null : child.memory.keeperPast(memoryBound)
     if (keeper === null) super.onIdle(child)
@@ -153,6 +171,11 @@ export class PythonPool extends ProcessPool<PoolChild> {
     if (endTimeout(this.#unproven, child)) this.#countFailure('ended before it was ready')
     else if (!this.isStopped) this.#options.onReplaced?.(child.end ?? 'died')
     super.onGone(child)
+  }
+
+  #hasRoomFor(child: PoolChild): boolean {
+    const others = this.live.filter((each) => each !== child && !this.#unproven.has(each))
+    return others.length < this.size + this.#extra
   }
 
   #renew(child: PoolChild, keeper: Keeper): void {

@@ -1,18 +1,17 @@
-"""Keeps memory, and stays until a file appears. Its first progress says that it waits."""
+"""Stays until a file appears. Its first progress says that it waits."""
 
 import multiprocessing
 import os
 import subprocess
 import time
 
-kept = []
-
 
 def run(ctx):
-    kept.append(b"x" * (ctx.params["keep_mib"] << 20))
     until, by = ctx.params["until"], ctx.params["by"]
     if by == "program":
-        with subprocess.Popen(["sh", "-c", 'until [ -e "$0" ]; do sleep 0.1; done', until]) as program:
+        with subprocess.Popen(
+            ["sh", "-c", 'until [ -e "$0" ]; do sleep 0.1; done', until]
+        ) as program:
             ctx.progress(1, 2, "waiting")
             if program.wait() != 0:
                 raise RuntimeError(f"the program ended with {program.returncode}")

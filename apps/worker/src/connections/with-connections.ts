@@ -1,4 +1,4 @@
-import type { AttemptOutcome, Executor, JsonObject, JsonValue, TaskResult } from '@celeriac/core'
+import type { AttemptOutcome, Executor, JsonObject, JsonValue, TaskResult, ValueForm } from '@celeriac/core'
 import type { Connections } from './connections-setting.ts'
 import { createRedactor, type Redact } from './redaction.ts'
 
@@ -52,7 +52,14 @@ function redactValues(result: TaskResult, redact: Redact): TaskResult {
   const values = redactJson(result.values, redact) as JsonObject
   if (JSON.stringify(values) === JSON.stringify(result.values)) return result
   const warning = { code: 'value_masked', message: "a value held a connection's secret, which was replaced" }
-  return { ...result, values, warnings: [...(result.warnings ?? []), warning] }
+  // A form repeats the keys of its value.
+  const form = redactJson(result.values_form ?? null, redact) as ValueForm
+  return {
+    ...result,
+    values,
+    ...(form && { values_form: form }),
+    warnings: [...(result.warnings ?? []), warning],
+  }
 }
 
 function redactJson(value: JsonValue, redact: Redact): JsonValue {

@@ -1,6 +1,7 @@
 import { jsonObject, previewedOperatorSchema, type PreviewRequest } from '@celeriac/contracts/messages'
 import {
   connectionsOf,
+  partOf,
   type Executor,
   type JsonObject,
   type PlanOperator,
@@ -71,6 +72,7 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
       attempt: 1,
       algoName: operator.algoName,
       params: operator.params,
+      paramsForm: partOf(operator.form, 'params'),
       inputs: step.inputs,
       outputPrefix: pathToFileURL(join(folder, String(operator.ordinal))).href,
       artifactRoot: request.artifact_root,

@@ -25,7 +25,10 @@ export class LocalAttempt extends Attempt<LocalAttemptOptions> {
   }
 
   start(): void {
+    const endsProcess = this.options.attempt.algoName.endsWith('_python')
     this.#withdraw = this.options.pool.acquire({
+      // A used process has libraries and connections that the next built-in operator would have to load again.
+      prefers: (child) => endsProcess === (child.jobs === 0),
       onChild: (child) => this.#run(child),
       onUnavailable: (error) => this.finish(ofError(error)),
     })

@@ -26,7 +26,9 @@ export function outcomeMessage(
   const encode = (what: AttemptOutcome): OutgoingMessage =>
     encodeOutcome(answer.taskId, answer.replyTo, runner, what)
   const message = encode(outcome)
-  return message.body.byteLength <= maxMessageBytes ? message : encode(shortened(outcome))
+  return message.body.byteLength <= (message.maxBytes ?? maxMessageBytes)
+    ? message
+    : encode(shortened(outcome))
 }
 
 function shortened(outcome: AttemptOutcome): AttemptOutcome {

@@ -106,7 +106,10 @@ def child(child_id):
                 os.write(fd, f"\0celeriac-end {delivery}\n".encode())
             except OSError:
                 pass
-        control.sendall(pack("result", delivery_id=delivery, **answer))
+        is_last = frame["task"]["algo_name"] == "algo_local_python"
+        control.sendall(pack("result", delivery_id=delivery, is_last=is_last, **answer))
+        if is_last:
+            os._exit(0)
 
 
 def failure(code, message, **more):
@@ -130,6 +133,8 @@ def load(frame):
     unload(frame)
     if uri.endswith("/missing"):
         return failure("TASK_ARTIFACT_NOT_FOUND", "no such deployment")
+    if uri.endswith("/custom") and frame.get("is_shared"):
+        return failure("TASK_FAILED", "shared") | {"needs_own_process": True}
     if uri.endswith("/fatal"):
         os.kill(os.getpid(), signal.SIGKILL)
     if uri.endswith("/endless"):

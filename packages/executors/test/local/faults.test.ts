@@ -1,7 +1,10 @@
 import type { AttemptOutcome } from '@celeriac/core'
-import { expect, test } from 'vitest'
-import type { LocalExecutor } from '../../src/index.ts'
-import { aListener, anAttempt, aStartedExecutor, isAlive, run } from './setup.ts'
+import { PoolChild } from '@celeriac/python'
+import { silentLogger } from '@celeriac/runtime'
+import { FakeClock } from '@celeriac/testkit'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { createLocalExecutor, type LocalExecutor } from '../../src/index.ts'
+import { aListener, anAttempt, aStartedExecutor, fakePython, isAlive, run } from './setup.ts'
 
 const expectHealed = async (executor: LocalExecutor): Promise<void> => {
   const outcomes = await Promise.all([1, 2, 3, 4].map(() => run(executor, anAttempt())))
@@ -99,6 +102,27 @@ test('a running attempt that is cancelled ends as revoked with the reason', asyn
   executor.cancel(attempt.attemptId, 'cancelled by the user')
   expect(await handle.outcome).toEqual({ status: 'revoked', reason: 'cancelled by the user' })
   await expectHealed(executor)
+})
+
+test('by default a cancelled attempt has five seconds before it is killed', async () => {
+  const clock = new FakeClock()
+  const executor = createLocalExecutor({ python: fakePython, poolSize: 1, logger: silentLogger(), clock })
+  const kill = vi.spyOn(PoolChild.prototype, 'kill')
+  onTestFinished(async () => {
+    kill.mockRestore()
+    // The stop has graces of its own.
+    const ticks = setInterval(() => clock.advance(100), 10)
+    await executor.stop().finally(() => clearInterval(ticks))
+  })
+  await executor.start()
+  const [attempt, listener] = [anAttempt({ do: 'hang' }), aListener()]
+  executor.run(attempt, listener)
+  await listener.firstLine
+  executor.cancel(attempt.attemptId, 'enough')
+  clock.advance(4_999)
+  expect(kill).not.toHaveBeenCalled()
+  clock.advance(1)
+  expect(kill).toHaveBeenCalled()
 })
 
 test('an attempt that is deaf to the request to end is killed after the grace', async () => {

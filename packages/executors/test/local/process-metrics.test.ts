@@ -29,6 +29,15 @@ test('a process that had its share of attempts is recycled', async () => {
   await expect.poll(replaced).toEqual({ recycled: 3 })
 })
 
+test('processes that end after user code are recycled, however many in a row', async () => {
+  const { executor, replaced } = await setup()
+  const { parentPid } = executor
+  const attempts = Array.from({ length: 12 }, () => anAttempt({}, { algoName: 'algo_local_python' }))
+  await Promise.all(attempts.map((attempt) => run(executor, attempt)))
+  await expect.poll(replaced).toEqual({ recycled: 12 })
+  expect(executor.parentPid).toBe(parentPid)
+})
+
 test('a process that its operator takes down has died', async () => {
   const { executor, replaced } = await setup()
   await run(executor, anAttempt({ do: 'exit', code: 7 }))

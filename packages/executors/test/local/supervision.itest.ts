@@ -39,9 +39,9 @@ const executor = createLocalExecutor({
   limits: { memoryBound: { of: 'held', bytes: 400 * mib }, stopNoticeMs: 500 },
 })
 
-function lodge(params: JsonObject) {
+function lodge(params: JsonObject, algoName = 'algo_local_lodger') {
   const artifactRoot = fileUrlOf(directory)
-  const attempt = anAttempt(params, { algoName: 'algo_local_lodger', artifactRoot })
+  const attempt = anAttempt(params, { algoName, artifactRoot })
   const { attemptId } = attempt
   const listener = aListener()
   const { outcome } = executor.run({ ...attempt, outputPrefix: `${artifactRoot}/${attemptId}/1` }, listener)
@@ -51,11 +51,15 @@ function lodge(params: JsonObject) {
 const processes = (): Promise<readonly number[]> => processTree(executor.parentPid!)
 const untilIdle = (): Promise<void> =>
   until(async () => {
-    expect(executor.counts().idle).toBe(1)
-    expect(await processes()).toHaveLength(2)
+    expect(executor.counts()).toMatchObject({ starting: 0, idle: 1, busy: 0 })
+    expect(await processes()).toHaveLength(3)
   })
 
-beforeAll(() => executor.start())
+beforeAll(async () => {
+  await executor.start()
+  // From here on, the pool keeps a successor beside its one process.
+  await lodge({}).outcome
+})
 beforeEach(untilIdle)
 afterAll(async () => {
   await executor.stop()
@@ -73,7 +77,10 @@ test.each(['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const)(
     signalAll(before.toReversed(), signal)
     writeFileSync(file, '')
     expect(await outcome).toMatchObject({ status: 'succeeded' })
-    expect(await processes()).toEqual(before)
+    await untilIdle()
+    // Only the process that ran the algorithm is gone.
+    expect((await processes()).filter((pid) => before.includes(pid))).toHaveLength(2)
+    expect(await metrics.expose()).toContain('restarts_total{executor="local",reason="died"} 0')
   },
 )
 
@@ -106,17 +113,22 @@ test.each([
 
 test('a leaking algorithm is named, and its process is replaced past the bound', async () => {
   const keep = async (keptMib: number): Promise<void> => {
-    expect(await lodge({ keep_mib: keptMib }).outcome).toMatchObject({ status: 'succeeded' })
+    expect(await lodge({ seconds: 0, keep_mib: keptMib }, 'algo_local_test_sleep').outcome).toMatchObject({
+      status: 'succeeded',
+    })
     await untilIdle()
   }
-  const labels = '{executor="local",algorithm="algo_local_lodger"}'
+  const labels = '{executor="local",algorithm="algo_local_test_sleep"}'
   const before = await processes()
   await keep(80)
   await keep(80)
   const [, leaked = ''] = (await metrics.expose()).split(`celeriac_executor_leaked_bytes${labels} `)
   expect(Number.parseInt(leaked) / (80 * mib)).toBeCloseTo(1, 0)
-  expect(await treeMemoryBytes(executor.parentPid!)).toBeGreaterThan(await treeMemoryBytes(before[1]!))
-  expect(await treeMemoryBytes(before[1]!)).toBeGreaterThan(160 * mib)
+  const childBytes = Math.max(
+    ...(await Promise.all(before.slice(1).map((pid) => treeMemoryBytes(pid)))).map(Number),
+  )
+  expect(await treeMemoryBytes(executor.parentPid!)).toBeGreaterThan(childBytes)
+  expect(childBytes).toBeGreaterThan(160 * mib)
   await keep(240)
   expect(await processes()).not.toEqual(before)
   expect(await metrics.expose()).toContain(`celeriac_executor_memory_renewals_total${labels} 1`)

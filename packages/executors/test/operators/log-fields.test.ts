@@ -1,3 +1,4 @@
+import { refuseForGood } from '@celeriac/broker'
 import { createLogger } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
 import { anAttempt, setup, withPublish } from '../../../tasks/test/worker/setup.ts'
@@ -63,4 +64,20 @@ test('a poll is not logged as a failure', async () => {
   executor.finish(attempt.attemptId, { status: 'failed', failure, retryable: false })
   await expect.poll(() => records).toContainEqual(expect.objectContaining({ outcome: 'not_yet' }))
   expect(records.map(({ msg }) => msg)).not.toContain('attempt failed')
+})
+
+test('a result that the broker refuses for good is logged with its attempt and the reason', async () => {
+  const { records, logger } = recording()
+  const { send, executor, startWorker, broker } = await setup()
+  const refusing = withPublish(broker, async (messages) => {
+    for (const message of messages) refuseForGood(message, 'ACCESS_REFUSED')
+    return messages.map(() => 'rejected')
+  })
+  executor.isInstant = true
+  await startWorker({ broker: refusing, logger })
+  const attempt = anAttempt()
+  await send(attempt)
+  const findRefusal = () => records.find(({ msg }) => msg === 'the broker will never take a result')
+  await expect.poll(findRefusal).toBeDefined()
+  expect(findRefusal()).toMatchObject({ task_id: attempt.attemptId, reason: 'ACCESS_REFUSED' })
 })

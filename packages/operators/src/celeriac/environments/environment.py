@@ -17,7 +17,7 @@ from .. import __version__
 from ..errors import OperatorError
 from . import build, folders
 from .remote import Remote
-from .requirements import parse_requirements
+from .requirements import normalize_name, parse_requirements
 
 
 class Environment:
@@ -26,6 +26,11 @@ class Environment:
     def __init__(self, folder: Path, stamp: folders.Stamp, lock: IO[bytes]) -> None:
         self.folder, self.versions, self._build = folder, stamp["versions"], stamp["build"]
         weakref.finalize(self, lock.close)
+
+    def list_added(self) -> list[str]:
+        """The packages that came from an index. The others are the worker's own."""
+        found = self.folder.glob("lib/*/site-packages/*.dist-info")
+        return sorted(self.versions.keys() & {normalize_name(each.name.partition("-")[0]) for each in found})
 
     def start(self, factory: str, *arguments: Any) -> Remote:
         """Calls `factory`, written as `module:name`, in a new process of this environment. Raises what it raises."""

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from .. import system
-from ..runner import limits
+from ..runner import fork_state, limits
 from ..runner.output import open_output, reset_warnings
 from ..runner.supervision import sit_out_stop_signals
 from . import messages
@@ -24,8 +24,7 @@ def serve(channel: socket.socket, parent_pid: int) -> None:
     system.die_with_parent(parent_pid)
     system.adopt_orphans()
     sit_out_stop_signals()
-    if numpy_random := sys.modules.get("numpy.random"):
-        numpy_random.seed()  # Or every host would draw the same numbers.
+    fork_state.reseed()
     rehearse()
     with channel:
         scratch, descriptors, _, _ = socket.recv_fds(channel, 8192, 3)
@@ -44,6 +43,8 @@ def serve(channel: socket.socket, parent_pid: int) -> None:
     with contextlib.suppress(ConnectionError):
         while True:
             host.answer()
+    fork_state.run_exit_handlers()
+    stream.close()
 
 
 def rehearse() -> None:
@@ -54,8 +55,9 @@ def rehearse() -> None:
     with contextlib.suppress(Exception):  # A call that fails in the same way reports it.
         import pyarrow as pa
 
-        from ..steps import frames
+        from ..steps import frames, modules
 
+        modules.import_picklers()
         sender, receiver = socket.socketpair()
         with sender, receiver:
             messages.send(sender, pa.table({"number": [1, 2], "share": [0.5, None], "text": ["a", None]}))

@@ -8,6 +8,7 @@ from __future__ import annotations
 import importlib
 import importlib.metadata
 import os
+import random
 import sys
 
 from .. import system
@@ -27,16 +28,26 @@ def main() -> None:
 
     frames.to_table(frames.to_frame(pa.table({"number": [1, None], "text": ["a", None]})), "table", {})
     print(program.__name__, file=found)
-    threads = system.count_threads()
+    threads, generators = system.count_threads(), _find_generators()
     for module in (module for package in sys.argv[1:] for module in _list_modules(package)):
         try:
             importlib.import_module(module)
         except Exception:
             module = ""  # A step that imports it gets the error, with its own line.
         # Threads do not survive a fork, so a library that starts them is imported again by each step.
-        if system.count_threads() > threads:
+        # So is one with its own random generator, such as Faker, or every fork would draw the same numbers.
+        if system.count_threads() > threads or _find_generators() - generators:
             return
         print(module, file=found)
+
+
+def _find_generators() -> set[int]:
+    """The identities of the random generators that modules hold as globals."""
+    import numpy as np
+
+    kinds = (random.Random, np.random.RandomState, np.random.Generator)
+    values = [value for module in list(sys.modules.values()) for value in getattr(module, "__dict__", {}).values()]
+    return {id(value) for value in values if issubclass(type(value), kinds) and type(value) is not random.SystemRandom}
 
 
 def _list_modules(package: str) -> list[str]:

@@ -32,6 +32,7 @@ class Remote:
     def __init__(self, environment: str, factory: str, arguments: tuple[Any, ...], keeps_alive: object) -> None:
         self._environment, self._recipe, self._keeps_alive = environment, (factory, arguments), keeps_alive
         self._pid: int | None = None
+        self._is_idle = False
         self.held_bytes = 0
         _remotes.add(self)
         self._start()
@@ -44,6 +45,13 @@ class Remote:
 
     def close(self) -> int | None:
         """Ends the process and all that it started. Returns its exit code, if that is known."""
+        if self._pid == os.getpid() and self._is_idle:
+            self._is_idle = False
+            # The host closes its end once it has run its exit handlers.
+            with contextlib.suppress(OSError):
+                self._stream.settimeout(END_WAIT_S)
+                self._stream.shutdown(socket.SHUT_WR)
+                self._stream.recv(1)
         was_open, self._pid, self.held_bytes = self._pid is not None, None, 0
         return self._end() if was_open else None
 
@@ -62,6 +70,7 @@ class Remote:
 
     def _exchange(self, method: str, arguments: tuple[Any, ...]) -> Any:
         sys.stdout.flush()  # The host writes to the same log.
+        self._is_idle = False
         try:
             callbacks = messages.send(self._stream, (method, arguments, limits.memory_left()))
             while (answer := messages.receive(self._stream))[0] == "callback":
@@ -72,10 +81,11 @@ class Remote:
                     reply = ("error", messages.make_portable(error))
                 messages.send(self._stream, reply)
         except ConnectionError:
-            raise ProcessDied(f"the process that ran the code {_describe_end(self.close())}") from None
+            raise ProcessDied(f"the process that ran the code {describe_end(self.close())}") from None
         except BaseException:  # A cancel or a time limit. The host may be in the middle of anything.
             self.close()
             raise
+        self._is_idle = True
         kind, value = answer
         if kind == "result":
             return value
@@ -106,7 +116,7 @@ def _end_host(stream: socket.socket, lifeline: socket.socket, owner: int) -> int
     return None
 
 
-def _describe_end(code: int | None) -> str:
+def describe_end(code: int | None) -> str:
     if code is None:
         return "ended unexpectedly; the worker's debug log may say why"
     if code >= 0:

@@ -52,6 +52,15 @@ def parse_requirements(written: Iterable[str]) -> list[str]:
     return sorted(parsed)
 
 
+def list_unpinned(written: Iterable[str]) -> list[str]:
+    """The names of the requirements that allow more than one version."""
+    from packaging.requirements import Requirement
+
+    parsed = list(map(Requirement, parse_requirements(written)))
+    pinned = {each.name for each in parsed for rule in each.specifier if re.fullmatch(r"==[^*]+", str(rule))}
+    return sorted({each.name for each in parsed} - pinned)
+
+
 def find_versions(requirements: Iterable[str], folders: list[str]) -> dict[str, str]:
     """The versions of the requirements and of all that they depend on. An earlier folder takes precedence."""
     from importlib.metadata import distributions

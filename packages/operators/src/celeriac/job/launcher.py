@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from .. import system
-from ..runner import descendants
+from ..runner import descendants, fork_state
 from ..spark import application
 
 PRELOADED = (
@@ -106,8 +106,7 @@ def _run_attempt(pipe: Connection, work: Work, code: Path) -> None:
     with output_file(code).open("ab") as output:
         os.dup2(output.fileno(), 1)
         os.dup2(output.fileno(), 2)
-    if random := sys.modules.get("numpy.random"):
-        random.seed()  # Otherwise every attempt would draw the same numbers.
+    fork_state.reseed()
     system.adopt_orphans()
     try:
         status = work(code)

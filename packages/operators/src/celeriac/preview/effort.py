@@ -32,5 +32,5 @@ def reduce_effort(ctx: Context) -> dict[str, Any]:
 
 
 def _capped(params: dict[str, Any]) -> dict[str, Any]:
-    capped = {name: min(params[name], most) for name, most in CAPS.items() if type(params.get(name)) is int}
+    capped = {name: min(params[name], most) for name, most in CAPS.items() if type(params.get(name)) in (int, float)}
     return params | capped | ({"n_jobs": 1} if params.get("n_jobs") not in (None, 1) else {})

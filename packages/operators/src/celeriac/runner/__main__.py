@@ -43,6 +43,10 @@ PRELOADED = (
     "sklearn.preprocessing",
     "sklearn.metrics",
     "sklearn.model_selection",
+    # Every Python operator has a new process, and would import these again.
+    "celeriac.preview.step",
+    "celeriac.sdk.operators",
+    "celeriac.steps.program",
 )
 
 
@@ -171,7 +175,9 @@ class Parent:
         # What a child left behind is ours now. It ends first: who hears of the end may rely on it.
         if ended:
             self._environments.pids -= {pid for pid, _ in ended}
-            descendants.end_all(keep=self._children.keys() | self._environments.pids)
+            keep = self._children.keys() | self._environments.pids
+            if system.may_have_other_children(keep):  # The search for descendants takes milliseconds.
+                descendants.end_all(keep)
         for pid, status in ended:
             child_id = self._children.pop(pid, None)
             if child_id is None:
@@ -213,10 +219,16 @@ def preload() -> None:
     with keep_scipy_docstrings():
         for name in PRELOADED:
             importlib.import_module(name)
+    with contextlib.suppress(ImportError):  # It starts its threads only with the first request.
+        importlib.import_module("obstore.store")
     from .. import registry
+    from ..cache import code
+    from ..environments.host import rehearse
     from . import child  # noqa: F401  so that a fork imports nothing
 
     registry.import_builtins()
+    rehearse()
+    code.digest_package()
     tracing.prepare()
     gc.freeze()
     gc.enable()

@@ -1,4 +1,7 @@
-"""A child of the warm parent: runs operator tasks and predictions one after another until it is told to stop."""
+"""A child of the warm parent: runs operator tasks and predictions one after another until it is told to stop.
+
+It also stops after a task that loaded a user's code.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +19,7 @@ from ..errors import InvalidParams, describe
 from ..heap import release_free_memory, share_one_heap
 from ..operator_task import execute
 from ..serving import LoadedDeployments
-from . import descendants, limits, tracing
+from . import descendants, fork_state, limits, tracing, user_code
 from .frames import Connection, FrameTooLong, ProtocolError, encode
 from .host import Host
 from .output import open_output, reset_warnings
@@ -33,6 +36,8 @@ def main(path: str, token: str, child_id: str, parent_pid: int, is_supervised: b
     system.die_with_parent(parent_pid)
     system.adopt_orphans()
     share_one_heap()
+    fork_state.reseed()
+    user_code.preset_fork()
     control = _connect(path, token, child_id)
     signals = SupervisedSignals(control) if is_supervised else limits.TaskSignals()
     child = Child(control, signals)
@@ -119,8 +124,11 @@ class Child:
             answer = {"status": "FAILURE", "error": describe(error, memory_limit)}
             error.__traceback__ = None  # frees what the operator's frames hold
         close_remotes()
+        if user_code.was_loaded():
+            fork_state.run_exit_handlers()
         # Libraries that keep processes for later, as joblib does, would find them gone: this one ends as well.
-        is_last = (descendants.may_have_any() and descendants.end_all()) or host.spoils_process()
+        left_processes = descendants.may_have_any() and descendants.end_all()
+        is_last = left_processes or user_code.was_loaded() or host.spoils_process()
         if answer["status"] == "FAILURE" and system.ever_had_children():
             answer["had_processes"] = True
         self._answer(delivery_id, {**answer, "is_last": is_last, **tracing.take_spans()})
@@ -147,8 +155,11 @@ class Child:
             else:
                 deployments.unload(frame["unload"])
                 if frame["type"] == "load":
-                    result = deployments.load(frame["model_uri"], frame["warm_up"])
+                    with user_code.refuse() if frame.get("is_shared") else contextlib.nullcontext():
+                        result = deployments.load(frame["model_uri"], frame["warm_up"])
             answer = {"status": "SUCCESS", "result": result}
+        except user_code.NeedsOwnProcess as error:
+            answer = {"status": "FAILURE", "error": describe(error), "needs_own_process": True}
         except Exception as error:
             answer = {"status": "FAILURE", "error": describe(error)}
             error.__traceback__ = None  # frees what the frames hold: rows, or a model that is half loaded
@@ -165,7 +176,8 @@ class Child:
             error = describe(InvalidParams(f"the answer cannot be sent: {problem}"))
             if isinstance(problem, FrameTooLong) and not sentinel:
                 error["code"] = "BROKER_MESSAGE_TOO_LARGE"  # who asks for fewer rows gets an answer
-            content = encode("result", delivery_id=delivery_id, status="FAILURE", error=error)
+            is_last = answer.get("is_last", False)
+            content = encode("result", delivery_id=delivery_id, status="FAILURE", error=error, is_last=is_last)
         self._control.stream.sendall(content)
 
 

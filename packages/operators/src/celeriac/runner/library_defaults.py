@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import multiprocessing.context
 import os
 
 _DEFAULTS = {
@@ -23,7 +22,3 @@ def set_library_defaults() -> None:
     """Call it before the libraries are imported. A variable that is set already takes precedence."""
     for name, value in _DEFAULTS.items():
         os.environ.setdefault(name, value)
-    # Python 3.14 defaults to a fork server, whose processes cannot import a step's code. After the public
-    # `set_start_method`, a step's own call of it would fail.
-    if multiprocessing.get_all_start_methods()[0] == "forkserver":
-        vars(multiprocessing.context)["_default_context"]._default_context = multiprocessing.get_context("fork")
