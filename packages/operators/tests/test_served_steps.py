@@ -8,13 +8,19 @@ import json
 import shutil
 
 import numpy as np
+import pandas as pd
 import pyarrow as pa
 import pytest
 
 from celeriac.artifacts import uris
 from celeriac.artifacts.deployments import Deployment
+from celeriac.artifacts.transforms import read_transform
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
+from celeriac.sdk.models import Model
 from celeriac.serving import LoadedDeployments
+from celeriac.steps.probing import probe_step
+from celeriac.transforms import KINDS
+from celeriac.values.forms import encode
 
 STEP = "algo_local_python"
 ROWS = 120
@@ -259,3 +265,118 @@ def test_local_midnight_is_the_same_day_for_a_column_of_dates(workspace):
         params = {"deployment": uri, "data_id": workspace.dataset(name, content)}
         batch = workspace.run("algo_local_model_batch_predict", params)
         assert batch.columns()["predict_probability"] == pytest.approx(trained)
+
+
+HASHED = "def run(i, p): return i[0].assign(made=[hash(f'order {n}') % 1000 for n in i[0].id])"
+FORGETFUL = """
+SEEN = {"mean": 0}
+def fit(rows):
+    SEEN["mean"] = rows.amount.mean()
+    return {}
+def transform(rows, state):
+    return rows.assign(made=rows.amount - SEEN["mean"])
+"""
+
+
+@pytest.mark.parametrize(
+    "params",
+    [{"code": HASHED}, {"code": HASHED, "requirements": ["rates==2.0"]}, {"code": FORGETFUL}],
+    ids=["hash", "hash in an environment", "global of fit"],
+)
+def test_an_operator_that_depends_on_its_process_is_held_back(workspace, wheels, params):
+    version = train(workspace, params | {"row_wise": True}, ["made"], alias="champion")[3].raw["deployment"]
+    (finding,) = version["serving_check"]["findings"]
+    assert (version["alias"], finding["operator_id"], finding["columns"]) == (None, "mine", ["made"])
+    assert "in a new Python process" in finding["message"]
+
+
+def test_an_unstable_column_that_the_model_does_not_use_is_no_finding(workspace):
+    deployed = train(workspace, {"code": HASHED, "row_wise": True}, ["amount"])[3]
+    assert deployed.raw["deployment"]["serving_check"]["status"] == "passed"
+
+
+def test_an_operator_that_fails_in_a_new_process_is_held_back_with_its_line(workspace, monkeypatch):
+    monkeypatch.setattr(json, "left_behind", 2, raising=False)
+    code = "import json\ndef run(i, p): return i[0].assign(made=i[0].amount * json.left_behind)"
+    version = train(workspace, {"code": code, "row_wise": True}, ["made"], alias="champion")[3].raw["deployment"]
+    assert version["alias"] is None
+    assert "line 2" in version["serving_check"]["findings"][0]["message"]
+
+
+def probe(workspace, cell, **params):
+    """The stored state of an operator that computes `cell` from each `row` of a table with a few thousand."""
+    ids = np.arange(4000)
+    table = pa.table({"id": ids, "price": ids % 9, "bonus": ids + 50, "delay": pa.array(ids, pa.duration("s"))})
+    code = f"def run(i, p): return i[0].assign(made=[{cell} for row in i[0].to_dict('records')])"
+    made = workspace.run(STEP, {"code": code, "row_wise": True, **params}, workspace.table(table))
+    return read_transform(uris.join(uris.parent(made.out()["uri"]), "transform"))
+
+
+@pytest.mark.parametrize("read", ["row['bonus']", "row.get('bon' + 'us', 0)"])
+@pytest.mark.parametrize("rare", [1001, 2002, 3003])
+def test_a_column_that_is_read_for_one_row_is_found(workspace, read, rare):
+    step = probe(workspace, f"{read} if row['id'] == {rare} else row['price']")
+    assert (step.columns, step.state["fault"]) == (["id", "price", "bonus"], None)
+
+
+def test_probing_passes_over_a_table_about_once_however_many_columns_are_rarely_read():
+    ids, sizes = np.arange(200_000), []
+    table = pa.table(dict.fromkeys(["id", "a", "b", "c", "unread"], ids))
+
+    def step(rows):
+        sizes.append(rows.num_rows)
+        own = rows["id"].to_numpy() if "id" in rows.column_names else np.zeros(rows.num_rows)
+        rare = [row for name, row in {"a": 70_001, "b": 70_002, "c": 199_998}.items() if name in rows.column_names]
+        return rows.append_column("made", pa.array(own + np.isin(own, rare) / 2))
+
+    findings = probe_step(step, table, step(table), "rows.unread")
+    assert [read["name"] for read in findings["reads"]] == ["id", "a", "b", "c"]
+    assert sum(sizes[1:]) < 1.5 * len(ids)
+
+
+def test_a_column_that_no_training_row_needs_can_be_declared(workspace):
+    cell = "row['bonus'] if row['id'] < 0 else 1"
+    assert probe(workspace, cell, reads=["bonus"]).columns == ["id", "bonus"]
+    with pytest.raises(InvalidInput, match="bonsu"):
+        probe(workspace, cell, reads=["bonsu"])
+
+
+def test_the_sdk_sends_nested_cells_as_json():
+    class Echo:
+        def send(self, method, path, body, **options):
+            return {"model": {"version": 1}, "predictions": [{"got": json.loads(row[0])} for row in body["rows"]]}
+
+    cells = [{"plan": "Büro", "trial": True, "seats": np.int64(3), "end": None}, ["a", 1.0]]
+    frame, model = pd.DataFrame({"meta": cells}), Model(Echo(), "m")
+    assert model.predict(frame)["got"].tolist() == cells == frame["meta"].tolist()
+    assert model.predict({"meta": cells[0], "id": 1})["got"].tolist() == cells[:1]
+
+
+def test_an_operator_from_the_cache_is_compared_with_its_training_too(workspace):
+    table, cache = workspace.table(orders()), {"dag": "d", "refresh": False}
+    made = [workspace.run(STEP, {"code": FORGETFUL}, table, cache=cache) for _ in range(2)][1]
+    assert made.raw["reuse"]["kind"] == "hit"
+    model = workspace.run("algo_local_model_2c_l", {"x_cols": ["made"], "y_col": "y"}, made.out()).out()
+    assert (
+        workspace.run("algo_local_model_deploy", {}, model).raw["deployment"]["serving_check"]["status"] == "mismatch"
+    )
+
+
+def test_typed_parameters_are_served_and_keep_older_workers_from_loading_the_model(workspace):
+    code = "def run(i, p): return i[0].assign(made=i[0].visits.map(p['fees']).fillna(0))"
+    plain, form = encode({"code": code, "row_wise": True, "params": {"fees": {1: 10.0, 2: 25.0}}})
+    made = workspace.run(STEP, plain, workspace.table(orders()), params_form=form)
+    model = workspace.run("algo_local_model_2c_l", {"x_cols": ["made"], "y_col": "y"}, made.out()).out()
+    deployed, trained = workspace.run("algo_local_model_deploy", {}, model), score(workspace, made.out(), model)
+    assert len(set(trained)) == 3
+    assert serve(LoadedDeployments(), deployed.out()["uri"], orders()) == pytest.approx(trained)
+    assert deployed.json(deployed.sidecar()["chain"][-1])["kind"] not in KINDS
+
+
+def test_a_prediction_that_depends_on_its_batch_names_the_function_and_the_column(workspace, monkeypatch):
+    # The variable hides the dependence from the probes of training.
+    code = "import os\ndef shift(rows): return rows.assign(x=rows.amount + len(rows) * ('SHIFT' in os.environ))"
+    _, model, _, _ = train(workspace, {"code": code, "function": "shift", "row_wise": True}, ["x"])
+    monkeypatch.setenv("SHIFT", "1")
+    with pytest.raises(OperatorError, match='shift computes "x" from other rows'):
+        workspace.run("algo_local_model_deploy", {"name": "m"}, model)

@@ -15,7 +15,7 @@ import time
 from collections.abc import Callable, Iterable
 from contextlib import AbstractContextManager, ExitStack
 from datetime import datetime
-from typing import Any, NoReturn, TypeVar
+from typing import Any, NoReturn, TypeVar, cast
 
 import pyarrow as pa
 
@@ -23,6 +23,7 @@ from . import leakage
 from .artifacts import lineage, models, reports, tables, transforms
 from .artifacts.columns import normalised
 from .artifacts.commit import Outputs
+from .artifacts.inherited_notes import inherit_notes
 from .artifacts.models import ModelArtifact
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
@@ -74,6 +75,8 @@ class Context:
         self.run_context: dict[str, Any] = task.get("context") or {}
         self.reserved_memory_mib: int | None = (task.get("resources") or {}).get("memory_mib")
         self.view_ports: list[int] = task.get("view_ports") or []
+        # Fields of this operator's lineage entry, if its parameters do not show what it learns from.
+        self.learning: dict[str, Any] = {}
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest
@@ -83,6 +86,7 @@ class Context:
         self._reported_at = 0.0
         self._left_out: set[int] = set()
         self._fitted: list[lineage.Step] = []
+        self._transforms: list[Transform] = []
         self._values = Values()
         self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
 
@@ -246,7 +250,7 @@ class Context:
         facts: dict[str, Any] | None = None,
     ) -> str:
         """As `write_table`, for the columns `names` that `write(place, facts)` stores; it returns their sidecar."""
-        merged = {**self._inherited(names), **(facts or {})}
+        merged = {**self._inherited(names), **self._inherit_notes(names), **(facts or {})}
         merged["transforms"] = [*merged.get("transforms", []), *transforms_added]
         merged["lineage"] = self._table_lineage(names) | merged.get("lineage", {})
         sidecar = write(self._place(port, "Table"), merged | self._created_by())
@@ -257,7 +261,8 @@ class Context:
         return TableWriter(self._place(port, "Table"), schema, with_csv=with_csv)
 
     def end_table(self, port: int, writer: TableWriter, facts: dict[str, Any]) -> str:
-        """Ends a table that was written in parts and returns its URI. It inherits nothing but its lineage."""
+        """Ends a table that was written in parts and returns its URI. It inherits only lineage and pandas types."""
+        facts = self._inherit_notes(writer.names) | facts
         writer.close({"transforms": [], "lineage": self._table_lineage(writer.names), **facts, **self._created_by()})
         return self._written(port, "Table", rows=writer.rows)
 
@@ -285,6 +290,7 @@ class Context:
 
         `has_learnt`: whether it was fitted on the rows, for the lineage. By default, only an output was.
         """
+        self._transforms.append(transform)
         name = str(port)
         place = self._place(port, "Transform") if isinstance(port, int) else self.outputs.place(name)
         has_learnt = isinstance(port, int) if has_learnt is None else has_learnt
@@ -394,6 +400,10 @@ class Context:
             return {}
         return tables.inherit_facts(self.table(source["index"]), names)
 
+    def _inherit_notes(self, names: list[str]) -> dict[str, Any]:
+        used = [*self._transforms, *(each for (_, kind), each in self._opened.items() if kind == "Transform")]
+        return inherit_notes(self.algo_name, self.params, self._input_sidecars("Table"), used, names)
+
     def _input_sidecars(self, *kinds: str) -> list[dict[str, Any]]:
         sidecars = []
         for spec in self._manifest["inputs"]:
@@ -410,13 +420,14 @@ class Context:
         """Notes that this operator learns from its first table. Returns the lineage of what it has fitted."""
         for table in self._input_sidecars("Table")[:1]:
             rows = lineage.rows_of(table)
-            self._fitted = [leakage.fitted_step(self.operator_id, self.algo_name, self.params, rows, is_model=is_model)]
+            step = leakage.fitted_step(self.operator_id, self.algo_name, self.params, rows, is_model=is_model)
+            self._fitted = [cast(lineage.Step, {**step, **self.learning})]
         return {"lineage": {"steps": lineage.merge_steps([*self._steps("Table", "Transform", "Model"), *self._fitted])}}
 
     def _table_lineage(self, names: list[str]) -> dict[str, Any]:
         # A custom feature step may learn from the labels without writing a transform.
         is_supervised = self._manifest.get("category") == "feature" and self.params.get("y_col") is not None
-        if is_supervised and not self._fitted and sum(map(len, self._inputs.values())) == 1:
+        if (is_supervised or self.learning) and not self._fitted and sum(map(len, self._inputs.values())) == 1:
             self._record_fit(is_model=False)
         steps = lineage.merge_steps([*self._steps("Table", "Transform", "Model"), *self._fitted])
         return lineage.table_lineage(self.operator_id, self._input_sidecars("Table"), names, steps)
@@ -426,7 +437,13 @@ class Context:
         if self._manifest.get("category") != "evaluate" or "y_col" not in self.params or "refit_steps" in self.params:
             return
         for table in self._input_sidecars("Table")[:1]:
-            for code, message in leakage.find_in_evaluation(lineage.rows_of(table), self._steps("Table", "Model")):
+            steps, label = self._steps("Table", "Model"), self.params["y_col"]
+            findings = list(leakage.find_in_evaluation(lineage.rows_of(table), steps, label))
+            if not findings and "model" in table and self.ports("inputs")[0]["type"] == "Table":
+                from .validation.seen_rows import find_seen_rows
+
+                findings += find_seen_rows(self.table(0), table["model"], self.run_id)
+            for code, message in findings:
                 self.warn(code, message)
 
     def _created_by(self) -> dict[str, Any]:

@@ -28,9 +28,16 @@ class Stored(NamedTuple):
 
 
 def store_dataset(
-    ctx: Context, parts: Generator[pa.Table, None, None], source: dict[str, str], options: CsvOptions | None
+    ctx: Context,
+    parts: Generator[pa.Table, None, None],
+    source: dict[str, str],
+    options: CsvOptions | None,
+    noted: dict[str, Any] | None = None,
 ) -> Stored:
-    """`options` are those of a CSV file. After an error the output is unwritten, so the caller may try again."""
+    """`options` are those of a CSV file. After an error the output is unwritten, so the caller may try again.
+
+    `noted` are further facts, which may be added while the first part is read.
+    """
     facts: dict[str, Any] = {"source": source}
     wanted = ctx.params["columns"]
     stray: list[StrayText] = []
@@ -51,6 +58,7 @@ def store_dataset(
         groups = map(examine, regroup(parts))
         held, is_whole = _hold_small_table(ctx, groups)
         schema = held[0].schema
+        facts |= noted or {}
         if is_whole:
             table = pa.concat_tables(held)
             ctx.write_table(0, table, facts=facts)

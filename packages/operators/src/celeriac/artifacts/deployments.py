@@ -4,8 +4,9 @@ sidecar.json     name, signature, features, classes, chain (kinds and files), li
 model.joblib     the estimator; model.json in its place for one of plain numbers, imported.<ending> for an upload
 transform-<i>.json   the chain, in order
 threshold.json   ends the chain if the sidecar has a threshold: workers that would ignore it cannot load this file
+types.json       likewise, if a Python operator relies on types that older workers would not restore
 scorer.json      the same without Python, where the model and its chain convert exactly; see `scorers`
-sample.json      up to 50 raw rows with Python's answers, to check any other scorer against
+sample.json      up to 50 raw rows and the extremes, with Python's answers, to check any other scorer against
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import functools
 import json
 import math
 import re
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -21,9 +23,18 @@ import pyarrow as pa
 
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, OperatorError
-from ..long_integers import LONG, find_long_inputs, is_long, mark_long_inputs, read_integer
+from ..long_integers import (
+    LONG,
+    build_exact_array,
+    find_long_inputs,
+    is_long,
+    mark_long_inputs,
+    read_digits,
+    read_integer,
+)
 from ..transforms import Transform
 from ..transforms.as_trained import AsTrained
+from ..transforms.python_step import PythonStep
 from . import commit, storage, strict_json, uris
 from .columns import with_columns
 from .models import ModelArtifact, Scores
@@ -36,8 +47,9 @@ if TYPE_CHECKING:
 
 SAMPLE_FILE = "sample.json"
 THRESHOLD_FILE = "threshold.json"
+TYPES_FILE = "types.json"
 MAX_PROBLEMS = 20
-SAMPLE_CELLS = 100_000  # of `sample.json`, at most
+SAMPLE_CELLS = 100_000  # of the sample, and of the extremes, at most
 FLOAT32_OVERFLOW = 2.0**128 - 2.0**103  # from here on a double is infinite as a float32
 # The part of ISO 8601 that the gateway takes as well (`check-rows.ts`); `fromisoformat` alone takes more.
 _MOMENT = re.compile(r"\d{4}-\d{2}-\d{2}(?:[T ]\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:\d{2})?)?", re.ASCII)
@@ -57,6 +69,8 @@ class Deployment:
         # Found again here, because the signatures of older versions do not mark them.
         numbers = {spec["name"] for spec in self.signature if spec["type"] == "number"}
         self.long_inputs = {name: kind for name, kind in find_long_inputs(model, chain).items() if name in numbers}
+        # These take any number, and pass an integer on with all its digits.
+        self.exact_inputs = {spec["name"] for spec in self.signature if spec.get("long")}.difference(self.long_inputs)
         self._model = model
         self._chain = chain
 
@@ -165,13 +179,12 @@ class Deployment:
         }
         if problems:
             raise _row_problems(problems)
-        long = self.long_inputs
-        return pa.table(
-            {
-                s["name"]: pa.array(values[s["name"]], long.get(s["name"]) or arrow_type(s["type"]))
-                for s in self.signature
-            }
-        )
+        return pa.table({spec["name"]: self._to_array(spec, values[spec["name"]]) for spec in self.signature})
+
+    def _to_array(self, spec: dict[str, Any], values: list[Any]) -> pa.Array:
+        if spec["name"] in self.exact_inputs:
+            return build_exact_array(spec["name"], values)
+        return pa.array(values, self.long_inputs.get(spec["name"]) or arrow_type(spec["type"]))
 
     def _record(
         self, row: Any, columns: list[str] | None, path: str, problems: list[dict[str, Any]]
@@ -205,6 +218,8 @@ class Deployment:
             if (whole := read_integer(value, self.long_inputs[name])) is None:
                 problems.append(_long_problem(path, spec, value))
             return whole
+        if name in self.exact_inputs and (whole := read_digits(value)) is not None:
+            return whole
         is_number = isinstance(value, (int, float)) and not isinstance(value, bool) and _is_double(value)
         fits = {"string": isinstance(value, str), "boolean": isinstance(value, bool), "number": is_number}[wanted]
         if not fits:
@@ -228,7 +243,9 @@ class Deployment:
 
 def _load_chain(uri: str, files: list[str], as_trained: dict[str, Any] | None) -> list[Transform]:
     """The reading rules are in the sidecar and not in a file of the chain, so older workers can still load it."""
-    chain = [parse(storage.read_bytes(uris.join(uri, name))) for name in files if name != THRESHOLD_FILE]
+    chain = [
+        parse(storage.read_bytes(uris.join(uri, name))) for name in files if name not in (THRESHOLD_FILE, TYPES_FILE)
+    ]
     return [AsTrained(as_trained), *chain] if as_trained else chain
 
 
@@ -273,18 +290,25 @@ def write_deployment(
     sidecar: dict[str, Any],
     sample: pa.Table,
     runtime: str = "auto",
-) -> list[dict[str, Any]]:
-    """Copies model and chain into `place`, answers the sample with the copy, and returns the sample's answers.
+    draw_extremes: Callable[[Deployment], pa.Table] | None = None,
+) -> tuple[Deployment, list[pa.Table]]:
+    """Copies model and chain into `place`, and answers the sample with the copy. Returns it, the sample and extremes.
 
     `runtime`: `auto` adds a `scorer.json` where that is exact, `native` raises InvalidParams where it is not, `python`
     adds none. The sidecar's `scorer` is {"file": its name or null, "reason": why there is none}.
     """
     if model.uri != place:
         storage.write_bytes(uris.join(place, model.file), storage.read_bytes(uris.join(model.uri, model.file)))
-    files = []
+    files, sources = [], []
     for index, uri in enumerate(chain_uris):
         files.append(f"transform-{index}.json")
-        storage.write_bytes(uris.join(place, files[-1]), storage.read_bytes(uris.join(uri, TRANSFORM_FILE)))
+        content = storage.read_bytes(uris.join(uri, TRANSFORM_FILE))
+        storage.write_bytes(uris.join(place, files[-1]), content)
+        if isinstance(transform := parse(content), PythonStep):
+            sources.append(transform.state["source"])
+    if any(source.get("frames") or source.get("python_types") for source in sources):
+        files.append(TYPES_FILE)
+        storage.write_bytes(uris.join(place, TYPES_FILE), strict_json.dumps({"kind": "python_types", "state": {}}))
     scorer = _write_scorer(place, model, files, sidecar, runtime)
     if (threshold := model.sidecar.get("threshold")) is not None:
         files.append(THRESHOLD_FILE)
@@ -312,14 +336,25 @@ def write_deployment(
         **sidecar,
     }
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
-    rows = request_rows(sample)
-    long = [spec["name"] for spec in whole["signature"]["inputs"] if spec.get("long")]
-    rows = [row | {name: str(row[name]) for name in long if is_long(row[name])} for row in rows]
-    answers = Deployment.load(place, committed=False).predict(rows)
-    columns = [spec["name"] for spec in whole["signature"]["inputs"]]
-    pairs = [{"input": {c: row.get(c) for c in columns}, "output": out} for row, out in zip(rows, answers, strict=True)]
-    storage.write_bytes(uris.join(place, SAMPLE_FILE), strict_json.dumps({"format": 1, "rows": pairs}))
-    return answers
+    deployment = Deployment.load(place, committed=False)
+    parts = [sample] if draw_extremes is None else [sample, draw_extremes(deployment)]
+    answered = {"format": 1, "rows": _answer_rows(deployment, sample)}
+    if draw_extremes is not None and scorer["file"]:
+        answered["extremes"] = _answer_rows(deployment, parts[1])
+    storage.write_bytes(uris.join(place, SAMPLE_FILE), strict_json.dumps(answered))
+    return deployment, parts
+
+
+def _answer_rows(deployment: Deployment, table: pa.Table) -> list[dict[str, Any]]:
+    rows, columns = build_requests(table, deployment.signature), [spec["name"] for spec in deployment.signature]
+    answers = deployment.predict(rows)
+    return [{"input": {c: row.get(c) for c in columns}, "output": out} for row, out in zip(rows, answers, strict=True)]
+
+
+def build_requests(table: pa.Table, inputs: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """The rows as a gateway passes them on: inputs that are marked `long` have their long integers as text."""
+    long = [spec["name"] for spec in inputs if spec.get("long")]
+    return [row | {name: str(row[name]) for name in long if is_long(row[name])} for row in request_rows(table)]
 
 
 def request_rows(table: pa.Table) -> list[dict[str, Any]]:

@@ -46,6 +46,7 @@ class Step(TypedDict):
     operator: str
     kind: Literal["rows", "labels", "model", "repeats"]
     rows: Rows
+    columns: NotRequired[list[str]]  # Of a Python operator: the columns that its code seems to learn from.
     folds_by: NotRequired[dict[str, str | None]]  # Of a parameter search: {"group": column} or {"time": column}.
 
 
@@ -114,7 +115,7 @@ def merge_steps(steps: Iterable[Step]) -> list[Step]:
     """The steps without duplicates. If there are too many, those that have seen no labels are dropped first."""
     distinct = list({json.dumps(step, sort_keys=True): step for step in steps}.values())
     if len(distinct) > MOST_STEPS:
-        distinct = [step for step in distinct if step["kind"] != "rows"][-MOST_STEPS:]
+        distinct = [step for step in distinct if step["kind"] != "rows" or "columns" in step][-MOST_STEPS:]
     return distinct
 
 

@@ -18,6 +18,7 @@ import pyarrow as pa
 
 from ..errors import ArtifactNotFound, InvalidInput
 from ..extras import missing_module
+from ..runner import user_code
 from . import commit, storage, strict_json, uris
 from .features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
@@ -171,7 +172,8 @@ def load_estimator(uri: str) -> Any:
             f"the model {uri} needs scikit-learn, which this Python lacks; install it here, or use the local operator"
         ) from problem
     try:
-        return joblib.load(io.BytesIO(content))
+        with user_code.watch_pickles():
+            return joblib.load(io.BytesIO(content))
     except ModuleNotFoundError as problem:
         raise missing_module(problem.name or "of the model") from problem
 

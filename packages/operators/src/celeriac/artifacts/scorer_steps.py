@@ -55,7 +55,7 @@ class _Walk:
         for spec in inputs:
             if spec["type"] not in _SERVED:
                 raise NotNative(f'the input "{spec["name"]}" is a {spec["type"]}')
-            if spec.get("long"):
+            if spec.get("long") and spec.get("integer"):
                 raise NotNative(f'the input "{spec["name"]}" has categories beyond 2^53')
             self.add(spec["name"], _SERVED[spec["type"]])
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pyarrow as pa
 import pyarrow.compute as pc
 import pyarrow.csv as pacsv
+from psycopg import postgres
 
 from .result_columns import DECIMAL256_DIGITS, INSTANT, NAIVE, ResultColumn, decimal_column, decimal_type
 from .target import TargetColumn
@@ -25,6 +26,7 @@ ARROW_TYPES = {
     1114: NAIVE,
     1184: INSTANT,
 }
+PARSERS = {114: "json", 3802: "json", 1186: "interval", 2950: "uuid"}
 SQL_TYPES = {
     pa.bool_(): "boolean",
     pa.binary(): "bytea",
@@ -48,7 +50,13 @@ def result_column(name: str, type_id: int, modifier: int) -> ResultColumn:
     kind = ARROW_TYPES.get(type_id, pa.string())
     if pa.types.is_integer(kind):
         return ResultColumn(name, pa.int64())
-    return (ByteaColumn if type_id == BYTEA else ResultColumn)(name, kind)
+    return (ByteaColumn if type_id == BYTEA else ResultColumn)(name, kind, _find_parser(type_id))
+
+
+def _find_parser(type_id: int) -> str | None:
+    """psycopg also makes objects of arrays."""
+    info = postgres.types.get(type_id)
+    return str(type_id) if info is not None and info.array_oid == type_id else PARSERS.get(type_id)
 
 
 def target_column(name: str, declared: str, type_id: int, modifier: int, is_required: bool) -> TargetColumn:

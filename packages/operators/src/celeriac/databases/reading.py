@@ -11,6 +11,7 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..artifacts.frame_notes import describe_columns
 from ..compat import zip
 from ..context import Context
 from ..table_parts import store_parts
@@ -23,8 +24,9 @@ def read_table(ctx: Context, database: Database, query: Statement) -> None:
     ctx.progress(0, 0, "running the query")
     with database.explaining(query), database.select(query) as (columns, parts):
         _rename_repeated(ctx, columns)
+        facts = describe_columns({column.name: {"parse": column.parser} for column in columns if column.parser})
         with closing(_convert(columns, _report_progress(ctx, parts))) as tables:
-            rows = store_parts(ctx, 0, tables, {"source": {"connection": database.connection.name}})
+            rows = store_parts(ctx, 0, tables, facts | {"source": {"connection": database.connection.name}})
     for column in columns:
         for note in column.notes:
             ctx.warn("sql_value_changed", f'column "{column.name}": {note}')

@@ -22,8 +22,10 @@ SHOWN_VALUE_LIMIT = 80
 class ResultColumn:
     """`type` is None if it depends on the values. Such a column sees all cells in `observe` before it is settled."""
 
-    def __init__(self, name: str, kind: pa.DataType | None) -> None:
+    def __init__(self, name: str, kind: pa.DataType | None, parser: str | None = None) -> None:
+        """`parser` turns the cells into what pandas gets from the driver. See `steps.frame_columns`."""
         self.name, self.type = name, kind
+        self.parser = "float" if kind == pa.float32() else parser
         # Changes to values, which the operator reports as warnings.
         self.notes: list[str] = []
 

@@ -13,6 +13,7 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..artifacts.batches import iterate_parquet
+from ..artifacts.frame_notes import describe_parquet
 from ..compat import zip
 from ..dataset_chunks import first_misfit
 from ..errors import InvalidInput, InvalidParams
@@ -134,6 +135,7 @@ class ParquetReader(Reader):
         with self._open() as parquet:
             schema = parquet.schema_arrow
             check_names([self._rename(name) for name in schema.names], self.options)
+            self.pandas_facts = describe_parquet(schema, self.options.rename or {})
             self._stored_names = {self._rename(name): name for name in schema.names}
             self.columns = {self._rename(field.name): Column(field.type) for field in schema}
             return int(parquet.metadata.num_rows)

@@ -13,6 +13,7 @@ from ..reading import CsvOptions
 from ..stray_text import warn_of_stray_text
 from .doubts import warn_of_doubts
 from .file_set import FileSet
+from .readers import ParquetReader
 
 HELD_BYTES = 96 << 20
 
@@ -20,6 +21,9 @@ HELD_BYTES = 96 << 20
 def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) -> int:
     """Returns the number of rows. A table that fits into HELD_BYTES is written whole."""
     facts: dict[str, Any] = {"source": {"uri": source, "format": files.format}}
+    noted = [reader.pandas_facts for reader in files.readers if isinstance(reader, ParquetReader)]
+    if noted and all(each == noted[0] for each in noted):
+        facts |= noted[0]
     writer: TableWriter | None = None
     held, size = [files.schema.empty_table()], 0
 

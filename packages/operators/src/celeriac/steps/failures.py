@@ -39,6 +39,13 @@ def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorE
         cause, summary.filename = f"{type(error).__name__}: {error.msg}", name
     elif isinstance(error, ModuleNotFoundError):
         cause += "; add the package that provides it to requirements, or its file to the bundle"
+    elif isinstance(error, FileNotFoundError):
+        path = str(error.filename or "")
+        if (name := name_file(path)) or not Path(path).is_absolute():
+            cause = cause.replace(path, name or path) + (
+                "; to send a data file with the code, list it in @operator(files=[…]), or for a YAML document in a "
+                "`# celeriac: include` comment"
+            )
     elif isinstance(error, SystemExit):
         cause = f"the step called sys.exit({error.code!r}); return its outputs, or raise an exception to fail"
     place = entry

@@ -11,10 +11,13 @@ from collections.abc import Iterator, Sequence
 from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 
+from ..runner import user_code
+
 
 @contextlib.contextmanager
 def forget_imports(own_folders: Sequence[Path] = ()) -> Iterator[None]:
     """Restores `sys.path`, and drops the modules that came from `own_folders` or from outside that path."""
+    user_code.admit()
     path, known, wrote_bytecode = sys.path[:], set(sys.modules), sys.dont_write_bytecode
     installed = {Path(entry).resolve() for entry in path} - set(own_folders)
     # Python takes cached bytecode for current if an edit keeps the file's size and second.

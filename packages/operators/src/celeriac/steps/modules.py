@@ -3,37 +3,51 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import importlib.util
+import itertools
 import linecache
 import os
 import sys
 import tempfile
 import threading
 from collections.abc import Iterator
+from contextvars import ContextVar
 from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
 from ..compat import chdir
+from ..runner import fork_state, user_code
 from .source import Source, unpack
 
 # Pickled state names its classes by module, so this name is part of the stored format.
 PACKAGE = "celeriac_step"
 CODE_NAME = "<code>"
+# `Dag.test` compiles a bundle under the names of the user's own files, so that a debugger finds them.
+original_files: ContextVar[frozenset[str]] = ContextVar("original_files", default=frozenset())
 
 _lock = threading.RLock()
+_activations = itertools.count()
+_last_folder: str | None = None
 
 
 class UserModules:
     """The modules are in `sys.modules` only inside `active()`. Two versions of a bundle can so be served at once."""
 
     def __init__(self, source: Source) -> None:
+        user_code.admit()
         self._source = source
         self._modules: dict[str, ModuleType] = {}
         self._directory = tempfile.TemporaryDirectory(
             prefix="celeriac-step-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")
         )
-        self.folder = Path(self._directory.name).resolve()
+        self.folder = Path(self._directory.name).resolve() / "bundle-files"
+        self.folder.mkdir()
+        self._entry = (str(self.folder), source["file"], source["code"])
+        # New interpreters of joblib and multiprocessing inherit `sys.path`, and import the code through this file.
+        loader = f"from {__name__} import load_package\nload_package(*{self._entry!a})"
+        (self.folder.parent / f"{PACKAGE}.py").write_text(loader, encoding="utf-8")
         unpack(source["files"], self.folder)
         beside = (source["file"] or "").rpartition("/")[0]
         self._roots = [str(self.folder), *([str(self.folder / beside)] if beside else [])]
@@ -51,45 +65,37 @@ class UserModules:
     @contextlib.contextmanager
     def active(self) -> Iterator[None]:
         """Imports and relative paths work as if Python had been started in the bundle's folder."""
-        folder = str(self.folder)
+        global _last_folder
+        folder, outer = str(self.folder), str(self.folder.parent)
         with _lock, chdir(folder):
+            if _last_folder != folder:
+                fork_state.stop_joblib_workers()
+                _last_folder = folder
             hidden = {name: sys.modules.pop(name) for name in _loaded_below(self._shadowing)}
             path = sys.path[:]
             sys.modules.update(self._modules)
-            sys.path[:0] = self._roots
+            sys.path[:0] = [*self._roots, outer]
             if (code := self._source["code"]) is not None:
                 linecache.cache[CODE_NAME] = (len(code), None, code.splitlines(keepends=True), CODE_NAME)
-            known = set(sys.modules)
+            # New modules come after the marker. Copying all names would cost a new fork milliseconds of page faults.
+            marker = f"_{PACKAGE}_{next(_activations)}"
+            sys.modules[marker] = ModuleType(marker)
             try:
                 yield
             finally:
+                new = list(itertools.takewhile(marker.__ne__, reversed(sys.modules)))
+                sys.modules.pop(marker, None)
                 # The code may have put a subfolder on the path, so new modules are recognised by their files.
-                own = [name for name in sys.modules.keys() - known if self._is_own(name)]
+                own = [name for name in new if self._is_own(name)]
                 self._modules = {name: sys.modules.pop(name) for name in [*self._modules, *own] if name in sys.modules}
                 sys.modules.update(hidden)
                 sys.path[:] = path
-                for entry in [entry for entry in sys.path_importer_cache if str(entry).startswith((folder, "."))]:
+                for entry in [entry for entry in sys.path_importer_cache if str(entry).startswith((outer, "."))]:
                     del sys.path_importer_cache[entry]
 
     def import_entry(self) -> ModuleType:
         """Runs the step's file or code. It is a member of `PACKAGE`, so its name collides with no library's."""
-        spec = ModuleSpec(PACKAGE, None, is_package=True)
-        spec.submodule_search_locations = [str(self.folder)]
-        package = sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
-        file = self._source["file"]
-        if file is None:
-            package.__file__ = str(self.folder / CODE_NAME)
-            code = (self._source["code"] or "").removeprefix("\ufeff")
-            exec(compile(code, CODE_NAME, "exec", dont_inherit=True), package.__dict__)
-            return package
-        parts = file.removesuffix(".py").removesuffix("/__init__").split("/")
-        if not any("." in part for part in parts):
-            return importlib.import_module(".".join([PACKAGE, *parts]))
-        # No import statement can name a path with dots.
-        module = sys.modules[f"{PACKAGE}.main"] = ModuleType(f"{PACKAGE}.main")
-        module.__file__, module.__package__ = str(self.folder / file), PACKAGE
-        exec(compile((self.folder / file).read_bytes(), module.__file__, "exec", dont_inherit=True), module.__dict__)
-        return module
+        return importlib.import_module(load_package(*self._entry))
 
     def read_sources(self) -> dict[str, bytes]:
         """The Python files by their paths in a single folder from which another process can import them."""
@@ -102,6 +108,8 @@ class UserModules:
 
     def name_file(self, filename: str) -> str | None:
         """The name by which the user knows a file, or None if it is not theirs."""
+        if filename in original_files.get():
+            return filename
         prefix = f"{self.folder}{os.sep}"
         return filename.removeprefix(prefix) if filename == CODE_NAME or filename.startswith(prefix) else None
 
@@ -111,6 +119,47 @@ class UserModules:
         if isinstance(file, str):
             return self.name_file(file) is not None
         return name.partition(".")[0] in self._tops and "__path__" in getattr(sys.modules[name], "__dict__", {})
+
+
+def load_package(folder: str, file: str | None, code: str | None) -> str:
+    """Puts `PACKAGE` into `sys.modules`, and returns the name by which the entry can then be imported."""
+    spec = ModuleSpec(PACKAGE, None, is_package=True)
+    spec.submodule_search_locations = [folder]
+    package = sys.modules[PACKAGE] = importlib.util.module_from_spec(spec)
+    if file is None:
+        package.__file__ = str(Path(folder, CODE_NAME))
+        exec(compile((code or "").removeprefix("\ufeff"), CODE_NAME, "exec", dont_inherit=True), package.__dict__)
+        return PACKAGE
+    parts = file.removesuffix(".py").removesuffix("/__init__").split("/")
+    if not any("." in part for part in parts):
+        return ".".join([PACKAGE, *parts])
+    # No import statement can name a path with dots.
+    name, path = f"{PACKAGE}.main", Path(folder, file)
+    module = sys.modules[name] = ModuleType(name)
+    module.__file__, module.__package__ = str(path), PACKAGE
+    exec(compile(path.read_bytes(), str(path), "exec", dont_inherit=True), module.__dict__)
+    return name
+
+
+@contextlib.contextmanager
+def pickle_as_script() -> Iterator[None]:
+    """joblib sends the entry's functions with the current values of their globals, as it does those of a script."""
+    with contextlib.ExitStack() as stack:
+        for pickler in import_picklers():
+            pickler.register_pickle_by_value(sys.modules[PACKAGE])
+            stack.callback(pickler.unregister_pickle_by_value, sys.modules[PACKAGE])
+        yield
+
+
+@functools.cache
+def import_picklers() -> list[ModuleType]:
+    """Older releases of joblib have their own copy of cloudpickle, and a cluster may have neither."""
+    found = {}
+    for name in ("cloudpickle", "joblib.externals.cloudpickle"):
+        with contextlib.suppress(ImportError, AttributeError):
+            module = importlib.import_module(name)
+            found[module.register_pickle_by_value] = module  # One may be an alias of the other.
+    return list(found.values())
 
 
 def _loaded_below(tops: set[str]) -> list[str]:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import json
+import logging
 import os
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, Union
 
 from ..environments import Environment, Remote, UnusableRequirements, prepare
-from ..environments.requirements import ALWAYS, find_versions, parse_requirements
+from ..environments.requirements import ALWAYS, find_versions, list_unpinned, parse_requirements
 from .source import Source
 
 
@@ -36,6 +37,9 @@ class OwnEnvironment(NamedTuple):
 
     versions: dict[str, str]
 
+    def list_added(self) -> list[str]:
+        return list(self.versions)
+
 
 def prepare_step(requirements: list[str], versions: Mapping[str, str] | None = None) -> Environment | OwnEnvironment:
     """As `environments.prepare`, but builds nothing in a job that was started with these requirements."""
@@ -50,6 +54,21 @@ def prepare_step(requirements: list[str], versions: Mapping[str, str] | None = N
             "install the packages on the cluster and remove requirements"
         )
     return prepare(requirements, versions)
+
+
+def report_versions(
+    environment: Environment | OwnEnvironment, requirements: list[str], warn: Callable[[str, str], None]
+) -> None:
+    """Each host resolves requirements by itself, so every attempt records what it ran with."""
+    pins = {name: f"{name}=={environment.versions[name]}" for name in environment.list_added()}
+    if pins:
+        logging.getLogger("requirements").info(", ".join(pins.values()))
+    if unpinned := [pins[name] for name in list_unpinned(requirements) if name in pins]:
+        warn(
+            "unpinned_requirements",
+            f"requirements without an exact version resolved to {', '.join(unpinned)} on this host, and another host "
+            "may get other versions; write these versions in requirements",
+        )
 
 
 def open_program(

@@ -1,4 +1,4 @@
-"""Finds out how a model can repeat a step, by calling it again on a few rows. It runs where the step's code runs.
+"""Finds out how a model can repeat a step, by calling it again. It runs where the step's code runs.
 
 A step gets the whole table, but a request should bring only the columns that the code reads. The same calls show
 whether the step really treats each row on its own.
@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import contextlib
 import io
+import re
+from collections import Counter
 from collections.abc import Callable
 from typing import Any, TypedDict
 
@@ -17,12 +19,21 @@ import pyarrow.compute as pc
 
 from ..compat import NotRequired
 from ..errors import OperatorError
+from ..serving_check.extremes import find_extreme_rows
 
 SAMPLE_ROWS = 32
 SINGLE_ROWS = 3
-CONFIRMED_ROWS = 2_000
-# Columns that are still undecided after this many calls count as read.
+MOST_EXTREMES = 200
+# A larger table is confirmed on a sample, unless the code names a column that seems unread.
+CONFIRMED_ROWS = 100_000
+# The rows are confirmed in parts, so that a row which needs another column repeats only its own part.
+MOST_PARTS = 16
+LEAST_PART_ROWS = 2_000
+MOST_RARE_ROWS = 20
+# This many calls leave out groups of columns, and as many again single ones. Undecided columns count as read.
 MOST_TRIALS = 100
+# A longer list of columns that the table cannot do without is halved. A shorter one loses one column at a time.
+MOST_KEPT_SINGLY = 12
 MOST_COLUMNS_PROBED_ALONE = 40
 TOLERANCE = 1e-9
 
@@ -45,7 +56,7 @@ class Findings(TypedDict):
 
 def probe_step(step: Callable[[pa.Table], pa.Table], table: pa.Table, output: pa.Table, text: str) -> Findings:
     """`output` is what `step` gave for `table`. `text` is its code, where the columns that it reads tend to appear."""
-    makes = [name for name in output.column_names if not _is_passed_on(name, table, output)]
+    makes = [name for name in output.column_names if not is_passed_on(name, table, output)]
     everything: list[Read] = [{"name": name, "takes_nulls": True, "nulls": []} for name in table.column_names]
     if output.num_rows != table.num_rows:
         fault = f"it returns {output.num_rows} rows for {table.num_rows}"
@@ -61,13 +72,18 @@ def probe_step(step: Callable[[pa.Table], pa.Table], table: pa.Table, output: pa
 
 class _Probe:
     def __init__(self, step: Callable[[pa.Table], pa.Table], table: pa.Table, output: pa.Table, makes: list[str]):
-        self._step, self._table, self._makes = step, table, makes
+        self._step, self._table, self._output, self._makes = step, table, output, makes
         # The rows are shuffled, so that a step which sorts them or looks at its neighbours gives itself away.
         drawn = np.random.default_rng(0).choice(table.num_rows, min(table.num_rows, CONFIRMED_ROWS), replace=False)
         gaps = {pc.index(column.is_null(), True).as_py() for column in table.columns if column.null_count}
-        few = np.array([*drawn[:SAMPLE_ROWS], *sorted(gaps)[:SAMPLE_ROWS]])
-        self._sample, self._expected = table.take(few), output.take(few)
-        self._many, self._many_expected = table.take(drawn), output.take(drawn)
+        extremes = [*find_extreme_rows(output, makes), *find_extreme_rows(table, table.column_names)]
+        self._drawn, self._few, self._undecided = drawn, list[int](), list[str]()
+        self._add_rows([*drawn[:SAMPLE_ROWS], *extremes[:MOST_EXTREMES], *sorted(gaps)[:SAMPLE_ROWS]])
+
+    def _add_rows(self, rows: list[int]) -> None:
+        """A row appears once, at its last place, because the code may rely on unique ids."""
+        self._few = list(dict.fromkeys(reversed([*self._few, *rows])))[::-1]
+        self._sample, self._expected = self._table.take(self._few), self._output.take(self._few)
 
     def find_fault(self) -> str | None:
         last = self._sample.num_rows - 1
@@ -77,13 +93,66 @@ class _Probe:
                 got = self._step(self._sample[rows])
             except OperatorError as error:
                 return f"it fails on a few of the rows ({error})"
-            if differing := _list_differences(got, self._expected[rows], self._expected.column_names):
+            if differing := list_differences(got, self._expected[rows], self._expected.column_names):
                 return f'a row gets another "{differing[0]}" alone or among other rows than in the whole table'
         return None
 
     def find_read_columns(self, text: str) -> list[str]:
+        unread = self._leave_out_groups(text)
+        unread |= self._leave_out_undecided(unread, text)
+        return [name for name in self._table.column_names if name not in unread]
+
+    def _leave_out_groups(self, text: str) -> set[str]:
+        """Decides on the sample, and confirms on the table. A row that needs another column joins the sample."""
+        unread = self._table.column_names
+        is_confirmed = np.zeros(self._table.num_rows, bool)
+        for _ in range(MOST_RARE_ROWS):
+            unread = self._find_unread(unread, text)
+            rows = self._choose_rows(unread, text)
+            if not unread or (rare := self._find_rare_row(set(unread), rows, is_confirmed)) is None:
+                return set(unread)
+            self._add_rows([rare])
+            if self._works_without(set(unread), self._sample, self._expected):
+                break
+        self._undecided += unread
+        return set()
+
+    def _leave_out_undecided(self, unread: set[str], text: str) -> set[str]:
+        """Tries single columns. Sparse features pass on the sample too, so only the most unusual may be confirmed."""
+        names: list[str] = []
+        for name in self._sort_unusual_first(self._undecided)[:MOST_TRIALS]:
+            if self._works_without({*unread, *names, name}, self._sample, self._expected):
+                names.append(name)
+        rows, is_confirmed = self._choose_rows(names, text), np.zeros(self._table.num_rows, bool)
+        while names and self._find_rare_row(unread.union(names), rows, is_confirmed) is not None:
+            names = names[: len(names) // 2] if len(names) > MOST_KEPT_SINGLY else names[:-1]
+        return set(names)
+
+    def _choose_rows(self, unread: list[str], text: str) -> Any:
+        is_named = any(re.search(rf"""[.'"]{re.escape(name)}(?!\w)""", text) for name in unread if name in text)
+        return np.arange(self._table.num_rows) if is_named else np.sort(self._drawn)
+
+    def _find_rare_row(self, absent: set[str], rows: Any, is_confirmed: Any) -> int | None:
+        """One of `rows` that needs an absent column, found by halving. Skips and marks the rows that need none."""
+
+        def confirm(part: Any) -> bool:
+            # Slicing first keeps `take` from joining all chunks of the table.
+            given, expected = (
+                each[part[0] : part[-1] + 1].take(part - part[0]) for each in (self._table, self._output)
+            )
+            is_confirmed[part] = works = self._works_without(absent, given, expected)
+            return works
+
+        size, rows = max(LEAST_PART_ROWS, len(rows) // MOST_PARTS + 1), rows[~is_confirmed[rows]]
+        for start in range(0, len(rows), size):
+            if not confirm(part := rows[start : start + size]):
+                while half := len(part) // 2:
+                    part = part[half:] if confirm(part[:half]) else part[:half]
+                return int(part[0])
+        return None
+
+    def _find_unread(self, names: list[str], text: str) -> list[str]:
         """Leaves out groups of columns, and halves each group that the step cannot do without."""
-        names = self._table.column_names
         unread: set[str] = set()
         groups = [[name for name in names if name not in text], [name for name in names if name in text]]
         for trial, group in enumerate(groups):
@@ -93,9 +162,19 @@ class _Probe:
                 unread.update(group)
             elif len(group) > 1:
                 groups += [group[: len(group) // 2], group[len(group) // 2 :]]
-        if unread and not self._works_without(unread, self._many, self._many_expected):
-            return list(names)
-        return [name for name in names if name not in unread]
+        self._undecided += [name for group in groups[MOST_TRIALS + 1 :] for name in group]
+        return [name for name in names if name in unread]
+
+    def _sort_unusual_first(self, names: list[str]) -> list[str]:
+        """Among many features, a label or an id stands out by its name or type, or is near an end of the table."""
+        fields = self._table.schema
+        stems = [re.sub(r"\d+", "", name) for name in fields.names]
+        by_stem, by_type = Counter(stems), Counter(fields.types)
+        ranks = {
+            field.name: (by_stem[stems[at]], by_type[field.type], min(at, len(stems) - 1 - at))
+            for at, field in enumerate(fields)
+        }
+        return sorted(names, key=lambda name: ranks[name])
 
     def describe(self, names: list[str]) -> list[Read]:
         if len(names) <= MOST_COLUMNS_PROBED_ALONE:
@@ -114,9 +193,7 @@ class _Probe:
             read["nulls"] = [each for each in blanked.column_names if blanked[each].null_count == blanked.num_rows]
         if rolled is not None:
             results = [rolled] if blanked is None else [rolled, blanked]
-            read["affects"] = sorted(
-                {n for got in results for n in _list_differences(got, self._expected, self._makes)}
-            )
+            read["affects"] = sorted({n for got in results for n in list_differences(got, self._expected, self._makes)})
             one = self._sample.select([name]).take([0])
             read["blank"] = one if blanked is None else _with_nulls(one, [name])
         return read
@@ -124,7 +201,7 @@ class _Probe:
     def _works_without(self, absent: set[str], rows: pa.Table, expected: pa.Table) -> bool:
         got = self._try(rows.select([name for name in rows.column_names if name not in absent]))
         compared = [name for name in expected.column_names if name in self._makes or name not in absent]
-        return got is not None and not _list_differences(got, expected, compared)
+        return got is not None and not list_differences(got, expected, compared)
 
     def _try(self, rows: pa.Table) -> pa.Table | None:
         try:
@@ -134,13 +211,13 @@ class _Probe:
         return got if got.num_rows == rows.num_rows else None
 
 
-def _is_passed_on(name: str, table: pa.Table, output: pa.Table) -> bool:
+def is_passed_on(name: str, table: pa.Table, output: pa.Table) -> bool:
     if name not in table.column_names or table.num_rows != output.num_rows:
         return False
     return _are_equal(table[name], output[name], tolerance=0)
 
 
-def _list_differences(got: pa.Table, expected: pa.Table, names: list[str]) -> list[str]:
+def list_differences(got: pa.Table, expected: pa.Table, names: list[str]) -> list[str]:
     present = set(got.column_names) if got.num_rows == expected.num_rows else set()
     return [name for name in names if name not in present or not _are_equal(got[name], expected[name])]
 

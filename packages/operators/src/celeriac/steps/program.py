@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import copy
 import inspect
 import pickle
 import re
@@ -13,28 +12,39 @@ from typing import Any
 import pandas as pd
 import pyarrow as pa
 
+from ..artifacts.frame_notes import Notes, drop_rows, replace_type
 from ..compat import parse_datetime, zip
 from ..errors import InvalidParams, did_you_mean
 from ..signatures import read_signature
+from ..values.hinted import follow_hint
 from .failures import with_user_errors
-from .frames import describe_value, to_frame, to_report, to_table
-from .modules import CODE_NAME, UserModules
+from .frame_packing import Packed, build_frame, find_label, flatten, restore_parsed, take_notes
+from .frames import describe_value, to_frame
+from .modules import CODE_NAME, UserModules, pickle_as_script
 from .probing import Findings, probe_step
-from .source import Source
+from .reports import Report, from_report, to_report
+from .source import Source, load_params
 from .step_context import PARAMETER, StepContext, takes_context
 
 _MOMENT = re.compile(r"((\w+\.)?Optional\[)?(\w+\.)?date(?P<time>time)?(\]| \| None)?")
+_TUPLE = re.compile(r"((\w+\.)?Optional\[)?(\w+\.)?[tT]uple(\[.*\])?(\]| \| None)?")
+
+
+class Trained(Findings):
+    notes: Notes  # Those of the output.
+    frames: Notes  # With these, the operator gets the same types for other rows.
 
 
 class Model:
     """A Model input, as the step's code sees it."""
 
-    def __init__(self, predict: Callable[[pa.Table], pa.Table]) -> None:
-        self._predict = predict
+    def __init__(self, predict: Callable[[pa.Table], pa.Table], *, is_pandas: bool = False) -> None:
+        self._predict, self._is_pandas = predict, is_pandas
 
     def predict(self, frame: pd.DataFrame) -> pd.DataFrame:
         """The columns that `algo_local_model_predict` adds, with the index of `frame`."""
-        answers = to_frame(self._predict(to_table(frame, "frame", {})))
+        table = flatten(frame, "frame", [], is_pandas=self._is_pandas)
+        answers = to_frame(self._predict(table), is_nullable=not self._is_pandas)
         answers.index = frame.index
         return answers
 
@@ -46,6 +56,8 @@ class Program:
         """`state` is what `fit` returned in an earlier Program."""
         self._source, self._entry = source, source["file"] or CODE_NAME
         self._modules = UserModules(source)
+        self._frames = source.get("frames", {})
+        self._is_pandas = self._frames.get("is_pandas", False)
         self._state: Any = None
         with self._running():
             self._module = self._modules.import_entry()
@@ -62,29 +74,26 @@ class Program:
 
     def run(self, inputs: dict[str, Any], outputs: list[tuple[str, str]]) -> tuple[list[Any], dict[str, Any]]:
         """A table or a report for each (name, type) of `outputs`, and the step's values. Callables are models."""
-        tables = [value for value in inputs.values() if isinstance(value, pa.Table)]
-        known = {field.name: field.type for table in reversed(tables) for field in table.schema}
-        values = {
-            name: to_frame(value) if isinstance(value, pa.Table) else Model(value) if callable(value) else value
-            for name, value in inputs.items()
-        }
+        tables = [value for value in inputs.values() if isinstance(value, Packed)]
+        values = {name: self._open_input(value) for name, value in inputs.items()}
         ctx = StepContext()
-        with self._running():
+        with self._running(), pickle_as_script():
             returned = self._call(values, ctx)
         results = [
-            to_table(value, name, known) if kind == "Table" else to_report(value, name)
+            self._pack(value, name, tables) if kind == "Table" else to_report(value, name)
             for (name, kind), value in zip(outputs, _by_port(returned, [name for name, _ in outputs]), strict=True)
         ]
         return results, ctx.values
 
-    def fit(self, table: pa.Table, target: str | None) -> bytes:
+    def fit(self, table: pa.Table, target: str | None, notes: Notes | None = None) -> bytes:
         """Returns the fitted state, which a new Program takes. This one goes on with a copy, as a served one does."""
         import cloudpickle
 
-        frame = to_frame(table)
+        notes = notes or self._frames
+        frame = build_frame(table, notes)
         with self._running():
             fitted = self._callable(**self._keywords()) if self._callable else self._module
-            labels = [] if target is None else [frame.pop(target)]
+            labels = [] if target is None else [frame.pop(find_label(target, notes.get("columns", {})))]
             labels = labels if len(_positional(fitted.fit)) > 1 else []
             returned = fitted.fit(frame, *labels, **self._offer_params(fitted.fit))
             if not self._callable and returned is None:
@@ -100,8 +109,28 @@ class Program:
         return state
 
     def transform(self, table: pa.Table, ports: tuple[str, str]) -> pa.Table:
-        """Applies a fitted or row-wise step. `ports` are the names of its input and its output."""
-        frame = to_frame(table)
+        """Applies a fitted or row-wise step to any rows. `ports` are the names of its input and its output."""
+        given = Packed(table, self._frames)
+        output = flatten(self._apply(given, ports), ports[1], [given], is_pandas=self._is_pandas)
+        return restore_parsed(output, given)[0]
+
+    def transform_noted(self, table: pa.Table, ports: tuple[str, str], notes: Notes) -> tuple[Packed, list[str]]:
+        """As `transform`, for the rows that `notes` describe. Also names the parsed columns that it changed."""
+        given, columns = Packed(table, notes), notes.get("columns", {})
+        output, made = self._pack(self._apply(given, ports), ports[1], [given])
+        output, passed = restore_parsed(output, given)
+        made["columns"] |= {name: replace_type(made["columns"].get(name, {}), columns[name]) for name in passed}
+        return Packed(output, made), [name for name, note in columns.items() if "parse" in note and name not in passed]
+
+    def transform_and_probe(self, table: pa.Table, ports: tuple[str, str], notes: Notes) -> tuple[pa.Table, Trained]:
+        (output, made), changed = self.transform_noted(table, ports, notes)
+        self._frames = {**drop_rows(notes), "changed": changed}
+        texts = [self._source["code"], self._source["params"], self._source["files"].get(self._entry)]
+        findings = probe_step(lambda rows: self.transform(rows, ports), table, output, str(texts))
+        return output, {**findings, "notes": made, "frames": self._frames}
+
+    def _apply(self, given: Packed, ports: tuple[str, str]) -> Any:
+        frame = build_frame(*given)
         with self._running():
             if not self.has_fit():
                 returned = self._call({ports[0]: frame})
@@ -109,13 +138,18 @@ class Program:
                 returned = self._state.transform(frame)
             else:
                 returned = self._module.transform(frame, self._state, **self._offer_params(self._module.transform))
-        (value,) = _by_port(returned, [ports[1]])
-        return to_table(value, ports[1], dict(zip(table.column_names, table.schema.types, strict=True)))
+        return _by_port(returned, [ports[1]])[0]
 
-    def transform_and_probe(self, table: pa.Table, ports: tuple[str, str]) -> tuple[pa.Table, Findings]:
-        output = self.transform(table, ports)
-        texts = [self._source["code"], self._source["params"], self._source["files"].get(self._entry)]
-        return output, probe_step(lambda rows: self.transform(rows, ports), table, output, str(texts))
+    def _open_input(self, value: Any) -> Any:
+        if isinstance(value, Packed):
+            return build_frame(*value)
+        if isinstance(value, Report):
+            return from_report(value, is_pandas=self._is_pandas)
+        return Model(value, is_pandas=self._is_pandas) if callable(value) else value
+
+    def _pack(self, value: object, port: str, inputs: list[Packed]) -> Packed:
+        table = flatten(value, port, inputs, is_pandas=self._is_pandas)
+        return Packed(table, take_notes(value, port, table, is_pandas=self._is_pandas))
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:
@@ -145,7 +179,7 @@ class Program:
     def _call(self, values: dict[str, Any], ctx: StepContext | None = None) -> Any:
         if self._source["function"] is None:
             offered = self._offer_context(ctx) if takes_context(self._callable, skipped=2) else {}
-            return self._callable(list(values.values()), self._copy_params(), **offered)
+            return self._callable(list(values.values()), load_params(self._source), **offered)
         keywords = self._keywords()
         if takes_context(self._callable) and PARAMETER not in values | keywords:
             keywords |= self._offer_context(ctx)
@@ -170,21 +204,21 @@ class Program:
             )
         return {PARAMETER: ctx}
 
-    def _copy_params(self) -> dict[str, Any]:
-        """A copy for each call, because a served step is called many times and may change what it gets."""
-        return copy.deepcopy(self._source["params"])
-
     def _keywords(self) -> dict[str, Any]:
-        """JSON has no dates, so text becomes a `date` or `datetime` where the annotation asks for one."""
-        keywords = self._copy_params()
+        """JSON has no dates and no tuples, so a value becomes one where the annotation asks for it."""
+        keywords = load_params(self._source)
         for name, parameter in read_signature(self._callable).parameters.items():
+            if name in keywords and self._source.get("python_types"):
+                keywords[name] = follow_hint(keywords[name], _name_type(parameter.annotation))
             if isinstance(keywords.get(name), str) and (wanted := _MOMENT.fullmatch(_name_type(parameter.annotation))):
                 moment = parse_datetime(keywords[name])
                 keywords[name] = moment if wanted["time"] else moment.date()
+            elif isinstance(keywords.get(name), list) and _TUPLE.fullmatch(_name_type(parameter.annotation)):
+                keywords[name] = tuple(keywords[name])
         return keywords
 
     def _offer_params(self, function: Callable[..., Any]) -> dict[str, Any]:
-        return {"params": self._copy_params()} if "params" in read_signature(function).parameters else {}
+        return {"params": load_params(self._source)} if "params" in read_signature(function).parameters else {}
 
 
 def _name_type(annotation: object) -> str:

@@ -9,15 +9,19 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, logical_type, require
+from ..artifacts.frame_notes import Notes, write_notes
 from ..context import Context
 from ..errors import InvalidInput
-from ..transforms.python_step import PythonStep, attach_hidden, encode_table
+from ..transforms.python_step import PythonStep, attach_hidden, attach_hidden_notes, encode_table
+from .frame_inputs import choose_notes
+from .learnt_columns import describe_learning
 from .placement import AnyProgram
 from .source import Source
 
 if TYPE_CHECKING:
-    from .probing import Findings
+    from .program import Trained
 
+UNSERVABLE_TYPE = "a request cannot carry the type"
 _SERVED_PORTS = (["Table"], ["Table", "Transform"])
 
 
@@ -33,24 +37,32 @@ def apply_wired(ctx: Context) -> None:
     if len(ctx.ports("outputs")) > 1:
         ctx.pass_on(1, wired)
     with contextlib.closing(step):
-        _write_table(ctx, step.apply(table), step, wired["uri"])
+        output, notes = step.apply_noted(table, choose_notes(ctx, 0, table, step.state["source"]))
+        _write_table(ctx, output, notes, step, wired["uri"])
 
 
 def fit_and_apply(ctx: Context, program: AnyProgram, source: Source, versions: dict[str, str]) -> None:
     table, target = _read_table(ctx), ctx.params["target"]
     require(table, [] if target is None else [target], "label column")
-    fitted = None
+    fitted, notes = None, choose_notes(ctx, 0, table, source)
     if program.call("has_fit"):
         ctx.progress(0, 3, "fitting", at_once=True)
-        fitted = base64.b64encode(program.call("fit", table, target)).decode()
+        fitted = base64.b64encode(program.call("fit", table, target, notes)).decode()
     ctx.progress(1, 3, "running", at_once=True)
     given = table if target is None else table.drop_columns([target])
     ports = [ctx.ports(side)[0]["name"] for side in ("inputs", "outputs")]
-    findings: Findings
-    output, findings = program.call("transform_and_probe", given, ports)
+    require(given, declared := ctx.params["reads"])
+    findings: Trained
+    output, findings = program.call("transform_and_probe", given, ports, notes)
+    unseen = sorted(set(declared).difference(read["name"] for read in findings["reads"]))
+    findings["reads"] += [{"name": name, "takes_nulls": True, "nulls": [name]} for name in unseen]
+    if fitted is not None or findings["fault"] is not None:
+        ctx.learning = describe_learning(source, given, output, target)
+    # Earlier releases cannot serve an operator with notes, so it has none unless they change what it gets.
+    frames = findings["frames"] if any(findings["frames"].values()) else {}
     step = PythonStep(
         {
-            "source": source,
+            "source": {**source, "frames": frames},
             "requirements": ctx.params["requirements"],
             "versions": versions,
             "fitted": fitted,
@@ -66,7 +78,8 @@ def fit_and_apply(ctx: Context, program: AnyProgram, source: Source, versions: d
     facts = {"fitted_on": ctx.table(0).uri, "row_wise": fitted is None}
     port = 1 if len(ctx.ports("outputs")) > 1 else "transform"
     uri = ctx.write_transform(port, step, facts, has_learnt=fitted is not None or findings["fault"] is not None)
-    _write_table(ctx, attach_hidden(output, table, given), step, uri)
+    made = attach_hidden_notes(findings["notes"], notes, output, given)
+    _write_table(ctx, attach_hidden(output, table, given), made, step, uri)
 
 
 def _read_table(ctx: Context) -> pa.Table:
@@ -80,10 +93,11 @@ def _read_table(ctx: Context) -> pa.Table:
     return ctx.table(0).read(ctx.table(0).schema.names)
 
 
-def _write_table(ctx: Context, output: pa.Table, step: PythonStep, uri: str) -> None:
+def _write_table(ctx: Context, output: pa.Table, notes: Notes, step: PythonStep, uri: str) -> None:
     ctx.progress(2, 3, "writing", at_once=True)
     fault = step.state["fault"]
     facts: dict[str, Any] = {"python_step": {"is_fitted": step.state["fitted"] is not None, "fault": fault}}
+    facts |= write_notes(ctx.outputs.place("0"), notes)
     if fault is None:
         ctx.write_table(0, output, transforms_added=[uri], facts=facts)
     else:
@@ -103,5 +117,5 @@ def _find_unservable_column(table: pa.Table, names: list[str]) -> str | None:
     for name in names:
         kind = table.field(name).type
         if not is_numeric(kind) and logical_type(kind) not in ("string", "datetime"):
-            return f'it reads "{name}", and a request cannot carry the type {kind}'
+            return f'it needs the column "{name}", and {UNSERVABLE_TYPE} {kind}'
     return None

@@ -6,15 +6,26 @@ import base64
 import hashlib
 import json
 from pathlib import Path
-from typing import Any, TypedDict, Union
+from typing import TYPE_CHECKING, Any, TypedDict, Union
 
 from ..errors import ArtifactNotFound, InvalidInput
+from ..values.forms import Form, decode
+
+if TYPE_CHECKING:
+    from ..artifacts.frame_notes import Notes
 
 # By path: text, or {"base64": ...}.
 Files = dict[str, Union[str, dict[str, str]]]
 
 
-class Source(TypedDict):
+class _LaterFields(TypedDict, total=False):
+    """Models of earlier releases lack these."""
+
+    python_types: Form
+    frames: Notes  # For a served operator, it also has the types that its columns had in training.
+
+
+class Source(_LaterFields):
     """Plain JSON, so that a model can store it."""
 
     code: str | None
@@ -22,6 +33,11 @@ class Source(TypedDict):
     function: str | None
     files: Files
     params: dict[str, Any]
+
+
+def load_params(source: Source) -> dict[str, Any]:
+    """A copy for each call, because a served operator is called many times and may change what it gets."""
+    return dict(decode(source["params"], source.get("python_types")))
 
 
 def read_bundle(artifact_root: str | None, bundle: str) -> Files:

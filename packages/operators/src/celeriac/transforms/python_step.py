@@ -9,6 +9,7 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts.columns import is_numeric, logical_type, normalised, require, with_columns
+from ..artifacts.frame_notes import Notes, replace_type
 from ..errors import InvalidInput, OperatorError
 from ..steps.placement import AnyProgram, open_program, prepare_step
 from .base import Need, Transform, merged
@@ -50,6 +51,24 @@ class PythonStep(Transform):
                 raise
             # The code worked in training, so these rows are what it cannot take.
             raise InvalidInput(error.message) from None
+        return self._complete(output, table, given, serving)
+
+    def apply_noted(self, table: pa.Table, notes: Notes) -> tuple[pa.Table, Notes]:
+        """As `apply`, for the rows that `notes` describe. The types of training take precedence over theirs."""
+        trained = self.state["source"].get("frames")
+        if trained is None:
+            return self.apply(table), {}
+        columns, cells = dict(notes["columns"]), dict(notes.get("cells", {}))
+        for name, note in trained.get("columns", {}).items():
+            own = columns.get(name, {})
+            if "dtype" not in own or own["dtype"] != note.get("dtype"):
+                columns[name] = replace_type(own, note)
+                cells.pop(name, None)
+        given, applied = self._select_inputs(table, False), notes | trained | {"columns": columns, "cells": cells}
+        (output, made), _ = self._program.call("transform_noted", given, self.state["ports"], applied)
+        return self._complete(output, table, given, False), attach_hidden_notes(made, notes, output, given)
+
+    def _complete(self, output: pa.Table, table: pa.Table, given: pa.Table, serving: bool) -> pa.Table:
         if output.num_rows != table.num_rows and (serving or self.state["fault"] is None):
             raise InvalidInput(
                 f"the Python step returned {output.num_rows} rows for {table.num_rows}; it must keep them"
@@ -126,6 +145,14 @@ def attach_hidden(output: pa.Table, table: pa.Table, given: pa.Table) -> pa.Tabl
             "them; filter rows in another step"
         )
     return normalised(with_columns(output, hidden))
+
+
+def attach_hidden_notes(made: Notes, notes: Notes, output: pa.Table, given: pa.Table) -> Notes:
+    """Adds the `notes` on the columns that `attach_hidden` adds."""
+    seen = {*given.column_names, *output.column_names}
+    columns = {name: note for name, note in notes["columns"].items() if name not in seen}
+    cells = {name: each for name, each in notes.get("cells", {}).items() if name in columns}
+    return {**made, "columns": made["columns"] | columns, "cells": made["cells"] | cells}
 
 
 def encode_table(table: pa.Table) -> str:

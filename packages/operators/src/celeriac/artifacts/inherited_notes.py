@@ -1,0 +1,57 @@
+"""Carries the pandas types of columns through operators that are not written in Python. An index is never carried."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from . import frame_notes
+from .frame_notes import Note, Sidecar, drop_place, mark_lost, merge_notes
+
+if TYPE_CHECKING:
+    from ..transforms import Transform
+
+# These move cells without changing them.
+_MOVING = {"split_data", "filter", "sample", "select_columns", "select_features", "append", "join"}
+# These change no columns but those of their transform.
+_TRANSFORMING = {"binning", "cast", "date_parts", "derive", "fill_missing", "label_encode", "one_hot", "pca", "scale"}
+_TRANSFORMING |= {"standardize", "target_encode", "tfidf"}
+
+
+def inherit_notes(
+    algo_name: str,
+    params: Mapping[str, Any],
+    inputs: Sequence[Sidecar],
+    transforms: Sequence[Transform],
+    names: Sequence[str],
+) -> dict[str, Any]:
+    """The facts of an output with the columns `names`. A type is kept only where the cells are known to be the same."""
+    kind = algo_name.removeprefix("algo_local_")
+    if kind == "python":
+        return {}
+    facts = frame_notes.describe_dropped_index(inputs, kind)
+    if not any(frame_notes.read_shared_notes(each)["columns"] for each in inputs):
+        return facts
+    found: dict[str, list[Note]] = {}
+    for sidecar in inputs:
+        notes = frame_notes.read_shared_notes(sidecar)["columns"]
+        for name in (column["name"] for column in sidecar["columns"]):
+            note = drop_place(notes.get(name, {}))
+            if kind == "join" and name in found:
+                found.setdefault(name + params["suffix"], [note])
+            else:
+                found.setdefault(name, []).append(note)
+    changed = set() if kind in _MOVING else set(names)
+    if kind in _TRANSFORMING and transforms:
+        changed = {name for transform in transforms for name in _list_changed(transform)}
+    elif kind == "join" and params["how"] in ("right", "full"):
+        changed = set(params["keys"])
+    former = {new: old for old, new in (params["rename"] or {}).items()} if kind == "select_columns" else {}
+    reason = f"it has passed through {kind}"
+    merged = {name: merge_notes(found.get(former.get(name, name), [{}]), reason) for name in names}
+    kept = {name: mark_lost(note, reason) if name in changed else note for name, note in merged.items()}
+    return facts | frame_notes.describe_columns({name: note for name, note in kept.items() if note})
+
+
+def _list_changed(transform: Transform) -> list[str]:
+    return [spec["name"] for spec in transform.state["columns"]] if transform.kind == "derive" else transform.columns
