@@ -271,3 +271,41 @@ def test_an_import_that_only_the_hint_of_a_method_uses_travels(project):
     bundle = project({"pipeline.py": HEAD + code})
     assert bundle.files[bundle.entry].startswith("import pandas as pd")
     assert run_bundle(bundle) == {"x": [1, 5]}
+
+
+@pytest.mark.parametrize("path", ["Path(__file__).with_name('rates.csv')", "'rates.csv'"])
+def test_a_data_file_that_was_not_sent_is_named_with_the_option_that_sends_it(project, path):
+    files = {
+        "rates.csv": "2",
+        "rates.py": f"from pathlib import Path\ndef load(): return open({path})",
+        "pipeline.py": HEAD + "import rates\n@operator\ndef step(rows): return rates.load()",
+    }
+    with pytest.raises(OperatorError, match=r"^rates.py, line 2 .*: 'rates.csv'; .*files=\["):
+        run_bundle(project(files))
+
+
+@pytest.mark.parametrize(
+    ("start", "add", "read", "expected"),
+    [
+        ("[]", "SEEN.append(f)", "[f() for f in SEEN]", "[1, 2]"),
+        ("{'all': []}", "SEEN['all'].append(f)", "[f() for f in SEEN['all']]", "[1, 2]"),
+        ("dict()", "assert f.__name__ not in SEEN; SEEN[f.__name__] = f", "two(), *SEEN", "(2, 'one', 'two')"),
+        ("[]", "SEEN.append(f.__name__)", "two(), SEEN", "(2, ['one', 'two'])"),
+        ("0", "global SEEN; SEEN += 1", "two(), SEEN", "(2, 2)"),
+    ],
+)
+def test_a_variable_that_a_decorator_fills_arrives_as_it_is(project, notebook, capsys, start, add, read, expected):
+    cells = [
+        HEAD,
+        f"SEEN = {start}\ndef note(f):\n    {add}\n    return f",
+        "@note\ndef one(): return 1\n@note\ndef two(): return 2",
+        f"@operator\ndef step(rows): return rows.assign(x=str(({read})))",
+    ]
+    for bundle in project({"pipeline.py": "\n".join(cells)}), notebook(*cells):
+        assert run_bundle(bundle) == {"x": [expected] * 2}
+    assert capsys.readouterr().err == ""
+
+
+def test_a_registered_function_that_its_decorator_does_not_return_is_refused(notebook):
+    with pytest.raises(DagError, match=r"In\[2\], line 1: SEEN holds one, .*return the function"):
+        notebook(HEAD, "SEEN = []\n@SEEN.append\ndef one(): ...", "@operator\ndef step(rows): return SEEN")

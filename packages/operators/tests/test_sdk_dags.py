@@ -196,7 +196,7 @@ def test_strings_that_yaml_1_2_reads_as_numbers_are_quoted():
 
 
 @operator
-def takes_tuple(rows: pd.DataFrame, pair: tuple[int, int] = (1, 2)): ...
+def takes_tuple(rows: pd.DataFrame, pair: set[int] = (1, 2)): ...
 
 
 @pytest.mark.parametrize(
@@ -213,7 +213,7 @@ def takes_tuple(rows: pd.DataFrame, pair: tuple[int, int] = (1, 2)): ...
         (lambda: ops.sample(DATA).options(retry=1), "there is no setting retry"),
         (lambda: ops.sample(DATA, id="read_file"), "the id 'read_file' is taken"),
         (lambda: add_flag(DATA, limt=1), "unexpected keyword argument 'limt'"),
-        (lambda: takes_tuple(DATA), "the parameter pair cannot have the type tuple[int, int]"),
+        (lambda: takes_tuple(DATA), "the parameter pair cannot have the type set[int]"),
         (lambda region=None: 1, "region=None cannot be a parameter"),
         (lambda: None, "calls no operator"),
     ],

@@ -58,7 +58,7 @@ def run_operator(file: str, events_fd: int | None = None, soft_time_limit_s: flo
     try:
         with signals.task(soft_time_limit_s):
             result = execute(task, report, signals.shielded)
-    except (Exception, Cancelled, NotYet) as error:
+    except (Exception, SystemExit, Cancelled, NotYet) as error:
         listener.failure(describe(error))
         return 1
     listener.success(result)
@@ -110,13 +110,19 @@ class EventStream:
 
 def program() -> int:
     """`main` in a process of its own: what the operator started ends with it."""
-    from .runner import descendants
+    from .runner import descendants, fork_state, user_code
 
     system.adopt_orphans()
     try:
-        return main()
+        code = main()
     finally:
+        if user_code.was_loaded():
+            fork_state.run_exit_handlers()
         descendants.end_all()
+    if user_code.was_loaded():
+        sys.stdout.flush()
+        os._exit(code)  # Python would wait for the threads that the code left running.
+    return code
 
 
 if __name__ == "__main__":

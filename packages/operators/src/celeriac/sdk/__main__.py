@@ -18,10 +18,17 @@ from .transport import OfflineRequest, is_offline
 
 
 def compile_script(script: Path, name: str) -> Json:
-    document = _choose_dag(script, name).compile()
+    document, differences = _choose_dag(script, name)._compile()
     bundles = {n.bundle.id: {"operator": n.id, "files": n.bundle.files} for n in document.nodes.values() if n.bundle}
     lines = document.map_lines() if document.filename == str(script) else []
-    return {"source": document.source, "bundles": bundles, "lines": lines}
+    # The command line puts the script's name before each warning, so a line of another file goes into the message.
+    warnings = [
+        {"line": each.line, "message": legible(each.message)}
+        if each.place == name_place(str(script), each.line)
+        else {"line": None, "message": legible(f"{each.place}: {each.message}")}
+        for each in differences
+    ]
+    return {"source": document.source, "bundles": bundles, "lines": lines, "warnings": warnings}
 
 
 def _choose_dag(script: Path, name: str) -> Dag:

@@ -12,6 +12,7 @@ from typing import IO, TYPE_CHECKING, Any
 
 from . import frames
 from .approvals import Approval, list_approvals
+from .arguments import write_parameters
 from .dags import Dag, Events, write_events
 from .display import notify
 from .documents import Document, read_document
@@ -64,7 +65,7 @@ class Client:
             if isinstance(data, str | os.PathLike):
                 name = name or Path(data).stem
             else:
-                frames.write_parquet(frames.flatten(data, index=index), file)
+                frames.write_dataset(data, file, index=index)
             view = self._transport.send("POST", "datasets", file, query={"name": name, **options})
         for doubt in (view.get("reading") or {}).get("doubts", []):
             notify(f"warning: {doubt['message']}")
@@ -120,7 +121,7 @@ class Client:
         A `draft` changes neither the newest version, the schedule nor any alias. `options` are those of the HTTP API,
         such as `pool`, `cache`, `only`, and `version` for a registered DAG.
         """
-        values = None if parameters is None else to_json(parameters, "parameters")
+        values = None if parameters is None else write_parameters(parameters)
         options = omit_none({**options, "draft": draft or None})
         key, document = idempotency_key or _create_key(), _load_document(dag)
         if document is None:
@@ -165,7 +166,7 @@ class Client:
         dag_name = dag if isinstance(dag, str) and read_document(dag) is None else self.register(dag)["name"]
         body = {
             "when": omit_none({"cron": cron, "every": every, "after": events, "timezone": timezone}),
-            "target": omit_none({"dag": dag_name, "parameters": parameters}),
+            "target": omit_none({"dag": dag_name, "parameters": parameters and write_parameters(parameters)}),
             **settings,
         }
         path = route("schedules", name or dag_name)
@@ -270,7 +271,9 @@ def _report(answer: Json, document: Document | None) -> None:
         due_at = is_due and schedule["next_due_at"]
         notify(f"schedule {schedule['name']} {schedule['change']}" + (f"; next at {due_at}" if due_at else ""))
     for name in answer.get("changed_schedules", []):
-        notify(f"schedule {name} runs version {answer['dag_version']} from now on; draft=True would not change it")
+        # The answer is a run or a published DAG, and only a run can be a draft.
+        advice = "; draft=True would not change it" if "dag_version" in answer else ""
+        notify(f"schedule {name} runs version {answer.get('dag_version') or answer['version']} from now on{advice}")
 
 
 def _read_dataset(view: Json) -> Dataset:

@@ -8,17 +8,21 @@ import inspect
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Literal, TypedDict, Unpack, overload
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 from ..signatures import read_signature
 from . import hints
-from .display import Card, Displayed
+from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
+
+if TYPE_CHECKING:
+    from .differences.report import Difference
+    from .runs import Run
 
 _WORKFLOW_KEYS = {"wait", "run", "for_each", "allow_failure", "on_timeout"}
 _WORKFLOW_ALGORITHMS = {"command", "http", "values", "wait_file", "wait_sql"}
@@ -40,6 +44,7 @@ class DagSettings(TypedDict, total=False):
     timeout: Duration
     timezone: str
     cache: bool
+    frames: Literal["pandas", "plain"]
     notify: Mapping[str, Any]
     max_active_runs: int
     pool: str
@@ -54,6 +59,8 @@ class Dag(Displayed):
             raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
         for key in settings.keys() - DagSettings.__annotations__.keys():
             raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
+        if settings.get("frames") not in (None, "pandas", "plain"):
+            raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
         functools.update_wrapper(self, function)
         self.name = settings.get("name", function.__name__)
         self.function = function
@@ -61,8 +68,13 @@ class Dag(Displayed):
 
     def __call__(self, /, *args: Any, **keywords: Any) -> Any:
         """Inside another DAG, adds this one's operators to it."""
-        if building.get() is not None:
-            return self.function(*args, **keywords)
+        if (graph := building.get()) is not None:
+            known = len(graph.nodes)
+            result = self.function(*args, **keywords)
+            for node in list(graph.nodes.values())[known:]:
+                if (frames := self._settings.get("frames")) and node.details.get("algo_name") == "python":
+                    node.details.setdefault("params", {}).setdefault("frames", frames)
+            return result
         if args or keywords:
             raise DagError(f'pass values to a run, as in client.run({self.function.__name__}, {{"name": value}})')
         return self
@@ -70,9 +82,35 @@ class Dag(Displayed):
     def to_yaml(self) -> str:
         return self.compile().source
 
+    def test(
+        self,
+        parameters: Mapping[str, Any] | None = None,
+        *,
+        inputs: Mapping[Any, Any] | None = None,
+        interval: tuple[datetime.datetime, datetime.datetime] | None = None,
+        check: bool = True,
+    ) -> Run:
+        """Runs the DAG in this process, without a server. Raises RunFailed unless it succeeds or `check` is false.
+
+        Args:
+            inputs: A frame or a path for each data set. Under an operator's id, the result that replaces it: its
+                frames, a dict of its values, an exception, or a function from its arguments to one of those.
+            interval: The previous due time and that of this run. Both are the current time by default.
+        """
+        from .testing.walk import Walk
+
+        return Walk(self.compile(), parameters or {}, inputs or {}, interval).run().wait(progress=False, check=check)
+
     def compile(self) -> Document:
-        """Raises DagError with the user's line."""
+        """Raises DagError with the user's line, and prints a warning for each line that differs in a run."""
+        document, differences = self._compile()
+        for each in differences:
+            notify(f"warning: {each.place}: {each.message}")
+        return document
+
+    def _compile(self) -> tuple[Document, list[Difference]]:
         from .capture.sources import name_place
+        from .differences.report import find_differences
 
         code = inspect.unwrap(self.function).__code__
         graph = Graph(code.co_filename)
@@ -98,7 +136,8 @@ class Dag(Displayed):
         if parameters or _needs_parameters_key(content, details):
             content["parameters"] = parameters
         content["dag"] = {"operator_rels": _write_edges(graph), "operator_details": details}
-        return Document(dump_yaml(content), graph.nodes, code.co_filename, code.co_firstlineno)
+        differences = find_differences(inspect.unwrap(self.function), arguments, list(graph.nodes.values()))
+        return Document(dump_yaml(content), graph.nodes, code.co_filename, code.co_firstlineno), differences
 
     def _write_settings(self) -> Json:
         settings: Json = {"name": self.name, **self._settings}

@@ -49,6 +49,8 @@ class ApiError(CeleriacError):
     def __str__(self) -> str:
         fields = self.details.get("fields", [])
         lines = [*map(describe_problem, self.problems), *map(_describe_field, fields)]
+        if not lines and isinstance(reason := self.details.get("reason"), str) and reason not in self.detail:
+            lines.append(reason)
         if self.status == 401:
             lines.append(
                 "log in with `celeriac login` or set CELERIAC_API_TOKEN; for a standalone, start Python in its folder "

@@ -8,7 +8,7 @@ import numbers
 import os
 import re
 from collections.abc import Callable, Mapping
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
 from .errors import DagError, Json
 from .frames import Dataset
@@ -24,6 +24,10 @@ def _infix(sign: str, *, is_reflected: bool = False) -> Callable[[Expression, ob
         return Expression(f"{_to_operand(left)} {sign} {_to_operand(right)}")
 
     return combine
+
+
+class _UnknownAttribute(DagError, AttributeError):
+    """Also an AttributeError, so that `hasattr` works on an Expression."""
 
 
 class Expression:
@@ -79,6 +83,17 @@ class Expression:
         )
 
     __index__ = __float__ = __iter__
+
+    def __getitem__(self, _key: object) -> NoReturn:
+        raise DagError(f"{self.sql} is known only when the DAG runs; pass it whole to an @operator, and select there")
+
+    # Hidden from type checkers, which would otherwise accept every misspelt name.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> NoReturn:
+            if name.startswith("_") or name == "sql":
+                raise AttributeError(name)
+            raise _UnknownAttribute(f"{self.sql} is known only when the DAG runs; use .{name} inside an @operator")
 
     def __format__(self, spec: str) -> str:
         if spec or self._reference is None:

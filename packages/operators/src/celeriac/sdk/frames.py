@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import dataclass, field
 from typing import IO, TYPE_CHECKING
 
-from .display import Card, Displayed
+from .display import Card, Displayed, notify
 from .errors import CeleriacError, Json
 
 if TYPE_CHECKING:
@@ -56,11 +56,30 @@ def flatten(frame: pd.DataFrame, *, index: bool = True) -> pd.DataFrame:
     return flat
 
 
+def write_dataset(frame: pd.DataFrame, file: IO[bytes], *, index: bool = True) -> None:
+    """Warns if the rows get new numbers, because the old ones may be ids."""
+    import pandas as pd
+
+    write_parquet(flatten(frame, index=index), file)
+    is_dropped = frame.index.name is None and pd.api.types.is_integer_dtype(frame.index)
+    if index and is_dropped and not frame.index.equals(pd.RangeIndex(len(frame))):
+        notify(
+            "warning: a data set does not keep an unnamed index of integers; "
+            'keep it as a column with rename_axis("id"), or drop it with reset_index(drop=True)'
+        )
+
+
 def write_parquet(frame: pd.DataFrame, file: IO[bytes]) -> None:
     import pyarrow as pa
     import pyarrow.parquet as pq
 
-    pq.write_table(pa.table({name: _to_arrow(name, frame[name]) for name in frame.columns}), file, compression="zstd")
+    from ..steps.frame_codec import MASKED_ARRAYS
+
+    table = pa.table({name: _to_arrow(name, frame[name]) for name in frame.columns})
+    # pandas' own metadata tells a nullable column from one that it would read as floats.
+    if nullable := [name for name in frame.columns if isinstance(frame[name].array, MASKED_ARRAYS)]:
+        table = table.replace_schema_metadata(pa.Schema.from_pandas(frame[nullable], preserve_index=False).metadata)
+    pq.write_table(table, file, compression="zstd")
 
 
 def _to_arrow(name: str, column: pd.Series) -> pa.Array:
@@ -92,7 +111,7 @@ def to_pandas(table: pa.Table) -> pd.DataFrame:
         if column.null_count and (pa.types.is_integer(column.type) or pa.types.is_boolean(column.type)):
             name = str(column.type).replace("uint", "UInt").replace("int", "Int").replace("bool", "boolean")
             return pd.Series(pd.api.types.pandas_dtype(name).__from_arrow__(column))
-        return column.to_pandas()
+        return column.to_pandas(integer_object_nulls=pa.types.is_struct(column.type))
 
     return pd.DataFrame({name: convert(table[name]) for name in table.column_names}, copy=False)
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal, NoReturn, Self, TypedDict, Unpack
 
+from .arguments import ArgumentWriter
 from .errors import DagError, Json
 from .expressions import Expression, omit_none, to_json
 from .frames import Dataset
@@ -61,6 +62,8 @@ class Node:
     line: int | None = None
     # By input port: the upstream operator and its output port.
     sources: dict[int, tuple[Node, int]] = field(default_factory=dict)
+    # A sentence for each argument or item that arrives as another type.
+    changes: list[str] = field(default_factory=list)
 
 
 class Step:
@@ -98,7 +101,13 @@ class Step:
                 f"for_each takes a list, not the step {items._node.id}; pick one of its values, "
                 'or for a table write ops.values(table, column="…").items'
             )
-        listed = to_json(list(items) if isinstance(items, Iterator) else items, "for_each")
+        given = list(items) if isinstance(items, Iterator) else items
+        if self._node.details.get("algo_name") == "python":
+            listed, types = ArgumentWriter(self._node.changes).write_items(given)
+            if types:
+                self._node.details.setdefault("python_types", {})["for_each"] = types
+        else:
+            listed = to_json(given, "for_each")
         if not isinstance(items, Expression) and not isinstance(listed, list):
             raise DagError(f"for_each takes a list, a parameter or a value of a step, not a {type(items).__name__}")
         self._node.details |= omit_none({"for_each": listed, "max_active": to_json(max_active, "max_active")})

@@ -28,6 +28,7 @@ _TYPES: dict[object, str] = {
     datetime.date: "string",
     datetime.datetime: "string",
     list: "array",
+    tuple: "array",
     collections.abc.Sequence: "array",
     collections.abc.Iterable: "array",
     dict: "object",
@@ -69,7 +70,7 @@ def find_port_type(hint: object) -> str | None:
 
 
 def describe_type(hint: object, name: str) -> Json:
-    """The JSON Schema for a parameter. A type that would arrive as another one, such as a tuple, is refused."""
+    """The JSON Schema for a parameter. A type that would arrive as another one, such as a set, is refused."""
     kinds: list[str] = []
     schema: Json = {}
     choices = list_choices(hint)
@@ -81,14 +82,20 @@ def describe_type(hint: object, name: str) -> Json:
             kinds += [_TYPES[type(value)] for value in arguments]
             if all(get_origin(other) is Literal or other is type(None) for other in choices):
                 schema["enum"] = [*schema.get("enum", []), *arguments]
-        elif origin in _TYPES and not (_TYPES[origin] == "object" and arguments[:1] not in ((), (str,), (Any,))):
+        elif origin in _TYPES:
             kinds.append(_TYPES[origin])
-            if kinds[-1] == "array" and arguments and (items := describe_type(arguments[0], name)):
+            is_uniform = len(arguments) == 1 or arguments[1:] == (...,)
+            if kinds[-1] == "array" and is_uniform and (items := describe_type(arguments[0], name)):
                 schema["items"] = items
+        elif getattr(origin, "__name__", "") == "Series":
+            raise DagError(
+                f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
+                f"pass it a Series with to_frame(), and select the column with {name}.iloc[:, -1]"
+            )
         else:
             raise DagError(
                 f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
-                "str, int, float, bool, date, datetime, Literal, list, or dict with str keys"
+                "str, int, float, bool, date, datetime, Literal, list, tuple or dict"
             )
     kinds = list(dict.fromkeys(kinds))
     if "enum" in schema and "null" in kinds and None not in schema["enum"]:
@@ -98,6 +105,8 @@ def describe_type(hint: object, name: str) -> Json:
 
 def infer_hint(default: object) -> object:
     """The type of a parameter without a hint. A default of 1 does not rule out 1.5."""
+    if isinstance(default, tuple):
+        return Any
     return float if type(default) is int else type(default) if default is not None and type(default) in _TYPES else Any
 
 

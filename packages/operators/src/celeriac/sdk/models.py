@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
@@ -60,7 +61,7 @@ class Model(Displayed):
         import pandas as pd
 
         frame = _to_frame(rows)
-        flat = frames.flatten(frame)
+        flat = _spell_nested(frames.flatten(frame))
         query = {**self._choice, "timeout": timeout, "explain": explain or None}
         parts = []
         for start, cells in _split_rows(flat):
@@ -126,9 +127,27 @@ def _to_frame(rows: object) -> pd.DataFrame:
     records = [rows] if isinstance(rows, Mapping) else rows
     if not isinstance(records, list | tuple) or not all(isinstance(row, Mapping) for row in records):
         raise CeleriacError(f"predict takes a DataFrame, a dict or a list of dicts, not this {type(rows).__name__}")
-    if any(pd.api.types.is_list_like(value) for row in records[:1] for value in row.values()):
+    # A dict of columns is a likely mistake. A nested value beside plain ones, or in a list of rows, is a JSON cell.
+    if isinstance(rows, Mapping) and rows and all(map(pd.api.types.is_list_like, rows.values())):
         raise CeleriacError("a dict is one row, with one value per column; pass several rows as a DataFrame")
     return pd.DataFrame(records, dtype=object)
+
+
+def _spell_nested(frame: pd.DataFrame) -> pd.DataFrame:
+    """Dicts and lists become JSON text, which is how a table holds a database's JSON column."""
+    import numpy as np
+    import pandas as pd
+
+    def to_plain(value: object) -> object:
+        return value.tolist() if isinstance(value, np.ndarray | np.generic) else str(value)
+
+    def spell(value: object) -> object:
+        is_nested = isinstance(value, dict | list | tuple | np.ndarray)
+        return json.dumps(value, ensure_ascii=False, default=to_plain) if is_nested else value
+
+    for name in frame.columns[frame.dtypes == "object"]:
+        frame[name] = pd.Series(map(spell, frame[name]), dtype=object)
+    return frame
 
 
 def _split_rows(frame: pd.DataFrame) -> Iterator[tuple[int, list[list[frames.Cell]]]]:

@@ -13,6 +13,7 @@ from typing import Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, get_args,
 from ..signatures import read_signature
 from ..steps.step_context import StepContext
 from . import hints
+from .arguments import ArgumentWriter
 from .errors import DagError, Json
 from .expressions import to_json
 from .frames import Dataset
@@ -68,16 +69,20 @@ class Decorator:
         wired = {index: values.pop(port.name, None) for index, port in enumerate(inputs)}
         outputs = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
         bundle = capture_code(target, self.files)
+        changes: list[str] = []
+        wanted = {key: hints.resolve_hint(own[key].annotation, target) for key in values}
+        arguments, types = ArgumentWriter(changes).write_call(name, values, wanted)
         params = {
             "file": bundle.entry,
             "function": bundle.function,
-            "params": {key: to_json(value, f"the parameter {key} of {name}") for key, value in values.items()},
+            "params": arguments,
             **self.params,
         }
         params = {key: value for key, value in params.items() if value}
         params |= {"inputs": [*map(_write_port, inputs)], "outputs": [*map(_write_port, outputs)]}
         details = {"algo_name": "python", "params": params | {"schema": schema, "bundle": bundle.id}, **self.settings}
-        return graph.add(name, Node(details, inputs, outputs, bundle), wired, step_id, when)
+        details |= {"python_types": {"params": types}} if types else {}
+        return graph.add(name, Node(details, inputs, outputs, bundle, changes=changes), wired, step_id, when)
 
 
 class Operator(Generic[P, R]):
@@ -131,6 +136,7 @@ def operator(
     requirements: Sequence[str] = (),
     row_wise: bool = False,
     target: str | None = None,
+    reads: Sequence[str] = (),
     files: Sequence[str | os.PathLike[str]] = (),
     **settings: Unpack[Settings],
 ) -> _Decorates: ...
@@ -141,6 +147,7 @@ def operator(
     requirements: Sequence[str] = (),
     row_wise: bool = False,
     target: str | None = None,
+    reads: Sequence[str] = (),
     files: Sequence[str | os.PathLike[str]] = (),
     **settings: Unpack[Settings],
 ) -> Any:
@@ -150,11 +157,14 @@ def operator(
         requirements: Packages to install for it, as pip names them.
         row_wise: Each output row depends only on its input row, so a model repeats the step when it predicts.
         target: The label column, which a class gets as the second argument of `fit`.
+        reads: Columns that a served operator always gets from a request, even if no training row needs them.
         files: Data files or glob patterns to send along, relative to the file that defines the operator.
     """
     if isinstance(requirements, str) or isinstance(files, str | os.PathLike):
         raise DagError('requirements and files are lists, as in requirements=["holidays==0.60"]')
-    params = {"requirements": list(requirements), "row_wise": row_wise, "target": target}
+    if isinstance(reads, str):
+        raise DagError(f"reads is a list, as in reads=[{reads!r}]")
+    params = {"requirements": list(requirements), "row_wise": row_wise, "target": target, "reads": list(reads)}
     decorator = Decorator(params, [os.fspath(file) for file in files], check_settings(settings))
     return decorator if function is None else decorator(function)
 

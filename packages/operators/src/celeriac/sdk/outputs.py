@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import io
 import os
 import tempfile
+import warnings
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ..errors import InvalidInput
 from . import frames
 from .display import Card, Displayed
 from .errors import CeleriacError, Json
@@ -30,8 +33,26 @@ class Output(Displayed):
         self.charts: list[Json] = self.sidecar.get("charts") or []
 
     def to_pandas(self) -> pd.DataFrame:
-        """The whole table. Integers and booleans with missing values get pandas' nullable types."""
-        return frames.to_pandas(self.to_arrow())
+        """The whole table. Integers and booleans with missing values get pandas' nullable types.
+
+        With `frames="pandas"`, the output of a Python operator is the frame that it returned.
+        """
+        from ..artifacts import frame_notes
+        from ..steps.frame_packing import build_frame
+
+        table, notes = self.to_arrow(), frame_notes.read_shared_notes(self.sidecar)
+        if not notes.get("is_pandas"):
+            return frames.to_pandas(table)
+        if frame_notes.HASH_FACT in self.sidecar:
+            file = io.BytesIO()
+            self._transport.download(f"{self._download_path()}?format=frame", file)
+            notes = frame_notes.parse_file(file.getvalue())
+        for loss in notes.get("losses", []):
+            warnings.warn(loss, stacklevel=2)
+        try:
+            return build_frame(table, notes)
+        except InvalidInput as problem:
+            raise CeleriacError(f"{problem.message}, or read the plain table with to_arrow()") from None
 
     def to_arrow(self) -> pa.Table:
         import pyarrow.parquet as pq

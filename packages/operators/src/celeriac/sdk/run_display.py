@@ -44,7 +44,7 @@ def list_warnings(view: Json) -> list[str]:
         (held["operator_id"], f"{held['model']} version {held['version']} got no alias ({held['reason']})")
         for held in view.get("held_versions", [])
     ]
-    return [f"warning: {name}: {message}" for name, message in warnings]
+    return [f"{name}: {message}" for name, message in warnings]
 
 
 def _describe_detail(operator: Json, relocate: Relocate) -> str:

@@ -9,6 +9,7 @@ from contextlib import closing
 from typing import Any, Self
 
 from ..errors import did_you_mean
+from ..values.forms import decode
 from .approvals import Approval, ApprovalFinder, send_decision
 from .display import Card, Displayed, Progress, notify
 from .errors import ApiError, CeleriacError, Json, RunFailed, legible
@@ -44,7 +45,12 @@ class Run(Displayed):
     @property
     def metrics(self) -> dict[str, dict[str, float]]:
         """The metrics of each operator, as in `run.metrics["evaluate"]["auc"]`."""
-        return {name: operator["metrics"] for name, operator in self.operators.items()}
+        return {name: _read_metrics(operator) for name, operator in self.operators.items()}
+
+    @property
+    def warnings(self) -> list[str]:
+        """The warnings that `wait` prints. Each starts with the id of its operator."""
+        return list_warnings(self._read())
 
     @property
     def model(self) -> Model:
@@ -83,7 +89,7 @@ class Run(Displayed):
         if (returned := found.get("returned")) and not returned["is_cut_off"]:
             result = returned["value"]
             values |= {"result": result, **(result if isinstance(result, dict) else {})}
-        return {**values, **found.get("values", {})}
+        return dict(decode({**values, **found.get("values", {})}, found.get("values_form")))
 
     def approvals(self) -> list[Approval]:
         """The pending approvals of this run and of its child runs, oldest first."""
@@ -111,9 +117,8 @@ class Run(Displayed):
             for pending in states:
                 if progress:
                     _announce(pending, announced)
-        if progress:
-            for warning in list_warnings(self._view):
-                notify(warning)
+        for warning in self.warnings:
+            notify(f"warning: {warning}")
         if check and self.state != "succeeded":
             raise self._describe_failure()
         return self
@@ -264,3 +269,12 @@ def _announce(pending: list[Approval], announced: set[Approval]) -> None:
         notify(f"{each}\n  decide in the console, or with `{command}` or `reject`")
     if len(fresh) > MAX_ANNOUNCED_APPROVALS:
         notify(f"and {len(fresh) - MAX_ANNOUNCED_APPROVALS} more approvals; list them with run.approvals()")
+
+
+def _read_metrics(operator: Json) -> dict[str, float]:
+    """A long integer has its digits among the values. Any other value of a metric's name is not that metric."""
+    exact = decode(operator["metrics"] | operator.get("values", {}), operator.get("values_form"))
+    return {
+        name: exact[name] if type(exact[name]) in (int, float) and float(str(exact[name])) == float(number) else number
+        for name, number in operator["metrics"].items()
+    }

@@ -10,7 +10,7 @@ import json
 import re
 import sys
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +30,14 @@ class Bundle:
     function: str
     # The user's file or cell, and the line there, for each line of the entry.
     places: dict[int, tuple[str, int]]
+    # The user's file for each module of the bundle. A notebook has none.
+    origins: dict[str, str]
+    # The names that the entry defines, and those of them that it has as finished values.
+    names: frozenset[str]
+    constants: frozenset[str]
+    # The live function or class, and the globals of its module.
+    target: Any = field(compare=False)
+    globals: dict[str, Any] = field(compare=False, repr=False)
 
     def relocate(self, text: str) -> str:
         """Names the user's own places in a message or traceback from the worker."""
@@ -50,23 +58,26 @@ def capture_code(target: Any, patterns: Sequence[str]) -> Bundle:
         raise DagError("an operator needs a name; define it with def")
     collector = Collector(namespace)
     function = collector.add_definition(target)
+    collector.fill_registries()
     statements = collector.statements
     if collector.has_lazy_annotations:
         statements.insert(0, Statement("from __future__ import annotations", 0, is_import=True))
     text, places = _keep_lines(statements) if namespace.file else _join_cells(statements)
     package = values.get("__package__") or ""
     entry = "/".join([*filter(None, package.split(".")), namespace.file.name]) if namespace.file else NOTEBOOK_FILE
-    modules: dict[str, bytes] = {}
+    modules: dict[str, Path] = {}
     collect_local_modules(text, package, modules)
     if entry in modules:
         # Another module imports this one, and may need any part of it.
         places = {}
     data = _read_files(patterns, namespace.file.parent if namespace.file else Path.cwd(), entry)
-    contents = data | {entry: text.encode()} | modules
+    contents = data | {entry: text.encode()} | {path: file.read_bytes() for path, file in modules.items()}
+    origins = {path: str(file.absolute()) for path, file in {entry: namespace.file, **modules}.items() if file}
     # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
     files = {path: _encode(contents[path]) for path in sorted(contents, key=lambda path: path.encode("utf-16-be"))}
     stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":"))
-    return Bundle(hashlib.sha256(stored.encode()).hexdigest(), files, entry, function, places)
+    digest, constants = hashlib.sha256(stored.encode()).hexdigest(), frozenset(collector.constants)
+    return Bundle(digest, files, entry, function, places, origins, collector.names, constants, target, values)
 
 
 def _keep_lines(statements: Sequence[Statement]) -> tuple[str, dict[int, tuple[str, int]]]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import contextlib
+import functools
 import importlib.util
 import inspect
 import sys
@@ -27,7 +28,7 @@ def rewrite_import(node: ast.Import | ast.ImportFrom, name: str, value: object, 
             for alias in aliases
             if alias.name in sys.modules and sys.modules.get(alias.name if alias.asname else name) is value
         ]
-    module = _resolve(node, package)
+    module = resolve_module(node, package)
     return [
         f"from {module} import {original}" + (original != name) * f" as {name}"
         for original in (name if alias.name == "*" else alias.name for alias in aliases)
@@ -47,16 +48,20 @@ def derive_import(value: Any, name: str) -> str | None:
     return None
 
 
-def collect_local_modules(source: str | bytes, package: str, found: dict[str, bytes]) -> None:
-    """Adds the user's modules that the source imports to `found`, whole and by their paths in a bundle."""
-    for node in ast.walk(ast.parse(source)):
-        if isinstance(node, ast.Import | ast.ImportFrom):
-            prefix = f"{_resolve(node, package)}." if isinstance(node, ast.ImportFrom) else ""
-            for alias in node.names:
-                _collect(f"{prefix}{alias.name}".split("."), found)
+def collect_local_modules(source: str | bytes, package: str, found: dict[str, Path]) -> None:
+    """Adds the user's modules that the source imports to `found`, by their paths in a bundle."""
+    for node in _list_imports(source):
+        prefix = f"{resolve_module(node, package)}." if isinstance(node, ast.ImportFrom) else ""
+        for alias in node.names:
+            _collect(f"{prefix}{alias.name}".split("."), found)
 
 
-def _collect(parts: list[str], found: dict[str, bytes]) -> None:
+@functools.lru_cache(maxsize=1024)
+def _list_imports(source: str | bytes) -> list[ast.Import | ast.ImportFrom]:
+    return [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
+
+
+def _collect(parts: list[str], found: dict[str, Path]) -> None:
     spec = None
     if parts[0] not in ("", "celeriac", "__main__"):
         with contextlib.suppress(ImportError, ValueError):
@@ -69,9 +74,9 @@ def _collect(parts: list[str], found: dict[str, bytes]) -> None:
         if spec.origin is not None and path not in found:
             if not spec.origin.endswith(".py"):
                 raise DagError(f"the module {spec.name} is compiled, so it cannot travel; name it in requirements")
-            found[path] = Path(spec.origin).read_bytes()
+            found[path] = Path(spec.origin).absolute()
             try:
-                collect_local_modules(found[path], ".".join(parts[: depth - (folders is None)]), found)
+                collect_local_modules(found[path].read_bytes(), ".".join(parts[: depth - (folders is None)]), found)
             except SyntaxError as problem:
                 raise DagError(f"SyntaxError: {problem.msg}", f"{spec.origin}, line {problem.lineno}") from None
         # Unlike `importlib.util.find_spec`, this does not run the package.
@@ -80,14 +85,15 @@ def _collect(parts: list[str], found: dict[str, bytes]) -> None:
 
 def _is_library(spec: ModuleSpec) -> bool:
     place = Path(spec.origin or next(iter(spec.submodule_search_locations or ()), ""))
-    return (
-        spec.origin in ("built-in", "frozen")
-        or not {"site-packages", "dist-packages"}.isdisjoint(place.parts)
-        or place.is_relative_to(sysconfig.get_path("stdlib"))
-    )
+    return spec.origin in ("built-in", "frozen") or is_library_file(place)
 
 
-def _resolve(node: ast.ImportFrom, package: str) -> str:
+def is_library_file(path: Path) -> bool:
+    is_installed = not {"site-packages", "dist-packages"}.isdisjoint(path.parts)
+    return is_installed or path.is_relative_to(sysconfig.get_path("stdlib"))
+
+
+def resolve_module(node: ast.ImportFrom, package: str) -> str:
     with contextlib.suppress(ImportError):
         return importlib.util.resolve_name("." * node.level + (node.module or ""), package)
     return ""

@@ -33,6 +33,20 @@ class Unit:
             return ast.parse(self.text)
         return ast.Module([], [])
 
+    @functools.cached_property
+    def parents(self) -> dict[ast.AST, ast.AST]:
+        """Leaves out nodes such as `ast.Load`, which the parser shares."""
+        return {
+            child: node
+            for node in ast.walk(self.tree)
+            for child in ast.iter_child_nodes(node)
+            if child._fields or child._attributes
+        }
+
+    @functools.cached_property
+    def functions(self) -> list[ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda]:
+        return [node for node in self.parents if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda)]
+
     def list_statements(self) -> Iterator[ast.AST]:
         """The statements that run at the top level, also inside `if`, `try` and `with`."""
         pending: list[ast.AST] = list(reversed(self.tree.body))
@@ -53,15 +67,21 @@ class Unit:
         return [lines[at - 1] if at in inside else lines[at - 1].removeprefix(margin) for at in numbers]
 
 
+# Each operator of a DAG reads the same source, and it is parsed only once.
+_make_unit = functools.lru_cache(maxsize=1024)(Unit)
+
+
 class Namespace:
     """The globals of a module or a notebook, and the source that made them."""
 
     def __init__(self, values: dict[str, Any], filename: str) -> None:
         self.values = values
         self.file = Path(filename) if _find_cell(filename) is None and Path(filename).is_file() else None
-        self._read = functools.cache(_read_unit)
+        self._read = functools.cache(read_unit)
         history = [] if self.file else list(enumerate(_list_cells()))
-        self.units = [Unit(f"Cell In[{number}]", text) for number, text in reversed(history)] or [self._read(filename)]
+        self.units = [_make_unit(f"Cell In[{number}]", text) for number, text in reversed(history)] or [
+            self._read(filename)
+        ]
 
     def find_bindings(
         self, name: str
@@ -90,7 +110,9 @@ class Namespace:
                 if getattr(node, "name", "<lambda>") == (value.__name__ if is_class else codes[0].co_name)
             ]
             if is_class and codes:
-                found = [node for node in found if node.lineno <= codes[0].co_firstlineno <= (node.end_lineno or 0)]
+                # Since Python 3.14, annotations are a method too. It begins at the first decorator of the class.
+                start = codes[0].co_firstlineno
+                found = [node for node in found if first_line(node) <= start <= (node.end_lineno or 0)]
             elif codes:
                 found = [node for node in found if first_line(node) == codes[0].co_firstlineno]
             if codes and len(found) > 1:
@@ -134,9 +156,9 @@ def _holds_all(function: ast.Lambda, spots: set[tuple[Any, Any]]) -> bool:
     return any(start <= spot < end for spot in spots) and all(head <= spot < end for spot in spots)
 
 
-def _read_unit(filename: str) -> Unit:
+def read_unit(filename: str) -> Unit:
     linecache.checkcache(filename)
-    return Unit(_name_unit(filename), "".join(linecache.getlines(filename)))
+    return _make_unit(_name_unit(filename), "".join(linecache.getlines(filename)))
 
 
 def _name_unit(filename: str) -> str:

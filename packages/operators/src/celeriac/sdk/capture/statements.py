@@ -7,6 +7,7 @@ import ast
 import builtins
 import contextlib
 import dis
+import functools
 import inspect
 import re
 from collections.abc import Iterator, Mapping
@@ -18,7 +19,8 @@ from ..errors import DagError
 from ..operators import Decorator, Operator, operator
 from .constants import CannotTravel, write_constant
 from .imports import derive_import, rewrite_import
-from .sources import Namespace, Unit, first_line, list_functions
+from .registries import Registries, remove_members, write_refill
+from .sources import Definition, Namespace, Unit, first_line, list_functions
 
 
 @dataclass
@@ -41,6 +43,40 @@ class Collector:
         self._values: dict[str, object] = {}
         self._lines: dict[str, float] = {}
         self._unfinished: set[str] = set()
+        self.constants: set[str] = set()
+        self._registries = Registries(namespace)
+        self._unfilled: list[tuple[str, str]] = []
+
+    @property
+    def names(self) -> frozenset[str]:
+        return frozenset(self._values)
+
+    def fill_registries(self) -> None:
+        """Gives the variables that decorators fill their current values, after all decorators have run again."""
+        endings = []
+        # A registered function may use another registry, which extends the list.
+        for name, place in self._unfilled:
+            try:
+                text = write_constant(self._values[name], functools.partial(self._refer_registered, name))
+            except CannotTravel as problem:
+                raise DagError(f"{name} {problem}", place) from None
+            earlier = {name, *self._registries.list_members(name), *re.findall(r"\w+", text)}
+            line = max(self._lines.get(each, 0) for each in earlier) + 0.5
+            endings.append(Statement(write_refill(name, self._values[name], text), line))
+        self.statements += endings
+
+    def _refer_registered(self, registry: str, value: Any) -> str:
+        name = value.__name__
+        bound = self._namespace.values.get(name)
+        bound = bound.function if isinstance(bound, Operator) and bound is not value else bound
+        if bound is value or not self._is_own(value) or name not in self._registries.list_members(registry):
+            return self._refer(value, self._lines[registry])
+        if getattr(bound, "__wrapped__", None) is value:
+            return f"{self.add_definition(bound)}.__wrapped__"
+        raise CannotTravel(
+            f"holds {name}, but that name now means something else; give each function its own name, and let the "
+            f"decorator return the function. In a notebook, run the cells again from the one that creates {registry}"
+        )
 
     def add_definition(self, value: Any) -> str:
         """Adds a function or class of the namespace, and returns the expression for it."""
@@ -140,6 +176,17 @@ class Collector:
             unit, node = assignments[0]
             self._add_names(ast.unparse(node), node, unit, self._namespace.values, are_deferred=None)
             self.statements.append(Statement(ast.unparse(node), line))
+            return
+        self.constants.add(name)
+        if assignments and (members := self._registries.list_members(name)):
+            unit, node = assignments[0]
+            # Functions that were added in other ways may not be defined yet either.
+            members |= {
+                each.name for each in unit.list_statements() if isinstance(each, Definition) and each.lineno > line
+            }
+            start = write_constant(remove_members(value, members), lambda target: self._refer(target, line))
+            self.statements.append(Statement(f"{name} = {start}", line))
+            self._unfilled.append((name, f"{unit.label}, line {node.lineno}"))
             return
         needed: list[str] = []
 

@@ -1,0 +1,1 @@
+"""`Dag.test`: runs the operators of a DAG one after another, in the process of the caller."""

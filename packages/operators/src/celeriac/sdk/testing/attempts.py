@@ -1,0 +1,158 @@
+"""Runs one operator or item, unless it would reach outside the test."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from packaging.requirements import Requirement
+
+from ... import registry
+from ...artifacts import uris
+from ...artifacts.tables import read_sidecar
+from ...environments.requirements import find_versions, parse_requirements
+from ...errors import InvalidInput, NotYet
+from ...plain_names import find_full_name
+from ...preview.policy import PURE_CATEGORIES
+from ...values.forms import decode
+from ..algorithms import load_manifests
+from ..display import notify
+from ..errors import CeleriacError, Json
+from ..graph import Node
+from .references import Filler
+from .supplied import Inputs, store_result, suggest_result
+from .user_code import list_bypassed_mocks
+from .workspace import Workspace
+
+_PYTHON, _READ_FILE = "algo_local_python", "algo_local_read_file"
+_WRITERS = ("algo_local_write_file", "algo_local_write_sql", "algo_local_write_dataset", "algo_dc_write")
+# The worker's part of a deployment only packs and checks the model. Registering it is the scheduler's part.
+_HARMLESS = (_PYTHON, "algo_local_model_deploy", "algo_local_pass_through")
+
+
+@dataclass(frozen=True)
+class Attempts:
+    workspace: Workspace
+    inputs: Inputs
+    # The DAG's option `frames`, as a parameter of Python operators.
+    frames: Json
+
+    def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
+        """Raises CeleriacError if the caller must supply something, or else the operator's error."""
+        manifest = _find_manifest(node.details.get("algo_name", ""))
+        algo_name = manifest.get("algo_name", "")
+        arguments = _fill_arguments(node.details, manifest, look_up)
+        if algo_name == _PYTHON:
+            params = self.frames | node.details["params"] | {"params": arguments}
+        else:
+            params = _rename_params(manifest, arguments) if manifest else {}
+        if (key := name if name in self.inputs.results else node.id) in self.inputs.results:
+            given = self.inputs.results[key]
+            given = given(arguments) if callable(given) else given
+            if isinstance(given, BaseException):
+                raise given
+            if algo_name != _READ_FILE:
+                return store_result(name, node, given, self.workspace, self.frames)
+            params = {key: value for key, value in params.items() if key not in ("uri", "connection", "format")}
+            params["data_id"] = self.inputs.add_dataset(given)
+        if "wait" in node.details and arguments.keys() <= {"for", "until", "timezone"}:
+            return {}
+        if algo_name in _WRITERS:
+            return self._pass_on(name, wired)
+        if not _stays_inside(manifest, params):
+            raise _ask_for_result(node, f"a test does not run {name}, which needs a server or another system")
+        if algo_name == _PYTHON:
+            _check_requirements(name, params.pop("requirements", []))
+        if node.bundle and (mocked := next(list_bypassed_mocks(node.bundle), None)):
+            raise _ask_for_result(node, f"{mocked} is replaced here, but {name} would import the real one, as in a run")
+        self._load_datasets(name, manifest, params)
+        try:
+            return self.workspace.execute(name, algo_name, params, wired)
+        except NotYet as wait:
+            raise _ask_for_result(node, f"{name} called ctx.not_yet({str(wait)!r}), and a test does not wait") from None
+
+    def _pass_on(self, name: str, wired: Json) -> Json:
+        if not wired.get("0"):
+            raise InvalidInput(f"{name} has no table to write, because the operator before it did not succeed")
+        (table,) = wired["0"]
+        notify(f"{name} writes nothing in a test; its table is output({name!r})")
+        return {"outputs": {"0": table}, "metrics": {"rows": read_sidecar(table["uri"])["rows"]}}
+
+    def _load_datasets(self, name: str, manifest: Json, params: Json) -> None:
+        for key, spec in manifest["params"]["properties"].items():
+            if spec.get("format") == "dataset-id" and (wanted := params.get(key)) is not None:
+                if str(wanted) not in self.inputs.datasets:
+                    raise CeleriacError(
+                        f"{name} reads data set {wanted}; supply it, as in test(inputs={{{wanted}: frame}})"
+                    )
+                self.workspace.add_dataset(wanted, self.inputs.datasets[str(wanted)])
+
+
+def _ask_for_result(node: Node, reason: str) -> CeleriacError:
+    example = f'test(inputs={{"{node.id}": {suggest_result(node)}}})'
+    return CeleriacError(f"{reason}; supply its result, as in {example}, where a dict holds its values")
+
+
+def _find_manifest(name: str) -> Json:
+    """It is empty for a wait, a task, a child run, and an algorithm that only the server has."""
+    manifests = load_manifests().values()
+    full_name = find_full_name(name, manifests)
+    return next((each for each in manifests if each["algo_name"] == full_name), {})
+
+
+def _stays_inside(manifest: Json, params: Json) -> bool:
+    if manifest.get("executor") != "local" or params.get("connection") is not None:
+        return False
+    if manifest["algo_name"] == _READ_FILE:
+        return params.get("uri") is None or uris.is_local(params["uri"])
+    if not registry.is_builtin(manifest["algo_name"]):
+        return manifest.get("category") != "deploy"
+    return manifest["algo_name"] in _HARMLESS or manifest["category"] in PURE_CATEGORIES
+
+
+def _fill_arguments(details: Json, manifest: Json, look_up: Callable[[str], Any]) -> Any:
+    """What the DAG passes to the operator, under the names that it uses."""
+    if manifest.get("algo_name") == _PYTHON:
+        types = details.get("python_types", {}).get("params")
+        return Filler(look_up).fill(decode(details["params"].get("params", {}), types))
+    if "task" in details:
+        return Filler(look_up).fill({"args": details.get("args", []), "kwargs": details.get("kwargs", {})})
+    specs = manifest["params"]["properties"] if manifest else {}
+    schema = {"properties": specs | {spec.get("x-plain-name", name): spec for name, spec in specs.items()}}
+    written: Json = next((details[key] for key in ("params", "wait", "run", "command", "http") if key in details), {})
+    return Filler(look_up, keeps_floats=False).fill(written, schema)
+
+
+def _rename_params(manifest: Json, written: Json) -> Json:
+    """Workers know parameters by their canonical names. This is `canonicalParams` of packages/dag."""
+    specs, params = manifest["params"]["properties"], {}
+    for key, value in written.items():
+        meant = (
+            name for name, spec in specs.items() if key in (spec.get("x-plain-name"), spec.get("x-complement-name"))
+        )
+        spec = specs.get(name := next(meant, key), {})
+        if name in params:
+            raise CeleriacError(
+                f"{key} and another parameter of {manifest['algo_name']} set the same thing; remove one"
+            )
+        if key == spec.get("x-complement-name") and isinstance(value, int | float):
+            value = round(1 - value, 15)
+        elif spec.get("x-algorithm") and isinstance(value, str):
+            value = _find_manifest(value).get("algo_name", value)
+        params[name] = value
+    for name, spec in specs.items():
+        if isinstance(params.get(name), dict) and (nested := _find_manifest(params.get(spec.get("x-params-of"), ""))):
+            params[name] = _rename_params(nested, params[name])
+    return params
+
+
+def _check_requirements(name: str, written: list[str]) -> None:
+    for requirement in map(Requirement, parse_requirements(written)):
+        version = find_versions([requirement.name], sys.path).get(requirement.name)
+        if version is None or not requirement.specifier.contains(version, prereleases=True):
+            notify(
+                f"warning: {name} requires {requirement}, but a test uses your packages, "
+                f"and you have {version or 'none'}; install it"
+            )

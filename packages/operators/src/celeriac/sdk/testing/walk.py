@@ -1,0 +1,171 @@
+"""Visits each operator once, after those that it depends on. There are no retries, timeouts, queues or caches."""
+
+from __future__ import annotations
+
+import datetime as dt
+import json
+from bdb import BdbQuit
+from collections.abc import Callable, Mapping
+from functools import partial
+from typing import Any
+
+import yaml
+from threadpoolctl import threadpool_limits
+
+from ...artifacts import uris
+from ...errors import InvalidParams, OperatorError
+from ...values.forms import decode, encode
+from ..documents import Document
+from ..errors import CeleriacError, Json
+from ..graph import Node
+from .attempts import Attempts
+from .local_run import LocalRun, Outcome, StoredAnswers
+from .order import Order
+from .references import Filler, find_owner, read_condition, to_plain
+from .run_values import RunValues
+from .supplied import Inputs, add_values
+from .workspace import Workspace
+
+
+class ItemsFailed(OperatorError):
+    code = "TASK_ITEMS_FAILED"
+
+
+class Walk:
+    def __init__(
+        self,
+        document: Document,
+        parameters: Mapping[str, Any],
+        inputs: Mapping[Any, Any],
+        interval: tuple[dt.datetime, dt.datetime] | None,
+    ) -> None:
+        content = yaml.safe_load(document.source)
+        self._document, self._name, self._nodes = document, content["name"], document.nodes
+        supplied = Inputs(self._nodes, content.get("parameters", {}), parameters, inputs)
+        self._fixed = RunValues(content, supplied.parameters, interval)
+        self._order = Order(self._nodes)
+        self._workspace = Workspace([node.bundle for node in self._nodes.values() if node.bundle], self._fixed.context)
+        self._attempts = Attempts(
+            self._workspace, supplied, {"frames": content["frames"]} if "frames" in content else {}
+        )
+        self._outcomes: dict[str, Outcome] = {}
+
+    def run(self) -> LocalRun:
+        # Workers use one thread, and sums that are split among threads round differently.
+        with threadpool_limits(1):
+            for name in self._order.sort():
+                outcome = self._outcomes[name] = self._visit(self._nodes[name])
+                if self._nodes[name].details.get("allow_failure"):
+                    outcome.facts["allow_failure"] = True
+        answers = StoredAnswers(self._name, list(self._outcomes.values()), self._workspace)
+        return LocalRun(answers, self._document)
+
+    def _visit(self, node: Node) -> Outcome:
+        states = {name: self._outcomes[name].state for name in self._order.upstream[node.id]}
+        if "when" in node.details:
+            name, obstacle = f"{node.id}.when", self._order.find_obstacle(node, states, is_condition=True)
+            guard = (
+                Outcome(name, obstacle) if obstacle else _settle(name, partial(self._evaluate_condition, name, node))
+            )
+            self._outcomes[name] = guard
+            if guard.state != "succeeded":
+                return Outcome(node.id, "skipped" if guard.state == "skipped" else "upstream_failed")
+        if obstacle := self._order.find_obstacle(node, states):
+            return Outcome(node.id, obstacle)
+        if "for_each" not in node.details:
+            return self._attempt(node.id, node, {})
+        items: list[Outcome] = []
+        outcome = _settle(node.id, partial(self._repeat, node, items))
+        outcome.items = items
+        return outcome
+
+    def _attempt(self, name: str, node: Node, scope: Json) -> Outcome:
+        wired = {}
+        for port, (source, index) in node.sources.items():
+            outcome = self._outcomes[source.id]
+            if (output := outcome.result.get("outputs", {}).get(str(index))) or outcome.state == "skipped":
+                wired[str(port)] = [{"uri": output["uri"], "type": output["type"]}] if output else []
+        return _settle(name, partial(self._attempts.run, name, node, wired, partial(self._look_up, scope=scope)))
+
+    def _evaluate_condition(self, name: str, node: Node) -> Json:
+        expression, names = read_condition(node.details["when"])
+        values, metrics = dict(self._fixed.typed), {}
+        for source in map(self._outcomes.__getitem__, self._order.upstream[node.id]):
+            metrics[source.id] = source.result.get("metrics", {}) if source.state == "succeeded" else None
+            for key, value in source.read_values().items():
+                if key in source.result.get("values", ()) and f"{source.id}.{key}" in names:
+                    values[f"{source.id}.{key}"] = {"type": "json", "value": value}
+        expression = Filler(self._look_up, keeps_floats=False).fill(expression, {"contentMediaType": "application/sql"})
+        params = {"expression": expression, "values": values, "metrics": metrics}
+        return self._workspace.execute(name, "algo_local_condition", params)
+
+    def _repeat(self, node: Node, items: list[Outcome]) -> Json:
+        """Appends the outcome of each item to `items`, and returns the result of the whole."""
+        written = decode(node.details["for_each"], node.details.get("python_types", {}).get("for_each"))
+        if not isinstance(listed := Filler(self._look_up).fill(written), list):
+            raise InvalidParams(f"for_each needs a list; got {listed!r:.80}")
+        for index, value in enumerate(listed):
+            items.append(self._attempt(f"{node.id}.{index}", node, {"item": value}))
+            items[-1].facts = {"item": {"of": node.id, "index": index, "value": to_plain(value)}}
+        if failed := [each for each in items if each.state == "failed"]:
+            raise ItemsFailed(f"{len(failed)} of {len(items)} items failed, first {failed[0].id}: {failed[0].error}")
+        if all(each.state == "skipped" for each in items):
+            return {"skipped": "every item was skipped" if items else "the list is empty"}
+        rows = [each.read_values() for each in items]
+        names = dict.fromkeys(name for row in rows for name in row)
+        result = self._append_tables(node, listed, items) | {"metrics": {"items": len(items)}}
+        return add_values(result, {name: [row.get(name) for row in rows] for name in names})
+
+    def _append_tables(self, node: Node, listed: list[Any], items: list[Outcome]) -> Json:
+        ports = {port for each in self._nodes.values() for source, port in each.sources.values() if source is node}
+        if not ports:
+            return {}
+        entries = [
+            {
+                "index": index,
+                "item": listed[index],
+                "outputs": each.result.get("outputs", {}),
+                "values": each.read_values(),
+            }
+            for index, each in enumerate(items)
+            if each.state == "succeeded"
+        ]
+        path = self._workspace.create_path()
+        path.write_text(json.dumps({"ports": sorted(ports), "items": encode(entries)[0]}))
+        return self._workspace.execute(node.id, "algo_local_collect", {"list_uri": uris.from_path(path)})
+
+    def _look_up(self, reference: str, scope: Json | None = None) -> Any:
+        area, _, name = reference.partition(".")
+        if area in ("parameters", "run"):
+            return self._fixed.look_up(reference)
+        if area == "item":
+            if not scope:
+                raise InvalidParams(f"{reference} is known only within a for_each")
+            return _pick(scope, reference, reference)
+        if (owner := find_owner(name, self._nodes)) is None:
+            raise InvalidParams(f"{reference} names no operator of this DAG")
+        if (state := self._outcomes[owner].state) != "succeeded":
+            raise InvalidParams(f"{reference} is missing, because that operator's state is {state}")
+        return _pick(self._outcomes[owner].read_values(), name.removeprefix(f"{owner}."), reference)
+
+
+def _pick(values: object, name: str, reference: str) -> Any:
+    """A name with dots leads into mappings, unless a value has that very name."""
+    named = {str(key): value for key, value in values.items()} if isinstance(values, dict) else {}
+    first, _, rest = name.partition(".")
+    if name not in named and first not in named:
+        raise InvalidParams(f"{reference} is missing; there are {', '.join(list(named)[:20]) or 'no values'}")
+    return named[name] if name in named else _pick(named[first], rest, reference)
+
+
+def _settle(name: str, compute: Callable[[], Json]) -> Outcome:
+    """A mistake in the test itself, or quitting the debugger, ends the test even if the DAG allows failures."""
+    try:
+        result = compute()
+    except (CeleriacError, BdbQuit):
+        raise
+    except Exception as error:
+        if isinstance(error.__context__, BdbQuit):
+            raise error.__context__ from None
+        return Outcome(name, "failed", error=error)
+    return Outcome(name, "skipped" if "skipped" in result else "succeeded", result)

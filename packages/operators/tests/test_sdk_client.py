@@ -1,0 +1,22 @@
+import pytest
+
+from celeriac import Client
+from celeriac.sdk.transport import Transport
+
+
+@pytest.mark.parametrize(("method", "field"), [("register", "version"), ("run", "dag_version")])
+def test_publishing_an_edit_names_the_version_that_its_schedules_run(monkeypatch, capsys, method, field):
+    answer = {"id": "1", field: 2, "changed_schedules": ["nightly"]}
+    monkeypatch.setattr(Transport, "send", lambda *_, **__: answer)
+    getattr(Client("http://127.0.0.1:1", token="t"), method)("dag: {}\n")
+    printed = capsys.readouterr().err
+    assert "schedule nightly runs version 2 from now on" in printed
+    assert ("draft=True" in printed) == (method == "run")
+
+
+def test_a_wait_without_progress_still_prints_warnings(monkeypatch, capsys):
+    operators = [{"id": "tidy", "state": "succeeded", "warnings": [{"message": "no rows"}]}]
+    monkeypatch.setattr(Transport, "send", lambda *_, **__: {"id": "1", "state": "succeeded", "operators": operators})
+    run = Client("http://127.0.0.1:1", token="t").get_run("1").wait(progress=False)
+    assert capsys.readouterr() == ("", "warning: tidy: no rows\n")
+    assert run.warnings == ["tidy: no rows"]
