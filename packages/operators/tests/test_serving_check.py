@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import json
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,9 @@ import pytest
 
 from celeriac import registry
 from celeriac.algorithms import algo_local_model_deploy
+from celeriac.artifacts.commit import Outputs
 from celeriac.artifacts.deployments import Deployment
+from celeriac.artifacts.models import write_model
 from celeriac.errors import InvalidInput
 from celeriac.serving_check import steps
 from celeriac.transforms import FillMissing
@@ -195,10 +198,24 @@ def test_tables_too_large_to_compare_are_not_called_checked(
     assert outcome(deploy(workspace, table)) == ("warning", "champion", [("query", "unchecked", ["income", "flag"])])
 
 
-def test_a_value_that_json_cannot_carry_shows_in_the_scores(workspace: Workspace) -> None:
-    table = workspace.table({"code": [2**60 + y for y in RAW["y"]], "y": RAW["y"]})
-    parity = workspace.run("algo_local_derive", {"expressions": [{"name": "code", "expression": "code % 2"}]}, table)
+@pytest.mark.parametrize("rare", [2**60 + 1, -(2**60) - 1])
+def test_a_value_that_json_cannot_carry_shows_in_the_scores_even_in_one_row(workspace: Workspace, rare: int) -> None:
+    codes = pa.array([0, rare, *RAW["y"][2:]], pa.decimal128(20))
+    code = "def run(i, p): return i[0].assign(code=[int(n) % 2 for n in i[0].code])"
+    table = workspace.table({"code": codes, "y": RAW["y"]})
+    parity = workspace.run("algo_local_python", {"code": code, "row_wise": True}, table)
     assert outcome(deploy(workspace, parity.out(), "code")) == ("mismatch", None, [(None, "differs", ["code"])])
+
+
+def test_a_model_without_user_code_is_checked_on_its_extremes_and_starts_no_process(
+    workspace: Workspace, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    table = workspace.table(RAW | {"income": [INCOME[0], 1e6, 1.0, *INCOME[3:]]})
+    monkeypatch.setattr("sys.executable", "/no/python")
+    deployed = deploy(workspace, table, "income")
+    check = deployed.raw["deployment"]["serving_check"]
+    assert (check["status"], check["rows"]) == ("passed", 52)
+    assert [row["input"]["income"] for row in deployed.json("sample.json")["extremes"]] == [1.0, 1e6]
 
 
 def test_the_work_of_a_deployment_grows_no_faster_than_its_columns(
@@ -212,3 +229,22 @@ def test_the_work_of_a_deployment_grows_no_faster_than_its_columns(
     monkeypatch.setattr(algo_local_model_deploy, "VERIFIED_CELLS", 80)
     workspace.run("algo_local_model_deploy", {}, model)
     assert len(passes) < 12
+
+
+SALTED = """
+class Salted:
+    def predict(self, x):
+        return x[:, 0] * (hash("salt") % 10**9)
+"""
+
+
+def test_a_custom_estimator_is_scored_in_a_new_process(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
+    (workspace.root / "salted_estimator.py").write_text(SALTED)
+    monkeypatch.syspath_prepend(workspace.root)
+    trained = workspace.run("algo_local_model_linear", {"x_cols": ["flag"], "y_col": "income"}, workspace.table(RAW))
+    facts = trained.sidecar() | {"algorithm": "algo_local_salted", "files": ["model.joblib"]}
+    outputs = Outputs(workspace.prefix("salted"))
+    write_model(outputs.place("0"), importlib.import_module("salted_estimator").Salted(), facts)
+    model = {"uri": outputs.uri("0"), "type": "Model"}
+    outputs.commit({"outputs": {"0": model}})
+    assert outcome(workspace.run("algo_local_model_deploy", {}, model)) == ("mismatch", None, [(None, "differs", [])])

@@ -97,7 +97,7 @@ export class InputCounter {
             ? nullPlace
             : edges === null
               ? (places.get(trim ? String(cell).trim() : cell) ?? places.get(Number(cell)) ?? restPlace)
-              : binOf(edges, cell as number)
+              : binOf(edges, Number(cell))
         const at = offset + start + place
         counts[at] = (counts[at] ?? 0) + 1
       }

@@ -6,7 +6,8 @@ import { BatchQueue, type BatchQueueOptions } from './batch-queue.ts'
 /** A model that Python processes answer: its queue, and what is asked of the pool on its behalf at the moment. */
 export class PythonModel {
   readonly uri: string
-  readonly isIsolated: boolean
+  /** Also becomes true when a shared process finds a user's code in the model. */
+  isIsolated: boolean
   /** Rows to warm a process up with; few, since a load holds the process up. */
   readonly warmUp: readonly CheckedRow[]
   readonly queue: BatchQueue

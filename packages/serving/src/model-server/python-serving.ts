@@ -260,7 +260,13 @@ export class PythonServing {
     this.#onEvicted(unload)
     const startedAtMs = performance.now()
     model.loadStartedAtMs = startedAtMs
-    const request = { type: 'load', model_uri: model.uri, unload, warm_up: model.warmUp } as const
+    const request = {
+      type: 'load',
+      model_uri: model.uri,
+      unload,
+      warm_up: model.warmUp,
+      is_shared: !model.isIsolated,
+    } as const
     const patienceMs = model.isIsolated ? isolatedLoadTimeoutMs : loadTimeoutMs
     this.#run(child, request, patienceMs, (end) => this.#onLoaded(model, child, end, startedAtMs))
   }
@@ -291,6 +297,10 @@ export class PythonServing {
     }
     // A load that the stop has cut short says nothing about the model.
     if (this.#isStopped) return this.#fail(model, serverStopped())
+    if (end.kind === 'result' && end.frame.status === 'FAILURE' && end.frame.needs_own_process === true) {
+      model.isIsolated = true
+      return this.#considerLoad(model)
+    }
     meter?.loadFailed('python')
     const fields = { model_uri: model.uri, err: ended.error, details: ended.error.details }
     logger.warn(fields, 'a Python process could not load a model')

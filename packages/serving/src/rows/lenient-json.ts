@@ -10,11 +10,41 @@ export function parseLenientJson(bytes: Uint8Array): unknown {
   return checkJsonDepth(parseText(text), text)
 }
 
+/**
+ * As `parseLenientJson`, for a body that `check` validates. Below the keys `holders`, an integer beyond 2^53 then becomes
+ * a bigint with the digits that were sent. Only a body with such an integer is parsed twice.
+ */
+export function parseRowsJson<Body extends object>(
+  bytes: Uint8Array,
+  holders: readonly (keyof Body & string)[],
+  check: (value: unknown) => Body,
+): Body {
+  const text = decodeUtf8(bytes)
+  const body = check(checkJsonDepth(parseText(text), text))
+  if (!mayHaveLong.test(text)) return body
+  const spelled = parseText(replaceOutsideStrings(text, quoteOrLong, (digits) => `"${digits}"`))
+  restoreDigits(body, spelled, holders)
+  return body
+}
+
+const mayHaveLong = /[:,[\s-]\d{16}/
+const quoteOrLong = /"|(?<=[:,[\s])-?\d{16,20}(?=[,\]}\s])/g
+
+function restoreDigits(container: object, spelled: unknown, keys: readonly string[]): void {
+  const parts = container as Record<string, unknown>
+  for (const key of keys) {
+    const [part, digits] = [parts[key], (spelled as Record<string, unknown>)[key]]
+    if (typeof part === 'object' && part !== null) restoreDigits(part, digits, Object.keys(part))
+    else if (typeof part === 'number' && typeof digits === 'string' && !Number.isSafeInteger(part))
+      parts[key] = BigInt(digits)
+  }
+}
+
 function parseText(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {
-    const repaired = withoutWords(text)
+    const repaired = replaceOutsideStrings(text, quoteOrWord, (word) => words[word] ?? word)
     try {
       if (repaired !== text) return JSON.parse(repaired)
     } catch {
@@ -33,19 +63,19 @@ const words: Readonly<Record<string, string>> = {
 const quoteOrWord = /"|-?(?:NaN|Infinity)\b/g
 
 /**
- * The words outside of strings as JSON. Strings are skipped by hand: a pattern that matches them as well takes a time that
+ * `pattern` must also match a quote. Strings are skipped by hand: a pattern that matches them as well takes a time that
  * grows with the square of a string that has no end.
  */
-function withoutWords(text: string): string {
+function replaceOutsideStrings(text: string, pattern: RegExp, replace: (found: string) => string): string {
   const parts: string[] = []
   let copied = 0
-  quoteOrWord.lastIndex = 0
-  for (let found = quoteOrWord.exec(text); found !== null; found = quoteOrWord.exec(text)) {
+  pattern.lastIndex = 0
+  for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
     const [what] = found
-    if (what === '"') quoteOrWord.lastIndex = endOfString(text, found.index)
+    if (what === '"') pattern.lastIndex = endOfString(text, found.index)
     else {
-      parts.push(text.slice(copied, found.index), words[what] ?? what)
-      copied = quoteOrWord.lastIndex
+      parts.push(text.slice(copied, found.index), replace(what))
+      copied = pattern.lastIndex
     }
   }
   return parts.join('') + text.slice(copied)

@@ -5,6 +5,7 @@
 import {
   isPlainPredictBody,
   mlflowBodySchema,
+  mlflowFormats,
   predictBodySchema,
   v2InferBodySchema,
   type GivenRow,
@@ -15,7 +16,7 @@ import {
 import { checkInput, decodeUtf8 } from '@celeriac/runtime/http'
 import { InputCounter, type WatchedSignature } from '../drift/input-histograms.ts'
 import { checkedRows, type RowTexts } from './checked-rows.ts'
-import { parseLenientJson } from './lenient-json.ts'
+import { parseLenientJson, parseRowsJson } from './lenient-json.ts'
 import { csvRows } from './csv-rows.ts'
 import { invocationRows } from './invocation-rows.ts'
 import { Problems } from './problems.ts'
@@ -90,14 +91,14 @@ function openBody({ format, bytes, jsonBytes, signature }: RowsJob): OpenedBody 
 }
 
 /** Our own JSON. */
-export function predictBodyOf(bytes: Uint8Array): PredictBody {
-  const value = parseLenientJson(bytes)
-  // The schema itself would take longer than the prediction.
-  return isPlainPredictBody(value) ? (value as PredictBody) : checkInput(predictBodySchema, value, 'body')
-}
+export const predictBodyOf = (bytes: Uint8Array): PredictBody =>
+  parseRowsJson<PredictBody>(bytes, ['rows'], (value) =>
+    // The schema itself would take longer than the prediction.
+    isPlainPredictBody(value) ? (value as PredictBody) : checkInput(predictBodySchema, value, 'body'),
+  )
 
 export const invocationOf = (bytes: Uint8Array): MlflowBody =>
-  checkInput(mlflowBodySchema, parseLenientJson(bytes), 'body')
+  parseRowsJson<MlflowBody>(bytes, mlflowFormats, (value) => checkInput(mlflowBodySchema, value, 'body'))
 
 export const inferRequestOf = (bytes: Uint8Array): V2InferBody =>
   checkInput(v2InferBodySchema, parseLenientJson(bytes), 'body')

@@ -66,12 +66,12 @@ function isSampleRow(value: unknown): value is SampleRow {
   return isFlat(input) && isObject(output) && Object.entries(output).every(isPart)
 }
 
-/** `sample.json`: raw rows with Python's answers. */
-export const sampleSchema = z.looseObject({
-  rows: z
-    .array(z.custom<SampleRow>(isSampleRow, { error: 'a row {input, output} is expected' }))
-    .max(mostSampleRows),
-})
+const sampleRowsSchema = z
+  .array(z.custom<SampleRow>(isSampleRow, { error: 'a row {input, output} is expected' }))
+  .max(mostSampleRows)
+
+/** `sample.json`: raw rows with Python's answers. Only a model with a native scorer has `extremes`. */
+export const sampleSchema = z.looseObject({ rows: sampleRowsSchema, extremes: sampleRowsSchema.default([]) })
 
 /** Throws EXECUTOR_PROTOCOL for what is not JSON, or does not fit the schema. */
 export function parseArtifact<Schema extends z.ZodType>(

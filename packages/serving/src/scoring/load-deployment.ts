@@ -37,7 +37,8 @@ export async function loadDeployment(
     })
   const read = async (name: string): Promise<string> => reader.read(uri, name, limitBytes)
   const sidecar = parseArtifact(deploymentSidecarSchema, await read('sidecar.json'), 'sidecar.json')
-  const { rows } = parseArtifact(sampleSchema, await read('sample.json'), 'sample.json')
+  const stored = parseArtifact(sampleSchema, await read('sample.json'), 'sample.json')
+  const rows = [...stored.rows, ...stored.extremes]
   const { name, signature, tolerance, isolated: isIsolated } = sidecar
   const checked = checkRows(
     signature,

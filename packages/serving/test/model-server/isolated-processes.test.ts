@@ -23,6 +23,14 @@ test('an isolated model that hangs or dies leaves the others their processes', a
   expect(await hanging).toMatchObject({ code: 'EXECUTOR_UNAVAILABLE' })
 })
 
+test('a model in which a shared process finds user code gets its own process', async () => {
+  const server = anIsolatingServer()
+  const custom = 'file:///shared/custom'
+  const pid = await pidOf(server, shared)
+  expect((await ask(server, custom)).predictions).toMatchObject([{ loaded: [custom] }])
+  expect((await ask(server, shared)).predictions).toMatchObject([{ pid, loaded: [shared] }])
+})
+
 test('unloading ends the process, also during a load that never ends', async () => {
   const server = anIsolatingServer()
   const endless = 'file:///own/endless'

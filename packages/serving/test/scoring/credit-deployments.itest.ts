@@ -35,7 +35,8 @@ test.each(['logistic', 'boosted'])('%s answers 6,000 rows as Python does', async
   expect(found?.rows.length).toBe(6_000)
   const { uri = '', rows = [], answers = [] } = found ?? {}
   const { scorer, signature, report } = await loadDeployment(uri)
-  expect(report).toMatchObject({ runtime: 'native', rows: 50 })
+  // The 50 sample rows, and 27 more with the extremes of the inputs.
+  expect(report).toMatchObject({ runtime: 'native', rows: 77 })
   const given = (scorer?.score(checkRows(signature, rows, null).rows) ?? []) as unknown as CreditAnswer[]
   expect(given.map((answer) => answer.predict_result)).toEqual(answers.map((answer) => answer.predict_result))
   const differences = answers.map((answer, index) =>

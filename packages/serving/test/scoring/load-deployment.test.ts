@@ -39,6 +39,11 @@ test('a difference from Python over the tolerance leaves the model to Python, wi
   expect(wanted.report).toMatchObject({ runtime: 'native', maxDifference: 0.125, tolerance: 0.2 })
 })
 
+test('a difference on an extreme row alone leaves the model to Python', async () => {
+  const { report } = await load({ 'sample.json': { ...aSample(3, 7), extremes: aSample(1e9, 7).rows } })
+  expect(report).toMatchObject({ runtime: 'python', rows: 2 })
+})
+
 test('another label or cluster is never within the tolerance', async () => {
   const model = { kind: 'kmeans', outputs: 2, centres: [0, 10] }
   const clusters = (cluster: number) => ({

@@ -6,38 +6,51 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..artifacts.statistics import cell
 from ..context import Context
 from ..errors import InvalidInput
 from ..steps.ports import PYTHON_STEP
+from ..steps.served import UNSERVABLE_TYPE
 from .steps import UnservedStep
 
 MOST_STEPS = 10
 MOST_COLUMNS = 5
 # Scores of the same row may differ in their last bits, even with a `tolerance` of 0.
 ROUNDING = 1e-9
+_STATE_ADVICE = (
+    "Served code must not depend on hash(), the order of a set, the clock, random numbers or global state: use "
+    "zlib.crc32 or sorted(), and keep what fit learns in its state"
+)
 
 
-def build_report(steps: list[UnservedStep], sample: pa.Table, difference: float, tolerance: float) -> dict[str, Any]:
-    """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `sample`.
+def build_report(
+    steps: list[UnservedStep], samples: list[pa.Table], difference: float, tolerance: float, failure: str | None
+) -> dict[str, Any]:
+    """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `samples`.
+
+    `failure` is the error of the model in a new interpreter.
 
     The status is `mismatch` if raw rows get other scores than in the DAG, `warning` if a step is not served but no
     wrong answer is known, and `passed` otherwise.
     """
     tolerance = max(tolerance, ROUNDING)
     findings = [_describe(step, tolerance) for step in steps]
-    if difference > tolerance:
-        message = (
-            f"sample rows sent as a request score up to {difference:.3g} differently than in the DAG, so JSON does not "
-            "carry a value exactly. Convert such a column to text, for example integer codes beyond 2^53"
-        )
-        if rounded := _find_long_integers(sample)[:MOST_COLUMNS]:
-            message += ", as in " + ", ".join(f'"{name}"' for name in rounded)
-        findings.append({"operator_id": None, "algo_name": None, "effect": "differs", "columns": rounded})
-        findings[-1] |= {"max_difference": difference, "is_mismatch": True, "message": message}
+    whole: dict[str, Any] = {"operator_id": None, "algo_name": None, "effect": "differs", "is_mismatch": True}
+    if failure is not None:
+        message = f"the model fails in a new Python process, as it would when served: {failure[:500]}. {_STATE_ADVICE}"
+        findings.append(whole | {"columns": [], "max_difference": None, "message": message})
+    elif difference > tolerance and not any(each["effect"] == "differs" and each["is_mismatch"] for each in findings):
+        message = f"sample rows sent as a request score up to {difference:.3g} differently than in the DAG"
+        if rounded := _find_rounded_columns(samples)[:MOST_COLUMNS]:
+            names = ", ".join(f'"{name}"' for name in rounded)
+            message += f". A JSON number does not carry all digits of {names}; convert such a column to text"
+        else:
+            message += f". Convert a column that JSON cannot carry exactly to text. {_STATE_ADVICE}"
+        findings.append(whole | {"columns": rounded, "max_difference": difference, "message": message})
     findings.sort(key=lambda finding: not finding["is_mismatch"])
     return {
         "status": "passed" if not findings else "mismatch" if findings[0]["is_mismatch"] else "warning",
-        "rows": sample.num_rows,
+        "rows": sum(map(len, samples)),
         "max_difference": max([difference, *(step.max_difference or 0.0 for step in steps)]),
         "findings": findings[:MOST_STEPS],
     }
@@ -62,16 +75,22 @@ def announce(ctx: Context, report: dict[str, Any]) -> bool:
     return is_held
 
 
-def _find_long_integers(sample: pa.Table) -> list[str]:
-    integers = [field.name for field in sample.schema if pa.types.is_integer(field.type)]
-    return [name[:100] for name in integers if any(n != float(n) for n in sample[name].drop_null().to_pylist())]
+def _find_rounded_columns(samples: list[pa.Table]) -> list[str]:
+    rounded = [
+        field.name[:100]
+        for sample in samples
+        for field in sample.schema
+        if pa.types.is_integer(field.type) or pa.types.is_decimal(field.type)
+        if any(isinstance(cell(number), str) for number in sample[field.name].to_pylist())
+    ]
+    return list(dict.fromkeys(rounded))
 
 
 def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
     shown = [name[:100] for name in step.columns[:MOST_COLUMNS]]
     more = f" and {len(step.columns) - len(shown)} more" if len(step.columns) > len(shown) else ""
     names, difference = ", ".join(f'"{name}"' for name in shown) + more, step.max_difference
-    is_mismatch = step.effect == "rewrites" and (difference is None or difference > tolerance)
+    is_mismatch = step.effect in ("rewrites", "differs") and (difference is None or difference > tolerance)
     outcome = "may get other scores than in the DAG"
     if is_mismatch and difference is not None:
         outcome = f"score up to {difference:.3g} differently than in the DAG"
@@ -85,10 +104,14 @@ def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
     elif step.fault is not None:
         cause, is_mismatch = f"a served model cannot repeat that, because {step.fault}", True
         advice = "Learn from other rows in fit, name the label in target, and filter rows in another step"
+        if UNSERVABLE_TYPE in step.fault:
+            advice = "Convert that column to a number or text in an earlier operator"
     elif step.effect == "fills":
         advice = "Use algo_local_fill_missing with a statistic or a constant"
     text = {
         "rewrites": f"changes {names}, and {cause}: raw rows {outcome}. {advice}",
+        "differs": f"gives {names} other values in a new Python process than in training: raw rows {outcome}. "
+        + _STATE_ADVICE,
         "makes": f"makes {names}, and {cause}: requests must bring these values. {advice}",
         "fills": f"fills missing values of {names}, and {cause}: such rows are refused or get other scores. {advice}",
         "unchecked": f"is not repeated by a served model, and its table is too large to check that it leaves {names} "

@@ -32,16 +32,17 @@ SCORED_ROWS = 50
 SCORED_CELLS = 10_000
 _ANY: Need = {"dtype": "float64", "nullable": True}
 
-Effect = Literal["rewrites", "makes", "fills", "unchecked"]
+Effect = Literal["rewrites", "makes", "fills", "unchecked", "differs"]
 
 
 class UnservedStep(NamedTuple):
-    """An operator that affects inputs of the model and is not part of its chain.
+    """An operator that affects inputs of the model and that serving does not reproduce.
 
     rewrites   The columns keep their names but get other values, so raw rows are accepted and scored wrongly.
     makes      The raw rows lack the columns, or have another type there. Requests must bring the prepared values.
     fills      Missing values are filled in a way that a request for one row cannot repeat.
     unchecked  The tables are too large to compare.
+    differs    It is in the chain, but returns other values in a new interpreter than in training.
     """
 
     operator_id: str
@@ -144,7 +145,7 @@ def _compare(
     kept = [name for name in place.needed if owners.get(name)]
     if not kept or table.rows == 0:
         return
-    if any(_is_too_large(each) for each in (table, *sources)):
+    if any(is_too_large(each) for each in (table, *sources)):
         yield "unchecked", kept, None
         return
     output, inputs = HashedTable(table), [HashedTable(source) for source in sources]
@@ -163,7 +164,7 @@ def find_untouched(step: Ancestor, names: list[str]) -> list[str]:
     """The columns among `names` that an operator neither made nor changed, as far as a comparison can tell."""
     kinds, untouched = _column_kinds(step.table), set(names).difference(step.table.schema.names)
     for source in step.sources:
-        if not (_is_too_large(step.table) or _is_too_large(source)):
+        if not (is_too_large(step.table) or is_too_large(source)):
             own = _column_kinds(source)
             passed = {name for name in names if name in own and own[name] == kinds.get(name)}
             change = _find_rewrite(step.table, source, names, is_joined=len(step.sources) > 1)
@@ -175,7 +176,7 @@ def _find_rewrite(table: TableArtifact, source: TableArtifact, names: list[str],
     """Compares those of `names` that both tables have with the same kind of values."""
     shared = dict(_column_kinds(table).items() & _column_kinds(source).items())
     compared, wanted = [name for name in names if name in shared], set(names)
-    if not compared or table.rows == 0 or _is_too_large(table) or _is_too_large(source):
+    if not compared or table.rows == 0 or is_too_large(table) or is_too_large(source):
         return None
     others = [name for name in table.schema.names if name in shared and name not in wanted]
     return find_change(HashedTable(table), HashedTable(source), compared, others, is_joined=is_joined)
@@ -192,7 +193,7 @@ def _column_kinds(table: TableArtifact) -> dict[str, str]:
     return {field.name: family(field.type) for field in table.schema if not pa.types.is_nested(field.type)}
 
 
-def _is_too_large(table: TableArtifact) -> bool:
+def is_too_large(table: TableArtifact) -> bool:
     is_of_spark = table.content is None or table.sidecar.get("created_by", {}).get("algo_name", "").startswith(
         "algo_dc_"
     )
@@ -212,8 +213,8 @@ def _measure(
     candidates = np.arange(len(is_filled)) if is_filled.all() else np.flatnonzero(~is_filled)
     count = min(len(candidates), SCORED_ROWS)
     chosen = candidates[np.linspace(0, len(candidates) - 1, count).astype(int)]
-    prepared = _take(place.table, place.needed, change.after[chosen])
-    before = _take(source, change.columns, change.before[chosen])
+    prepared = take_rows(place.table, place.needed, change.after[chosen])
+    before = take_rows(source, change.columns, change.before[chosen])
     raw = with_columns(prepared, {name: before.column(name) for name in change.columns})
 
     def difference(rows: slice) -> float:
@@ -234,5 +235,5 @@ def _measure(
     return ("fills" if is_filled.all() else "rewrites"), change.columns, None
 
 
-def _take(table: TableArtifact, names: list[str], rows: np.ndarray) -> pa.Table:
+def take_rows(table: TableArtifact, names: list[str], rows: np.ndarray) -> pa.Table:
     return pa.table([column for group in column_groups(table, names) for column in group.take(rows).columns], names)
