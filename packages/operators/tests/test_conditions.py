@@ -85,3 +85,15 @@ def test_an_algorithm_reads_its_run_and_skips_itself(
     result = workspace.run("algo_local_mine", {}, context=context).raw
     assert (result["skipped"], result["outputs"]) == ("nothing in eu for 1:00:00 before 02:00 UTC", {})
     assert list(Path(workspace.uri.removeprefix("file://")).rglob("*.parquet")) == []
+
+
+@pytest.mark.parametrize("number", [2**53 + 1, 2**63 - 1])
+def test_a_long_integer_is_compared_with_all_its_digits(workspace, number):
+    values = {"parameters.id": {"type": "number", "value": number}}
+    params = {"expression": f"id = {number} AND id <> {number - 1}", "values": values, "metrics": {}}
+    assert "skipped" not in workspace.run("algo_local_condition", params).raw
+
+
+def test_an_integer_beyond_64_bits_is_rounded_with_a_warning(workspace):
+    params = {"expression": "id > 1", "values": {"parameters.id": {"type": "integer", "value": 2**64}}, "metrics": {}}
+    assert workspace.run("algo_local_condition", params).raw["warnings"][0]["code"] == "value_rounded"

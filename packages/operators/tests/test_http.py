@@ -128,3 +128,30 @@ def test_a_wait_takes_404_for_not_yet_and_401_for_an_error(call):
     with pytest.raises(InvalidInput, match="credentials"):
         call(answer(401), **wait)
     assert call(answer(200, "x", **times), **wait, stable_for=30, min_bytes=1)["values"]["paths"] == ["a.csv"]
+
+
+FORM = "application/x-www-form-urlencoded; charset=utf-8"
+
+
+def test_a_mapping_with_the_content_type_of_a_form_is_sent_as_a_form(call, server):
+    body = {"to": "é &", "n": [0.00005, True], "none": None}
+    call(answer(), method="POST", headers={"Content-Type": FORM}, body=body)
+    (request,) = server.requests
+    assert (request.body, request.sent["Content-Type"]) == (b"to=%C3%A9+%26&n=0.00005&n=true", FORM)
+
+
+def test_a_number_in_a_form_that_only_the_connection_asks_for_gets_a_warning(call, server):
+    api = {"kind": "http", "url": f"http://127.0.0.1:{server.server_port}", "headers": {"Content-Type": FORM}}
+    result = call(answer(), method="POST", body={"area": 30}, task={"connections": {"api": api}})
+    assert server.requests[0].body == b"area=30"
+    assert "in quotes" in json.dumps(result["warnings"])
+
+
+@pytest.mark.parametrize(
+    ("content_type", "body"),
+    [(FORM, {"a": {"b": 1}}), (FORM, {"a": [[1]]}), (FORM, [1]), ("multipart/form-data", {"a": 1})],
+)
+def test_a_body_that_does_not_fit_its_form_is_not_sent(call, server, content_type, body):
+    with pytest.raises(InvalidParams, match="form"):
+        call(answer(), method="POST", headers={"content-type": content_type}, body=body)
+    assert server.requests == []

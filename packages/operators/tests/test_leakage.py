@@ -252,3 +252,65 @@ def test_warnings_do_not_depend_on_how_rows_are_stored(workspace, monkeypatch, v
     assert codes(p.evaluate(training, held)) == []
     # The same mask takes other rows from a table in another order.
     assert codes(p.evaluate(training, split(p.sql("FROM t1 ORDER BY id DESC", p.raw), other_views)[0])) == []
+
+
+def fitted(body: str, labels: str = "", **params: Any) -> dict[str, Any]:
+    transform = "def transform(rows, state): return rows.assign(a=rows.a * 2)"
+    return {"code": f"def fit(rows{labels}): return {body}\n{transform}", **params}
+
+
+def plain(body: str, **params: Any) -> dict[str, Any]:
+    unused = "def other(rows): return rows.groupby('shop').y.mean()"
+    return {"code": f"LABEL = 'y'\n{unused}\ndef make(rows, **p): {body}", "function": "make", "params": params}
+
+
+@pytest.mark.parametrize(
+    "params",
+    [
+        fitted("rows.y.mean()"),
+        fitted("y.mean()", ", y", target="y"),
+        plain("return rows.assign(a=rows.groupby('shop').y.transform('mean'))"),
+        plain("shops = rows.groupby('shop'); return rows.assign(a=rows.shop.map(shops[LABEL].mean()))"),
+        plain("return rows.assign(a=rows[p['of']].groupby(rows.shop).transform('mean'))", of="y"),
+        plain("return rows.assign(a=rows.shop.map(other(rows)))[1:]"),
+    ],
+)
+def test_a_python_operator_that_learns_from_labels_must_follow_the_split(workspace, params):
+    p = Pipeline(workspace)
+    made = p.step("python", params, p.raw)
+    for result in (p.evaluate(*p.split(made)), p.run("cross_validate", FOLDS | {"refit_steps": False}, made)):
+        [warning] = result.raw["warnings"]
+        assert '"python1" may have been fitted on the labels' in warning["message"]
+    training, held = p.split(p.raw)
+    assert codes(p.evaluate(p.step("python", params, training), held)) == []
+
+
+@pytest.mark.parametrize(
+    "params",
+    [
+        fitted("rows.a.mean()", ", y=None", target="y"),
+        fitted("rows.drop(columns='y').mean()"),
+        plain("rows = rows[rows.y >= 0]; return rows.assign(a=rows.groupby('shop').b.transform('mean'))"),
+        plain("return rows.assign(a=rows.groupby('shop').y.shift(1).fillna(0))"),
+        plain("print(rows.groupby('shop').y.mean()); return rows.assign(a=rows.a * 2)"),
+        plain("return rows.assign(y=rows.groupby('id').y.transform('min') ^ 1)"),
+    ],
+)
+def test_a_python_operator_that_only_handles_labels_gets_no_warning(workspace, params):
+    p = Pipeline(workspace)
+    assert codes(p.evaluate(*p.split(p.step("python", params, p.raw)))) == []
+
+
+@pytest.mark.parametrize(
+    ("seed", "is_coarse", "expected"),
+    [(0, False, ["evaluated_on_training_rows"]), (1, False, []), (1, True, [])],
+    ids=["moved on", "new rows", "equal by chance"],
+)
+def test_a_model_of_an_earlier_run_is_recognised_by_its_rows(workspace, seed, is_coarse, expected):
+    def read(columns, rows):
+        return workspace.table({n: np.sign(columns[n][rows]) if is_coarse else columns[n][rows] for n in "aby"})
+
+    earlier, later = Pipeline(workspace, run_id="earlier"), Pipeline(workspace, run_id="later")
+    training = earlier.split(earlier.step("standardize", {"columns": ["b"]}, read(noise(), slice(110))))[0]
+    model = earlier.step("model_forest", TREES, earlier.step("standardize", {"columns": ["a"]}, training))
+    assert codes(later.evaluate(*later.split(read(noise(seed), slice(10, None))), model)) == expected

@@ -269,3 +269,12 @@ def test_a_columnar_copy_is_copied_within_the_store_and_checked(on_s3, monkeypat
     [name] = (name for name in storage.list_files(copies) if name.endswith(".parquet"))
     storage.write_bytes(uris.join(copies, name), b"damaged")
     assert [is_reused(), is_reused()] == [False, True]
+
+
+def test_a_frame_keeps_its_index_also_from_the_cache(on_s3):
+    for reuse in ("miss", "hit"):
+        code = "import pandas\ndef run(inputs, params): return pandas.DataFrame({'a': [1]}, index=[7])"
+        made = on_s3.run("algo_local_python", {"code": code}, cache={"dag": "d", "refresh": False})
+        code = "def run(inputs, params): return inputs[0].reset_index()"
+        got = on_s3.run("algo_local_python", {"code": code}, made.out())
+        assert (made.raw["reuse"]["kind"], got.columns()) == (reuse, {"index": [7], "a": [1]})

@@ -32,7 +32,11 @@ def _uses_labels(algo_name: str, params: dict[str, Any]) -> bool:
     return params.get("target" if algo_name == PYTHON_STEP else "y_col") is not None
 
 
-def find_in_evaluation(rows: Rows, steps: Sequence[Step]) -> Iterator[Finding]:
+def _has_seen_labels(step: Step, label: str | None) -> bool:
+    return step["kind"] == "labels" or label in step.get("columns", [])
+
+
+def find_in_evaluation(rows: Rows, steps: Sequence[Step], label: str | None = None) -> Iterator[Finding]:
     """Leaks into the evaluation of `rows`, from the `steps` that went into the table and the model."""
     trained = [step for step in steps if step["kind"] == "model" and overlap(step["rows"], rows)]
     if trained:
@@ -43,7 +47,7 @@ def find_in_evaluation(rows: Rows, steps: Sequence[Step]) -> Iterator[Finding]:
             "Split the data first and evaluate only the held-out part.",
         )
         return
-    if seen := [step for step in steps if step["kind"] == "labels" and overlap(step["rows"], rows)]:
+    if seen := [step for step in steps if _has_seen_labels(step, label) and overlap(step["rows"], rows)]:
         yield (
             "leakage",
             f"{_listed(seen)} fitted on the labels of rows that are evaluated here, so the metrics are too optimistic. "
@@ -77,11 +81,11 @@ def _split_advice(step: Step, rows: Rows) -> str | None:
     )
 
 
-def find_in_folds(rows: Rows, steps: Sequence[Step]) -> Iterator[Finding]:
+def find_in_folds(rows: Rows, steps: Sequence[Step], label: str | None) -> Iterator[Finding]:
     """Leaks into folds that are cut from `rows`, from the `steps` that all folds share."""
     steps = [step for step in steps if overlap(step["rows"], rows)]
     remedy = "Move it directly in front of this operator and keep refit_steps on, so that each fold repeats it."
-    if seen := [step for step in steps if step["kind"] == "labels"]:
+    if seen := [step for step in steps if _has_seen_labels(step, label)]:
         yield (
             "leakage",
             f"{_listed(seen)} fitted on the labels of rows that the folds hold out, so the metrics are too optimistic. "
@@ -104,4 +108,6 @@ def find_in_folds(rows: Rows, steps: Sequence[Step]) -> Iterator[Finding]:
 def _listed(steps: Sequence[Step]) -> str:
     names = list(dict.fromkeys(f'"{step["operator"]}"' for step in steps))
     shown = ", ".join(names[:5]) + (", …" if len(names) > 5 else "")
+    if any("columns" in step for step in steps):  # Reading the code gives no proof.
+        return f"Operator{'s' if len(names) > 1 else ''} {shown} may have been"
     return f"Operator {shown} was" if len(names) == 1 else f"Operators {shown} were"

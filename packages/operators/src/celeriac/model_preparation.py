@@ -252,9 +252,10 @@ def _subtract(
 
 def _identify(transform: Transform) -> Any:
     """Two runs of one Python step do the same, whichever other columns their tables had."""
-    return (
-        (transform.state["source"], transform.state["fitted"]) if isinstance(transform, PythonStep) else transform.state
-    )
+    if not isinstance(transform, PythonStep):
+        return transform.state
+    source = {key: value for key, value in transform.state["source"].items() if key != "frames" and value is not None}
+    return source, transform.state["fitted"]
 
 
 def _training_ancestors(model: ModelArtifact, columns: Collection[str]) -> list[Ancestor]:

@@ -25,6 +25,7 @@ from ..steps.imports import forget_imports, read_neighbours
 from ..steps.modules import CODE_NAME, PACKAGE, UserModules
 from ..steps.source import Files, Source, read_bundle
 from ..steps.step_context import PARAMETER, StepContext, takes_context
+from ..values.forms import decode
 from .algo_local_read_file import read_content
 
 MODULE = "celeriac_user_code"
@@ -56,7 +57,9 @@ def run(ctx: Context) -> None:
                 raise ctx.invalid(code.param, "must define run(spark, inputs, params)")
             step = StepContext()
             offered = {PARAMETER: step} if takes_context(module.run, skipped=3) else {}
-            returned = module.run(spark, inputs, dict(ctx.params["params"]), **offered)
+            returned = module.run(
+                spark, inputs, decode(ctx.params["params"], ctx.params.get("python_types")), **offered
+            )
         for value_name, value in step.values.items():
             ctx.value(value_name, value)
         write_outputs(ctx, code.param, returned)

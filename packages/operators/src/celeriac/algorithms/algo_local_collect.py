@@ -16,6 +16,7 @@ from ..compat import zip
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
 from ..preparation import find_common_type, integer_as_decimal
+from ..steps.gathered_notes import GatheredNotes
 from ..table_parts import store_parts
 from ..values import LARGEST_INTEGER
 
@@ -36,9 +37,10 @@ def run(ctx: Context) -> None:
             if (output := item["outputs"].get(str(port))) and output.get("type", "Table") == "Table"
         }
         if uris:
-            schema, facts = survey(ctx, uris)
+            schema, facts = survey(ctx, port, uris)
             store_parts(ctx, port, read_parts(ctx, uris, schema), facts)
         else:
+            drop_stray_texts(ctx, listed["items"])
             ctx.write_table(port, tabulate(listed["items"]))
 
 
@@ -77,9 +79,9 @@ class Columns:
         return find_common_type(list(self._seen[name])) if name in self._seen else fallback
 
 
-def survey(ctx: Context, uris: dict[int, str]) -> tuple[pa.Schema, dict[str, Any]]:
+def survey(ctx: Context, port: int, uris: dict[int, str]) -> tuple[pa.Schema, dict[str, Any]]:
     """The schema of the whole table, and the facts that all items share. Columns without values have no say."""
-    columns, steps = Columns(), list[lineage.Step]()
+    columns, steps, notes = Columns(), list[lineage.Step](), GatheredNotes()
     first: tuple[int, pa.Schema] | None = None
     facts: dict[str, Any] = {}
     for done, (index, uri) in enumerate(uris.items()):
@@ -89,6 +91,7 @@ def survey(ctx: Context, uris: dict[int, str]) -> tuple[pa.Schema, dict[str, Any
             if table.rows == 0 and (first is not None or done < len(uris) - 1):
                 continue
             schema, sidecar = table.schema, table.sidecar
+            notes.add(table)
         if first is None:
             first, facts = (index, schema), {name: sidecar[name] for name in SHARED_FACTS if name in sidecar}
         require_same_names(first, (index, schema))
@@ -100,7 +103,7 @@ def survey(ctx: Context, uris: dict[int, str]) -> tuple[pa.Schema, dict[str, Any
                 columns.add(index, field.name, field.type)
     assert first is not None
     fields = [(field.name, columns.find_type(field.name, field.type)) for field in first[1]]
-    return pa.schema(fields), facts | {"lineage": {"steps": steps}}
+    return pa.schema(fields), facts | notes.write(ctx.outputs.place(str(port))) | {"lineage": {"steps": steps}}
 
 
 def require_same_names(*items: tuple[int, pa.Schema]) -> None:
@@ -153,6 +156,21 @@ def convert(cells: pa.Array, field: pa.Field, index: int) -> pa.Array:
             column=field.name,
             item=index,
         ) from None
+
+
+def drop_stray_texts(ctx: Context, items: list[Item]) -> None:
+    """The report of a child run may have a text such as "n/a" where others have a metric."""
+    entries = [(item, name, value) for item in items for name, value in (item.get("values") or {}).items()]
+    numeric = {name for _, name, value in entries if type(value) in (int, float)}
+    numeric -= {name for _, name, value in entries if is_long_integer(value)}
+    first: dict[str, int] = {}
+    for item, name, value in entries:
+        if name in numeric and isinstance(value, str):
+            del item["values"][name]
+            first.setdefault(name, item["index"])
+    for name, index in first.items():
+        advice = "so the table has only the numbers; give it one type in all items"
+        ctx.warn("text_left_out", f'"{name}" is text in item {index} and a number in others, {advice}')
 
 
 def tabulate(items: list[Item]) -> pa.Table:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import collections
 import contextlib
 import errno
-import json
 import os
 import shlex
 import signal
@@ -18,7 +17,7 @@ from ..compat import scratch_directory
 from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidParams, OperatorError
-from ..foreign_values import offer_values, parse_json
+from ..foreign_values import format_value, offer_values, parse_json
 from ..values import UNSTORABLE
 
 TAIL_LINES = 10
@@ -67,7 +66,7 @@ def run(ctx: Context) -> None:
 
 
 def read_args(ctx: Context) -> list[str]:
-    args = [each if isinstance(each, str) else json.dumps(each) for each in ctx.params["args"]]
+    args = [format_value(each) for each in ctx.params["args"]]
     for index, text in enumerate(args):
         if UNSTORABLE.search(text):
             raise ctx.invalid(f"args[{index}]", "holds a NUL character or invalid Unicode, which no program can take")

@@ -12,13 +12,24 @@ from ..context import Context
 from ..errors import InvalidParams, did_you_mean
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
+from ..values import LARGEST_INTEGER
 
-READERS = {"date": dt.date.fromisoformat, "datetime": parse_datetime, "number": float}
+
+def read_number(number: float) -> float:
+    """A long integer keeps its digits."""
+    return number if abs(number) > LARGEST_INTEGER else float(number)
+
+
+READERS = {"date": dt.date.fromisoformat, "datetime": parse_datetime, "number": read_number}
 
 
 def run(ctx: Context) -> None:
     expression = parse(ctx.params["expression"])
     row = {name: value_of(name, ctx.params["values"], ctx.params["metrics"]) for name in expression.columns}
+    for name, value in row.items():
+        if isinstance(value, int) and not -(2**63) <= value < 2**63:
+            ctx.warn("value_rounded", f"{name} exceeds 64 bits, so the condition rounds it; compare it as text")
+            row[name] = float(value)
     columns = {name: pa.array([value], pa.float64() if value is None else None) for name, value in row.items()}
     table = pa.table(columns or {"row": pa.nulls(1)})
     verdict = evaluate(expression, table, input_types(expression, table))[0].as_py()

@@ -17,7 +17,7 @@ from ..artifacts import storage
 from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
-from ..foreign_values import offer_values, parse_json
+from ..foreign_values import format_value, offer_values, parse_json
 from ..http_requests import (
     MOST_REDIRECTS,
     build_url,
@@ -31,6 +31,7 @@ from ..http_requests import (
 
 MOST_BODY_BYTES = 1 << 20
 SHOWN_BODY_CHARS = 500
+FORM_TYPE = "application/x-www-form-urlencoded"
 HEADER_NAME = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 # These frame the message, or make a proxy send it to another host or path.
 RESERVED_HEADER = re.compile(
@@ -42,12 +43,12 @@ RESERVED_HEADER = re.compile(
 def run(ctx: Context) -> None:
     connection, method = find_connection(ctx, "connection", ["http"]), ctx.params["method"]
     url = build_url(ctx, "path", connection, ctx.params["path"], encode_query(ctx, connection))
-    content, content_type = encode_body(ctx)
-    headers = {"idempotency-key": make_idempotency_key(ctx), **content_type, **read_headers(ctx, connection)}
+    headers = {"idempotency-key": make_idempotency_key(ctx), **read_headers(ctx, connection)}
     headers |= {name.lower(): value for name, value in connection.headers.items()}
+    content, content_type = encode_body(ctx, headers.get("content-type", ""))
     where = connection.redact(f'connection "{connection.name}", {method} /{ctx.params["path"].lstrip("/")}')
     timeout = ctx.params["http_timeout"]
-    request = urllib.request.Request(url, content, headers, method=method)
+    request = urllib.request.Request(url, content, content_type | headers, method=method)
     with naming_failures(connection, where, timeout), follow(connection, request, where, timeout) as response:
         status, (text, fault) = response.status, read_text(response)
     if not HTTPStatus.OK <= status < HTTPStatus.MULTIPLE_CHOICES:
@@ -66,20 +67,21 @@ def run(ctx: Context) -> None:
     storage.write_bytes(ctx.outputs.place("ran"), b"")
 
 
-def as_text(value: Any) -> str:
-    return value if isinstance(value, str) else json.dumps(value)
+def list_pairs(fields: dict[str, Any]) -> list[tuple[str, Any]]:
+    """A list repeats its name, and None leaves it out."""
+    lists = {name: value if isinstance(value, list) else [value] for name, value in fields.items()}
+    return [(name, each) for name, items in lists.items() for each in items if each is not None]
 
 
 def encode_query(ctx: Context, connection: Connection) -> str:
-    pairs = []
-    for name, value in ctx.params["query"].items():
+    for name in ctx.params["query"]:
         if name in connection.options:
             raise ctx.invalid("query", f'connection "{connection.name}" already sets the query parameter "{name}"')
-        pairs += [(name, as_text(each)) for each in (value if isinstance(value, list) else [value]) if each is not None]
+    pairs = [(name, format_value(value)) for name, value in list_pairs(ctx.params["query"])]
     return urlencode(pairs, quote_via=quote)
 
 
-def encode_body(ctx: Context) -> tuple[bytes | None, dict[str, str]]:
+def encode_body(ctx: Context, content_type: str) -> tuple[bytes | None, dict[str, str]]:
     body = ctx.params["body"]
     if body is None:
         return None, {}
@@ -87,7 +89,29 @@ def encode_body(ctx: Context) -> tuple[bytes | None, dict[str, str]]:
         raise ctx.invalid("body", f"a {ctx.params['method']} request has no body; set method to POST, or use query")
     if isinstance(body, str):
         return body.encode(), {"content-type": "text/plain; charset=utf-8"}
+    media_type = content_type.partition(";")[0].strip().lower()
+    if media_type == FORM_TYPE:
+        return encode_form(ctx, body), {}
+    if media_type == "multipart/form-data":
+        raise ctx.invalid("body", f"cannot be encoded as {media_type}; use {FORM_TYPE}, or write the body as text")
     return json.dumps(body, ensure_ascii=False).encode(), {"content-type": "application/json"}
+
+
+def encode_form(ctx: Context, body: Any) -> bytes:
+    if not isinstance(body, dict):
+        raise ctx.invalid("body", "a form needs a mapping of its fields, or text that is already encoded")
+    pairs = list_pairs(body)
+    for name, value in pairs:
+        if isinstance(value, (dict, list)):
+            raise ctx.invalid("body", f'the form field "{name}" is nested; give each value its own field, or send JSON')
+    # A document keeps the spelling of a number only if it names the content type itself.
+    is_declared = any(name.lower() == "content-type" for name in ctx.params["headers"])
+    if not is_declared and (numbers := [name for name, value in pairs if type(value) in (int, float)]):
+        ctx.warn(
+            "number_in_form",
+            f'the form field "{numbers[0]}" is a number, so 007 would be sent as 7; write it in quotes',
+        )
+    return urlencode([(name, format_value(value)) for name, value in pairs]).encode()
 
 
 def read_headers(ctx: Context, connection: Connection) -> dict[str, str]:
@@ -102,9 +126,9 @@ def read_headers(ctx: Context, connection: Connection) -> dict[str, str]:
             raise ctx.invalid("headers", f"a document cannot set {name}; if the server needs it, use the connection")
         if folded in (own.lower().replace("_", "-") for own in connection.headers):
             raise ctx.invalid("headers", f'connection "{connection.name}" already sets {name}')
-        if re.search("[^ -~]", as_text(value)):
+        if re.search("[^ -~]", format_value(value)):
             raise ctx.invalid("headers", f"{name} can hold only printable ASCII, and no line break; encode its value")
-        headers[name.lower()] = as_text(value)
+        headers[name.lower()] = format_value(value)
     return headers
 
 

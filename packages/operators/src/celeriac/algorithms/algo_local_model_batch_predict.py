@@ -23,6 +23,7 @@ from ..artifacts.tables import read_sidecar
 from ..context import Context
 from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
+from ..long_integers import restore_digits
 from ..reading import NULL_TOKENS
 from ..unknown_categories import SHOWN, UnknownCategories, encoded_categories, feature_categories
 from .algo_local_model_2c_eval import threshold_fact
@@ -215,6 +216,8 @@ def typed(source: DatasetChunks, deployment: Deployment, part: pa.Table) -> pa.T
         values = source.as_input(column, long_type or spec["type"])
         if values is None:
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
+        if spec["name"] in deployment.exact_inputs:
+            values = restore_digits(spec["name"], part.column(spec["name"]), values)
         columns[spec["name"]] = values
     return pa.table(columns)
 

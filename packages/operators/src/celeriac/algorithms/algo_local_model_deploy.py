@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 import numpy as np
 import pyarrow as pa
 
 from ..answerable import answerable_rows
-from ..artifacts.deployments import SAMPLE_CELLS, signature, write_deployment
+from ..artifacts.deployments import SAMPLE_CELLS, Deployment, signature, write_deployment
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
 from ..artifacts.strict_json import dumps
 from ..artifacts.tables import TableArtifact, read_sidecar
@@ -21,9 +22,9 @@ from ..extras import import_extra
 from ..kept_tokens import find_kept_tokens
 from ..model_preparation import read_raw_table, reading_steps
 from ..score_histogram import Sampler
-from ..serving_check.report import announce, build_report
-from ..serving_check.scores import largest_difference, read_answers
-from ..serving_check.steps import find_unserved_steps
+from ..serving_check.check import check_serving, choose_extremes, runs_user_code
+from ..serving_check.interpreter import start_interpreter
+from ..serving_check.report import announce
 from ..spaced_rows import SpacedRows
 from ..transforms import Transform
 from ..transforms.python_step import PythonStep
@@ -41,6 +42,8 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     threshold = store_threshold(ctx, model)
     chain_uris = model.sidecar.get("transforms") or []
     chain = [read_transform(uri) for uri in chain_uris]
+    # It starts before any of the user's code runs here, because that code may change the environment variables.
+    interpreter = ctx.hold(lambda _: start_interpreter()) if runs_user_code(model, chain) else None
     name = ctx.params["name"] or model.sidecar["algorithm"].removeprefix("algo_local_").removeprefix("algo_dc_")
     metrics = dict(model.sidecar.get("metrics") or {})
     if ctx.has_input(1):
@@ -71,9 +74,9 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "input_histograms": build_input_reference(model, chain, raw, accepted["inputs"], sampler),
     }
     verify(model, chain, sample)
-    answers: list[dict[str, Any]] = []
-    uri = ctx.write_deployment(0, lambda place: answers.extend(write(ctx, place, model, raw, lineage, sample)))
-    report = check_serving(ctx, model, chain, sample, answers)
+    written: list[tuple[Deployment, list[pa.Table]]] = []
+    uri = ctx.write_deployment(0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample)))
+    report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
     checked: dict[str, Any] = {"serving_check": report}
     if announce(ctx, report):
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
@@ -100,19 +103,6 @@ def warn_of_other_threshold(ctx: Context, report: dict[str, Any], threshold: flo
         )
 
 
-def check_serving(
-    ctx: Context, model: ModelArtifact, chain: list[Transform], sample: pa.Table, answers: list[dict[str, Any]]
-) -> dict[str, Any]:
-    """`answers` come from the written deployment, for the sample as JSON. The native scorer must reproduce them."""
-    difference = 0.0
-    if answers:
-        trained = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
-        difference = largest_difference(read_answers(answers), trained, model)
-    return build_report(
-        find_unserved_steps(model, chain), sample.slice(0, len(answers)), difference, ctx.params["tolerance"]
-    )
-
-
 def description(ctx: Context, uri: str, lineage: dict[str, Any]) -> dict[str, Any]:
     """What the scheduler registers. A signature too long for a message is left out; the sidecar has it."""
     out = {"alias": ctx.params["alias"], "model_uri": uri, **lineage}
@@ -127,10 +117,11 @@ def write(
     ctx: Context,
     place: str,
     model: ModelArtifact,
+    chain: list[Transform],
     raw: TableArtifact,
     lineage: dict[str, Any],
     sample: pa.Table,
-) -> list[dict[str, Any]]:
+) -> tuple[Deployment, list[pa.Table]]:
     names = ("run_id", "operator_id", "attempt", "algo_name")
     created_by = {"created_by": {key: getattr(ctx, key) for key in names}}
     chain_uris, inputs = lineage["transforms"], lineage["signature"]["inputs"]
@@ -144,7 +135,8 @@ def write(
         sidecar["isolated"] = True
     if rules.columns:
         sidecar["as_trained"] = rules.state
-    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"])
+    extremes = partial(choose_extremes, model, chain, raw, sample)
+    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"], extremes)
 
 
 def sample_rows(
@@ -179,7 +171,22 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
         if not same:
             raise OperatorError(
                 f"sample row {index} gets a different prediction on its own than in a batch; refusing to deploy"
+                + explain_batch_effect(chain, sample, index)
             )
+
+
+def explain_batch_effect(chain: list[Transform], batch: pa.Table, index: int) -> str:
+    """Names the first Python operator that gives this row another value on its own, if there is one."""
+    for each in chain:
+        row, batch = each.apply(batch.slice(index, 1), serving=True), each.apply(batch, serving=True)
+        for name in each.outputs if isinstance(each, PythonStep) else ():
+            if name in row.column_names and name in batch.column_names:
+                alone, together = row[name][0].as_py(), batch[name][index].as_py()
+                # NaN does not equal itself, but its text does.
+                if alone != together and str(alone) != str(together):
+                    code = each.state["source"]["function"] or each.state["source"]["file"] or "A Python operator"
+                    return f'. {code} computes "{name}" from other rows; learn such values in the fit of a class'
+    return ""
 
 
 def library_versions(model: ModelArtifact) -> dict[str, str]:

@@ -6,13 +6,17 @@ import contextlib
 from typing import Any
 
 from .. import params as schemas
-from ..artifacts import reports, storage
+from ..artifacts import frame_notes, reports, storage
 from ..compat import zip
 from ..context import Context
 from ..environments import Callback
 from ..errors import did_you_mean
+from ..steps.frame_inputs import choose_notes
+from ..steps.frame_packing import Packed
+from ..steps.learnt_columns import describe_learning
 from ..steps.model_input import open_predictor
-from ..steps.placement import AnyProgram, open_program, prepare_step
+from ..steps.placement import AnyProgram, open_program, prepare_step, report_versions
+from ..steps.reports import Report, choose_values
 from ..steps.served import apply_wired, fit_and_apply, is_transform_wired
 from ..steps.source import Source, read_bundle
 
@@ -23,13 +27,15 @@ def run(ctx: Context) -> None:
         return
     source, requirements = read_source(ctx), ctx.params["requirements"]
     environment = prepare_step(requirements) if requirements else None
+    if environment is not None:
+        report_versions(environment, requirements, ctx.warn)
     with contextlib.closing(open_program(environment, source)) as program:
         if program.call("has_fit") or ctx.params["row_wise"]:
             fit_and_apply(ctx, program, source, environment.versions if environment else {})
         elif any(port["type"] == "Transform" for port in (*ctx.ports("inputs"), *ctx.ports("outputs"))):
             raise ctx.invalid("row_wise", "a step with a Transform port must be row-wise, or have fit and transform")
         else:
-            run_once(ctx, program)
+            run_once(ctx, program, source)
 
 
 def read_source(ctx: Context) -> Source:
@@ -39,8 +45,15 @@ def read_source(ctx: Context) -> Source:
     files = {} if bundle is None else read_bundle(ctx.artifact_root, bundle)
     if file is not None and file not in files:
         raise ctx.invalid("file", f'the bundle has no file "{file}"{did_you_mean(file, files)}')
-    values = check_values(ctx)
-    return Source(code=ctx.params["code"], file=file, function=ctx.params["function"], files=files, params=values)
+    return Source(
+        code=ctx.params["code"],
+        file=file,
+        function=ctx.params["function"],
+        files=files,
+        params=check_values(ctx),
+        python_types=ctx.params.get("python_types"),
+        frames={"is_pandas": ctx.params["frames"] == "pandas"},
+    )
 
 
 def check_values(ctx: Context) -> dict[str, Any]:
@@ -48,21 +61,26 @@ def check_values(ctx: Context) -> dict[str, Any]:
     schema = ctx.params["schema"] or {}
     specs = schema.get("properties", {})
     given: dict[str, Any] = ctx.params["params"]
+    # `n: int = None` is common in Python, so a default of null fits any type. The API has the same rule.
+    unset = {name: True for name, spec in specs.items() if spec.get("default", ...) is None and given.get(name) is None}
     try:
-        problem = next(schemas.check(schema, given, "params"), None)
+        problem = next(schemas.check(schema | {"properties": specs | unset}, given, "params"), None)
     except ValueError as unsupported:
         raise ctx.invalid("schema", str(unsupported)) from None
     if problem is not None:
         raise ctx.invalid(problem.path, problem.message)
-    return {name: spec["default"] for name, spec in specs.items() if "default" in spec} | given
+    return given | {name: spec["default"] for name, spec in specs.items() if "default" in spec and name not in given}
 
 
-def run_once(ctx: Context, program: AnyProgram) -> None:
+def run_once(ctx: Context, program: AnyProgram, source: Source) -> None:
     """A model cannot repeat this step, so one that is trained downstream takes the columns as they leave it."""
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
-    values = {port["name"]: read_input(ctx, port) for port in inputs}
+    values = {port["name"]: read_input(ctx, port, source) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
     results, passed = program.call("run", values, [(port["name"], port["type"]) for port in outputs])
+    made = [result for port, result in zip(outputs, results, strict=True) if port["type"] == "Table"]
+    if len(made) == 1 and [port["type"] for port in inputs] == ["Table"] and ctx.has_input(0):
+        ctx.learning = describe_learning(source, values[inputs[0]["name"]].table, made[0].table)
     del values
     for name, value in passed.items():
         ctx.value(name, value)
@@ -70,21 +88,25 @@ def run_once(ctx: Context, program: AnyProgram) -> None:
     tables = 0
     for port, result in zip(outputs, results, strict=True):
         if port["type"] == "Table":
-            ctx.write_table(port["index"], result, facts={"transforms": []})
-            ctx.metric(f"{port['name']}_rows" if tables else "rows", result.num_rows)
+            facts = frame_notes.write_notes(ctx.outputs.place(str(port["index"])), result.notes)
+            ctx.write_table(port["index"], result.table, facts=facts | {"transforms": []})
+            ctx.metric(f"{port['name']}_rows" if tables else "rows", result.table.num_rows)
             tables += 1
         else:
-            texts = [[name, value] for name, value in result.items() if isinstance(value, str)]
-            metrics = {name: value for name, value in result.items() if not isinstance(value, str)}
+            texts = [[name, value] for name, value in result.figures.items() if isinstance(value, str)]
+            metrics = {name: value for name, value in result.figures.items() if not isinstance(value, str)}
             charts = [reports.table("values", "Other values", ["name", "value"], texts)] if texts else []
-            ctx.write_report(port["index"], metrics, charts)
+            ctx.write_report(port["index"], metrics, charts, entries=result.entries, left_out=result.left_out)
+    returned = [result for result in results if isinstance(result, Report)]
+    for name, value in choose_values(returned, passed, ctx.result()["metrics"]).items():
+        ctx.value(name, value)
     if not outputs:
         # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.
         storage.write_bytes(ctx.outputs.place("ran"), b"")
     ctx.progress(3, 3, "written")
 
 
-def read_input(ctx: Context, port: dict[str, Any]) -> Any:
+def read_input(ctx: Context, port: dict[str, Any], source: Source) -> Any:
     index = port["index"]
     if not ctx.has_input(index):
         return None
@@ -92,5 +114,10 @@ def read_input(ctx: Context, port: dict[str, Any]) -> Any:
         tables = [each["index"] for each in ctx.ports("inputs") if each["type"] == "Table"]
         return Callback(open_predictor(ctx, index, [each for each in tables if ctx.has_input(each)]))
     if port["type"] == "Report":
-        return ctx.report_input(index)["metrics"]
-    return ctx.table(index).read(ctx.table(index).schema.names)
+        report = ctx.report_input(index)
+        for name in report.get("left_out", []):
+            reason = "is too large or is not plain data; return it as a table, or convert it"
+            ctx.warn("report_entry_left_out", f'the input "{port["name"]}" lacks "{name}", which {reason}')
+        return Report(report["metrics"], report.get("entries"))
+    table = ctx.table(index).read(ctx.table(index).schema.names)
+    return Packed(table, choose_notes(ctx, index, table, source))

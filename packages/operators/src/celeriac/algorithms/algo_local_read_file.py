@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Generator
 from contextlib import ExitStack, suppress
 from pathlib import Path
+from typing import Any
 
 import pyarrow as pa
 
 from ..artifacts import storage
 from ..artifacts.batches import iterate_parquet
 from ..artifacts.columns import normalised
+from ..artifacts.frame_notes import describe_parquet
 from ..artifacts.tables import open_parquet
 from ..columnar_copy import locate_copy
 from ..connections import find_connection
@@ -72,7 +74,8 @@ def read_dataset(ctx: Context) -> tuple[int, int]:
     source = {"uri": uri, "format": kind}
     log: list[str] = []
     if kind == "parquet":
-        stored = store_dataset(ctx, stream_parquet(ctx, uri, rename, log), source, None)
+        noted: dict[str, Any] = {}
+        stored = store_dataset(ctx, stream_parquet(ctx, uri, rename, log, noted), source, None, noted)
     else:
         stored = store_csv(ctx, source, csv_options(ctx, rename))
     remarks = {"log": log, "stray_text": stored.stray_text}
@@ -159,12 +162,15 @@ def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
     return as_uploaded(given, ctx.datasets.get(str(params["data_id"]), {}))
 
 
-def stream_parquet(ctx: Context, uri: str, rename: dict[str, str], log: list[str]) -> Generator[pa.Table, None, None]:
+def stream_parquet(
+    ctx: Context, uri: str, rename: dict[str, str], log: list[str], noted: dict[str, Any]
+) -> Generator[pa.Table, None, None]:
     if ctx.params["types"]:
         raise InvalidParams("algo_local_read_file: types: a Parquet file defines its own types")
     try:
         with open_parquet(uri) as file:
             schema = file.schema_arrow
+            noted |= describe_parquet(schema, rename)
             names = flat_names(ctx, schema, rename, log)
             renamed = [rename.get(name, name) for name in names]
             flat = pa.schema([field for field in schema if not pa.types.is_nested(field.type)])

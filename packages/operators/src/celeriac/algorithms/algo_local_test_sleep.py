@@ -1,4 +1,4 @@
-"""Sleeps, printing lines; for tests of time limits, cancels and log capture."""
+"""Sleeps, printing lines; for tests of time limits, cancels, leaks and log capture."""
 
 from __future__ import annotations
 
@@ -8,8 +8,11 @@ import time
 from ..context import Context
 from ..errors import SoftTimeLimitExceeded
 
+_kept = bytearray()
+
 
 def run(ctx: Context) -> None:
+    _kept.extend(b"x" * (ctx.params["keep_mib"] << 20))
     seconds, lines = ctx.params["seconds"], ctx.params["lines"]
     try:
         for line in range(lines):

@@ -63,7 +63,10 @@ def _score_folds(ctx: Context, model: ModelArtifact, training: TableArtifact) ->
     while steps and steps[0].role != "resampling" and steps[0].params.get("y_col") is None:
         steps.pop(0)
     base = steps[0].source if steps else training
-    rows, facts = base.read(), {key: base.sidecar[key] for key in ("transforms", "reading") if key in base.sidecar}
+    rows, facts = (
+        base.read(),
+        {key: base.sidecar[key] for key in ("transforms", "reading", "pandas") if key in base.sidecar},
+    )
     scored = 0
     for fold in _assign_folds(model, rows):
         is_held = np.zeros(rows.num_rows, dtype=bool)

@@ -20,19 +20,25 @@ from sklearn.utils.validation import check_is_fitted
 from ..artifacts.models import Scores
 from ..errors import InvalidInput
 from ..extras import import_extra
+from ..runner import user_code
 from .boosters import lightgbm_predictor, with_categories, xgboost_predictor
 from .pipeline_columns import find_integer_categories, first_step, input_columns, is_vectorizer, steps_of
 from .predictor import Column, Predictor, numbered, one_per_row, reason_of
 
 
 def read_joblib(path: Path) -> Predictor:
-    return _read(lambda: joblib.load(path))
+    with user_code.watch_pickles():
+        return _read(lambda: joblib.load(path))
 
 
 def read_skops(path: Path) -> Predictor:
     skops = import_extra("skops.io")
+    types = skops.get_untrusted_types(file=path)
+    for each in types:
+        module, _, name = each.rpartition(".")
+        user_code.admit_unless_library(module, name)
     # Whoever may upload this file may upload a pickle too, so a list of trusted types would protect nobody.
-    return _read(lambda: skops.load(path, trusted=skops.get_untrusted_types(file=path)))
+    return _read(lambda: skops.load(path, trusted=types))
 
 
 def _read(load: Callable[[], Any]) -> Predictor:

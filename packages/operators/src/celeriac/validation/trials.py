@@ -103,12 +103,14 @@ def _prepare_folds(ctx: Context, trainer: Trainer, on_fold: Callable[[Fold], Non
     if shared := not_refitted(base, steps):
         print(f"warning: not fitted again for each fold, so the metrics may be too good: {', '.join(shared)}")
         ctx.metric("steps_not_refitted", len(shared))
-    for code, message in find_in_folds(rows_of(base.sidecar), shared_lineage(base, steps)):
+    for code, message in find_in_folds(rows_of(base.sidecar), shared_lineage(base, steps), ctx.params["y_col"]):
         ctx.warn(code, message)
     _warn_of_encoded_group(ctx)
     count_unlabelled(ctx, ctx.table(0))
     masks, scratch = fold_masks(ctx, base, has_classes=trainer.has_classes), ctx.hold(scratch_of)
-    facts = {key: base.sidecar[key] for key in ("transforms", "reading", "group_column") if key in base.sidecar}
+    facts = {
+        key: base.sidecar[key] for key in ("transforms", "reading", "group_column", "pandas") if key in base.sidecar
+    }
 
     def prepare(number: int) -> Fold:
         parts = [scratch.table(base.read(base.schema.names).filter(mask), facts) for mask in masks[number - 1]]

@@ -79,7 +79,7 @@ def map_forest(params: dict[str, Any], shape: Shape, invalid: Invalid) -> Mapped
     if drawn is not None:
         if drawn > shape.rows:
             raise invalid("max_samples", f"is more than the {shape.rows} rows of the table")
-        share = drawn if drawn < 1 else drawn / shape.rows
+        share = drawn if isinstance(drawn, float) and drawn <= 1 else drawn / shape.rows
         mapping.rename("max_samples", "subsamplingRate", share, "Spark draws this share of the rows on average")
     return _end(mapping, params, bootstrap=params["bootstrap"])
 
