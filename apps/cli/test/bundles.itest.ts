@@ -45,12 +45,23 @@ async function observe(args: string[], preamble = '') {
   return { stdout, loaded: JSON.parse(stderr) as string[] }
 }
 
+/** Where the loader is always there, only a hook shows its use. Node.js 20 has no such hooks. */
+const printEsModules = `require('node:module').registerHooks?.({ load(url, context, next) {
+  const loaded = next(url, context)
+  if (loaded.format === 'module') console.log(url)
+  return loaded
+} })`
+
 test('listing runs starts from a bundle, and loads no library, no ES module and no fetch', async () => {
-  const { stdout, loaded } = await observe(await serveRuns())
+  const { stdout, loaded } = await observe(await serveRuns(), printEsModules)
   expect(stdout).toBe('from a bundle\nno runs\n')
+  // Node.js 24.24 loads its ES module loader for every program.
+  const always = JSON.parse((await node('--print', 'JSON.stringify(process.moduleLoadList)')).stdout)
   expect(
-    loaded.filter((name) =>
-      /node_modules|undici|esm\/module_job|^NativeModule (crypto|child_process)$/.test(name),
+    loaded.filter(
+      (name) =>
+        !always.includes(name) &&
+        /node_modules|undici|esm\/module_job|^NativeModule (crypto|child_process)$/.test(name),
     ),
   ).toEqual([])
 })

@@ -228,6 +228,7 @@ test('predict sends rows and prints the answers', async () => {
   })
   expect(out).toContain('0.500000')
   expect((await server.run('predict', 'm', '--row', 'nonsense')).code).toBe(2)
+  expect((await server.run('predict', 'm@champion', '--row', '{}')).err).toContain('with --alias')
 })
 
 test('predict names the columns that a row lacks', async () => {
@@ -318,6 +319,12 @@ test('validate and algorithms need no server', async () => {
   expect((await runCli('algorithms')).out).toContain('逻辑回归')
   expect((await runCli('algorithms', 'algo_local_split_data')).out).toContain('split_type')
   expect((await runCli('algorithms', 'nonsense')).code).toBe(3)
+})
+
+test.each(['1.0', '9007199254740993'])('a custom algorithm shows its default %s as written', async (json) => {
+  const manifest = `{ "params": { "properties": { "n": { "type": "number", "default": ${json} } } } }`
+  await writeFile(join(directory, 'algo_local_mine.json'), manifest)
+  expect((await runCli('algorithms', 'mine', '--algorithms-dir', directory)).out).toContain(` ${json} `)
 })
 
 const dataset = (name: string) => ({

@@ -176,11 +176,8 @@ test.each([
   [['--every', '1h', '--dag', 'd', '--task', 't'], /--dag or --task/],
   [['--every', '1h', '--dag', 'd', '--args', '[]'], /--args only applies to --task/],
   [['--every', '1h', '--task', 't', '--args', '[1'], /--args is not JSON/],
-  [
-    ['--every', '1h', '--task', 't', '--args', '[1234567890123456789]'],
-    /--args: 1234567890123456789 .* in quotes/,
-  ],
-  [['--every', '1h', '--task', 't', '--kwargs', '{"a": -9007199254740993}'], /--kwargs: .* in quotes/],
+  [['--every', '1h', '--task', 't', '--args', '[1e999]'], /--args: .* in quotes/],
+  [['--every', '1h', '--task', 't', '--kwargs', '{"a": -1e999}'], /--kwargs: .* in quotes/],
   [['--every', '1h', '--dag', 'd', '--timezone', 'UTC'], /--timezone only applies to --cron/],
   [['--solar', 'sunset', '--dag', 'd'], /--solar needs --at/],
   [['--solar', 'sunset', '--at', 'here', '--dag', 'd'], /--solar needs --at/],
@@ -309,4 +306,11 @@ test.each([
   [{ after: ['drift:m'], afterBackfills: true }, '--after-backfills only applies'],
 ])('%j is a usage fault', (flags, message) => {
   expect(() => scheduleBody({ dag: 'x', ...flags })).toThrow(message)
+})
+
+test('the arguments of a task are sent as they are written', async () => {
+  const stub = await serve(() => ({ body: aSchedule() }))
+  const args = '[2.0,1234567890123456789,{"9":1,"2":1}]'
+  await stub.run('schedules', 'add', 'n', '--every', '1h', '--task', 't', '--args', args)
+  expect(stub.asked[0]?.body).toContain(`"args":${args}`)
 })

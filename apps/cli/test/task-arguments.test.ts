@@ -1,6 +1,6 @@
 import { CalendarDate, Decimal } from '@celeriac/tasks'
 import { expect, test } from 'vitest'
-import { argsOf, callOptionsOf } from '../src/tasks/call-arguments.ts'
+import { argsOf, callOptionsOf, fitToSerializer } from '../src/tasks/call-arguments.ts'
 import {
   controlCallOf,
   controlNames,
@@ -8,7 +8,7 @@ import {
   type ControlName,
 } from '../src/tasks/control-arguments.ts'
 import { plainJson, shownJson } from '../src/tasks/plain-json.ts'
-import { runCli } from './cli-harness.ts'
+import { runCli, stubServer } from './cli-harness.ts'
 
 const forms: readonly (readonly [ControlName, readonly string[], object])[] = [
   ['revoke', ['a', 'b'], { task_id: ['a', 'b'], terminate: false, signal: 'SIGTERM' }],
@@ -136,4 +136,22 @@ test('values of tasks are shown as plain JSON', () => {
     'text',
     '[1]',
   ])
+})
+
+test('a serializer other than JSON warns of a whole float, and refuses a long integer', () => {
+  const warnings: string[] = []
+  const fit = (args: string) =>
+    fitToSerializer(argsOf({ args }), { serializer: 'msgpack' }, (text) => warnings.push(text))
+  expect(fit('[2.0, 0.5]').args).toEqual([2, 0.5])
+  expect(warnings).toEqual([expect.stringContaining('2.0 is sent as an integer')])
+  expect(() => fit('[9007199254740993]')).toThrow('would lose digits')
+})
+
+test('train and predict send numbers as they are written', async ({ onTestFinished }) => {
+  const stub = await stubServer(() => ({ status: 422, body: {} }))
+  onTestFinished(() => stub.close())
+  await stub.run('train', '--algorithm', 'gbdt', '--dataset', '1', '-p', 'max_features=1.0', '-p', 'seed=1')
+  expect(stub.asked[0]?.body).toContain('"params":{"max_features":1.0,"seed":1}')
+  await stub.run('predict', 'm', '--row', '{"id": 9007199254740993}')
+  expect(stub.asked[1]?.body).toBe('{"rows":[{"id":9007199254740993}]}')
 })

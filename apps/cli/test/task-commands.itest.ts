@@ -306,3 +306,15 @@ test('events end with Ctrl-C', async () => {
   expect((await listening).code).toBe(130)
   expect(io.outLines[0]).toContain('worker-heartbeat  celery@one')
 })
+
+test('call sends its arguments as they are written', async () => {
+  const queue = `${rabbit.topology.prefix}as-written`
+  const sent: Delivery[] = []
+  await broker.declarePrivateQueue({ name: queue, bindings: [] })
+  await broker.consume({ queue, prefetch: 0, noAck: true, onDelivery: (each) => void sent.push(each) })
+  const [args, kwargs] = ['[2.0,9007199254740993]', '{"by":{"9":1,"2":1}}']
+  expect(await run(['call', 'tasks.add', args, '--kwargs', kwargs, '-Q', queue])).toMatchObject({ code: 0 })
+  await expect.poll(() => sent.length).toBe(1)
+  expect(Buffer.from(sent[0]!.body).toString()).toContain(`[${args},${kwargs},`)
+  expect(sent[0]!.headers).toMatchObject({ argsrepr: '(2.0, 9007199254740993)' })
+})

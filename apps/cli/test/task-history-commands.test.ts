@@ -112,8 +112,8 @@ test.each([
   ['revoke', 'a', '--name', 'add'],
   ['retry', 'a', 'b', '--args', '[]'],
   ['retry', 'a', '--args', '{}'],
-  ['retry', 'a', '--args', '[12345678901234567890]'],
-  ['retry', 'a', '--kwargs', '{"a": [-9007199254740993]}'],
+  ['retry', 'a', '--args', '[1e999]'],
+  ['retry', 'a', '--kwargs', '{"a": [-1e999]}'],
   ['list', '--state', 'lost'],
   ['list', '--since', '5'],
 ])('task %s %s %s is a usage error', async (...args) => {
@@ -184,4 +184,11 @@ test('task show waits for the record of a call that has just ended, and prints t
   expect((await run('task', 'show', 'pay')).out).not.toContain('card 4111')
   finishedAt = until
   expect((await run('task', 'show', 'pay')).out).toContain('value card 4111')
+})
+
+test('a retry sends its new arguments as they are written', async () => {
+  const { run, bodies } = await serve(() => ({ body: outcome('a') }))
+  const [args, kwargs] = ['[2.0,12345678901234567890]', '{"by":{"9":1,"2":1.0}}']
+  await run('task', 'retry', 'a', '--args', args, '--kwargs', kwargs)
+  expect(bodies()).toMatchObject([{ args_json: args, kwargs_json: kwargs }])
 })

@@ -71,6 +71,9 @@ const inputsOf = (manifest: AlgorithmManifest): string =>
 const outputsOf = (manifest: AlgorithmManifest): string =>
   manifest.outputs.map((port) => port.type).join(', ')
 
+const spellDefault = ({ 'x-default-json': json, default: value = null }: ParamSpec): string =>
+  typeof json === 'string' ? json : JSON.stringify(value)
+
 function descriptionLines(manifest: AlgorithmManifest, io: Io): string[] {
   const required = new Set((manifest.params['required'] as readonly string[] | undefined) ?? [])
   const params = Object.entries(manifest.params.properties)
@@ -101,8 +104,7 @@ function descriptionLines(manifest: AlgorithmManifest, io: Io): string[] {
         { title: 'type', value: ([, spec]) => [spec.type].flat().join('|'), shrinksTo: 6 },
         {
           title: 'default',
-          value: ([name, spec]) =>
-            required.has(name) ? 'required' : JSON.stringify(spec['default'] ?? null),
+          value: ([name, spec]) => (required.has(name) ? 'required' : spellDefault(spec)),
           shrinksTo: 8,
         },
         { title: 'description', value: ([, spec]) => descriptionOf(spec), shrinksTo: 20 },

@@ -4,7 +4,7 @@ import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
 import { collect } from '../setting-options.ts'
-import { wholeNumber } from './options.ts'
+import { modelName, wholeNumber } from './options.ts'
 import { showSubmitted } from './train.ts'
 
 interface BatchFlags extends RemoteFlags {
@@ -23,7 +23,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
   const { io } = cli
   withServer(program.command('batch-predict'))
     .description('score a whole data set with a deployed model, as a run')
-    .argument('<model>', 'name of the model')
+    .argument('<model>', 'name of the model', modelName)
     .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')

@@ -7,7 +7,7 @@ import { CliFault } from '../cli-fault.ts'
 import { callConfigSchema, requireBrokerUrl } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
 import { withSettings } from '../setting-options.ts'
-import { argsOf, callOptionsOf, type CallFlags } from '../tasks/call-arguments.ts'
+import { argsOf, callOptionsOf, fitToSerializer, type CallFlags } from '../tasks/call-arguments.ts'
 import { plainJson } from '../tasks/plain-json.ts'
 import { secondsOption } from '../tasks/target-options.ts'
 import { withApp } from '../tasks/task-app.ts'
@@ -52,7 +52,7 @@ export const callCommand: AddCommands = (program, cli) => {
     .option('--serializer <name>', 'json, msgpack or yaml')
     .option('-w, --wait [seconds]', 'wait for the result, for at most this long', secondsOption)
     .action(async (task: string, listed: string | undefined, flags: Flags) => {
-      const { args, kwargs } = argsOf(flags, listed)
+      const { args, kwargs } = fitToSerializer(argsOf(flags, listed), flags, (text) => cli.io.err(text))
       const options = callOptionsOf(flags)
       const loaded = await readSettings(callConfigSchema, { ...flags })
       const { queuePrefix, resultBackend } = loaded.config

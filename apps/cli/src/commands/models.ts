@@ -1,4 +1,5 @@
 import type { BodyOf } from '@celeriac/client'
+import { stringifyDecoded } from '@celeriac/core'
 import type { Command } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -11,7 +12,7 @@ import { collect } from '../setting-options.ts'
 import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
 import { jsonOption, readInput } from './read-input.ts'
-import { wholeNumber } from './options.ts'
+import { modelName, wholeNumber } from './options.ts'
 
 interface PredictFlags extends RemoteFlags {
   readonly row: readonly string[]
@@ -46,7 +47,7 @@ export const modelCommands: AddCommands = (program, cli) => {
 
   withServer(program.command('predict'))
     .description('score rows with a deployed model')
-    .argument('<name>', 'name of the model')
+    .argument('<name>', 'name of the model', modelName)
     .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
@@ -59,6 +60,7 @@ export const modelCommands: AddCommands = (program, cli) => {
       const options = {
         headers: timeout === undefined ? {} : { 'x-request-timeout': timeout },
         timeoutMs: 70_000,
+        stringify: stringifyDecoded,
       }
       const body = { rows, explain } as BodyOf<'predict'>
       const answer = await client.predict(name, body, { version, alias }, options)

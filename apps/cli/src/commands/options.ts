@@ -13,6 +13,12 @@ export const probability = (text: string): number => {
   throw new InvalidArgumentError('expected a number from 0 to 1')
 }
 
+/** The Python SDK takes `churn@champion`, which the server would report as an unknown model. */
+export function modelName(text: string): string {
+  if (!text.includes('@')) return text
+  throw new InvalidArgumentError('give only the name, and choose its version with --alias or --version')
+}
+
 export interface PageFlags extends RemoteFlags {
   readonly limit: number
   readonly cursor?: string

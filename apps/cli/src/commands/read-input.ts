@@ -1,3 +1,4 @@
+import { decodeExact, parseExact } from '@celeriac/core'
 import { isUtf8 } from 'node:buffer'
 import { readFile } from 'node:fs/promises'
 import { CliFault, usageFault } from '../cli-fault.ts'
@@ -25,9 +26,10 @@ export async function readInput(file: string): Promise<string> {
   throw fault
 }
 
+/** Send the result with `stringifyDecoded`, which keeps 1.0 and long integers. */
 export function jsonOption(option: string, text: string | undefined): unknown {
   try {
-    return text === undefined ? undefined : (JSON.parse(text) as unknown)
+    return text === undefined ? undefined : decodeExact(parseExact(text))
   } catch {
     throw usageFault(`${option} is not JSON: ${(text ?? '').slice(0, 100)}`)
   }

@@ -1,6 +1,6 @@
 import type { z } from 'zod'
 import type { putScheduleBodySchema } from '@celeriac/contracts'
-import { findRoundedNumber } from '@celeriac/core'
+import { hasOverflow } from '@celeriac/core'
 import { usageFault } from '../cli-fault.ts'
 import type { ParamFlags } from './options.ts'
 import { jsonOption } from './read-input.ts'
@@ -108,7 +108,7 @@ function targetOf({ dag, dagVersion, task, args, kwargs, queue, expires, param }
 
 function parseArguments(option: string, text: string | undefined): unknown {
   const value = jsonOption(option, text)
-  const rounded = findRoundedNumber(text ?? '')
-  if (rounded === undefined) return value
-  throw usageFault(`${option}: ${rounded} is too large to be represented exactly; write it in quotes`)
+  if (hasOverflow(value))
+    throw usageFault(`${option}: a number is too large to be represented exactly; write it in quotes`)
+  return value
 }

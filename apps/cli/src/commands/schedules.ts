@@ -1,5 +1,5 @@
 import { catchUpKinds, type ScheduleView } from '@celeriac/contracts/http'
-import { overlapPolicies } from '@celeriac/core'
+import { overlapPolicies, stringifyDecoded } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -139,8 +139,8 @@ function addCommand(command: Command, cli: Cli): void {
       const client = await connect(flags)
       const schedule =
         flags.replace === true
-          ? await client.putSchedule(name, body)
-          : await client.createSchedule({ name, ...body })
+          ? await client.putSchedule(name, body, { stringify: stringifyDecoded })
+          : await client.createSchedule({ name, ...body }, { stringify: stringifyDecoded })
       print(schedule, flags, cli)
     })
 }

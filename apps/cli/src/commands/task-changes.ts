@@ -1,5 +1,6 @@
 import type { BodyOf, Client } from '@celeriac/client'
 import type { TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts/http'
+import { stringifyDecoded } from '@celeriac/core'
 import type { Command } from 'commander'
 import { createInterface } from 'node:readline/promises'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
@@ -93,7 +94,8 @@ async function retryWithArguments(
   // It loads zod, which other client commands do without.
   const { argsOf } = await import('../tasks/call-arguments.ts')
   const { args, kwargs } = argsOf({ args: flags.args ?? '[]', kwargs: flags.kwargs ?? '{}' })
-  const outcome = await (await connect(flags)).retryTaskCall(id, { ...options, args, kwargs })
+  const body = { ...options, args_json: stringifyDecoded(args), kwargs_json: stringifyDecoded(kwargs) }
+  const outcome = await (await connect(flags)).retryTaskCall(id, body)
   return { dry_run: false, matched: 1, until: null, items: [outcome], next_cursor: null }
 }
 

@@ -1,5 +1,6 @@
 import type { BodyOf, Client } from '@celeriac/client'
 import { trainTransforms, type SubmittedTaskView, type TaskView } from '@celeriac/contracts/http'
+import { decodeExact, parseExact, stringifyDecoded } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
@@ -68,7 +69,10 @@ export const trainCommand: AddCommands = (program, cli) => {
       const body = trainBody(flags)
       if (flags.save !== undefined) refuseExisting(flags.save)
       const client = await connect(flags)
-      const task = await client.train(body as BodyOf<'train'>, { idempotencyKey: flags.idempotencyKey })
+      const task = await client.train(body as BodyOf<'train'>, {
+        idempotencyKey: flags.idempotencyKey,
+        stringify: stringifyDecoded,
+      })
       await showSubmitted(client, task, cli, flags, () => handOverDag(task, flags, cli))
     })
 }
@@ -127,7 +131,7 @@ function paramOf(text: string): [string, unknown] {
   if (end < 1) throw usageFault(`--param is not name=value: ${text.slice(0, 100)}`)
   const value = text.slice(end + 1)
   try {
-    return [text.slice(0, end), JSON.parse(value) as unknown]
+    return [text.slice(0, end), decodeExact(parseExact(value))]
   } catch {
     return [text.slice(0, end), value]
   }

@@ -1,4 +1,5 @@
 import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contracts'
+import { exactEntries, stringifyExact, type JsonObject } from '@celeriac/core'
 import type { Io } from '../io.ts'
 import { algorithmColumn } from './algorithm-name.ts'
 import { attemptText, elapsedText, localTime } from './duration.ts'
@@ -60,8 +61,10 @@ export function contextLines({ context, models = [], trace_id: traceId, parent }
   const loaded = models.map(({ reference, name, version }) => `model ${reference} is ${name} v${version}`)
   const traced = traceId === undefined ? [] : [`trace ${traceId}`]
   if (context === undefined) return [...started, ...loaded, ...traced]
-  const { interval_start: start, interval_end: end, parameters } = context
-  const values = Object.entries(parameters).map(([name, value]) => `${name}=${JSON.stringify(value)}`)
+  const { interval_start: start, interval_end: end, parameters, form } = context
+  const values = exactEntries({ value: parameters as JsonObject, form }).map(
+    ([name, value]) => `${name}=${stringifyExact(value)}`,
+  )
   return [
     ...started,
     ...(start === end ? [] : [`for ${start} to ${end}`]),

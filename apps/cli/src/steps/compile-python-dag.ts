@@ -1,5 +1,5 @@
 /** Compiles the `@dag` of a Python file on this machine. The scheduler gets only the document and its bundles. */
-import type { BundleFiles } from '@celeriac/contracts'
+import type { BundleFiles, ProblemView } from '@celeriac/contracts'
 import { builtinAlgorithmsDir } from '@celeriac/runtime'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,6 +18,7 @@ type Compiled =
       readonly bundles: Readonly<Record<string, { readonly operator: string; readonly files: BundleFiles }>>
       /** For each line of the document, the line of the script. Empty if the DAG was imported from elsewhere. */
       readonly lines: readonly number[]
+      readonly warnings?: readonly Pick<ProblemView, 'message' | 'line'>[]
     }
 
 /** `reference` is `FILE.py`, or `FILE.py:NAME` for one of several DAGs. */
@@ -34,7 +35,14 @@ export async function compilePythonDag(reference: string, io: Io): Promise<Packe
     return {
       text: compiled.source,
       bundles: new Map(Object.entries(compiled.bundles)),
-      problems: [],
+      problems: (compiled.warnings ?? []).map((warning) => ({
+        ...warning,
+        code: 'differs_in_run',
+        severity: 'warning',
+        column: null,
+        path: '',
+        suggestion: null,
+      })),
       relocate: (found) =>
         found.map((problem) => ({
           ...problem,

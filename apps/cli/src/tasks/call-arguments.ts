@@ -1,3 +1,13 @@
+import {
+  decodeExact,
+  encodeExact,
+  ExactNumber,
+  findNumber,
+  isLongInteger,
+  parseExact,
+  type Exact,
+  type JsonObject,
+} from '@celeriac/core'
 import type { CallOptions, TaskObject, TaskValue } from '@celeriac/tasks'
 import { z } from 'zod'
 import { usageFault } from '../cli-fault.ts'
@@ -43,24 +53,36 @@ function parsed<Schema extends z.ZodType>(
   flag: string,
   what: string,
 ): z.output<Schema> {
-  let value: unknown
+  let exact: Exact
   try {
-    value = JSON.parse(text)
+    exact = parseExact(text)
   } catch {
     throw usageFault(`${flag} takes ${what}: ${text} is not valid JSON`)
   }
-  const read = schema.safeParse(value)
+  const read = schema.safeParse(exact.value)
   if (!read.success) throw usageFault(`${flag} takes ${what}`)
-  const rounded = text.match(stringOrNumber)?.find(losesDigits)
-  if (rounded !== undefined)
-    throw usageFault(
-      `${flag}: ${rounded} would lose digits; pass it as a string, or call the task from your application`,
-    )
-  return read.data
+  return decodeExact(exact) as z.output<Schema>
 }
 
-const stringOrNumber = /"(?:[^"\\]|\\.)*"|\d[\d.eE+-]*/g
-const losesDigits = (token: string): boolean => /^\d+$/.test(token) && String(Number(token)) !== token
+type Arguments = ReturnType<typeof argsOf>
+
+/** Only JSON is written with whole floats and long integers. @throws CliFault usage */
+export function fitToSerializer(
+  values: Arguments,
+  { serializer = 'json' }: CallFlags,
+  warn: (text: string) => void,
+): Arguments {
+  if (serializer === 'json') return values
+  const long = findNumber(values, (number) => number instanceof ExactNumber && isLongInteger(number))
+  if (long !== undefined)
+    throw usageFault(`${String(long)} would lose digits in ${serializer}; use --serializer json`)
+  const float = findNumber(values, (number) => number instanceof ExactNumber)
+  if (float !== undefined)
+    warn(
+      `warning: ${String(float)} is sent as an integer in ${serializer}; use --serializer json to keep the float`,
+    )
+  return encodeExact(values as Arguments & JsonObject).value
+}
 
 /** @throws CliFault usage */
 export function callOptionsOf(flags: CallFlags): CallOptions {
