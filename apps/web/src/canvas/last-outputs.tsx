@@ -1,10 +1,11 @@
-import type { JsonObject } from '@celeriac/core'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../api/algorithms.ts'
 import { api } from '../api/client.ts'
 import { manifestOf, readDocument, type Operator } from '../document/document.ts'
+import { isEqual } from '../document/json.ts'
+import { readStored } from '../document/text-document.ts'
 import { OperatorOutputs } from '../run/output/operator-outputs.tsx'
 import { Note } from '../ui/fault.tsx'
 import { useFormats } from '../ui/format.tsx'
@@ -19,19 +20,11 @@ async function lastSuccess(dag: string, operator: string, signal: AbortSignal) {
     const run = await api.getRun(id, { signal })
     const task = run.operators.find((each) => each.id === operator && each.state === 'succeeded')
     if (task === undefined) continue
-    const { document } = await api.getDagVersion(run.dag_id, run.dag_version, { signal })
-    return { run, task, params: readDocument(document as JsonObject).operators.get(operator)?.params }
+    const version = await api.getDagVersion(run.dag_id, run.dag_version, { signal })
+    return { run, task, params: readDocument(readStored(version)).operators.get(operator)?.params }
   }
   return null
 }
-
-/** The database keeps keys in an order of its own. */
-const sortedText = (value: unknown): string =>
-  JSON.stringify(value, (_, part: unknown) =>
-    typeof part === 'object' && part !== null && !Array.isArray(part)
-      ? Object.fromEntries(Object.entries(part).toSorted(([a], [b]) => (a < b ? -1 : 1)))
-      : part,
-  )
 
 /** Shows the outputs of an operator's last success. `dag` is null while nothing is published. */
 export function LastOutputs({ dag, operator }: { readonly dag: string | null; readonly operator: Operator }) {
@@ -56,9 +49,7 @@ export function LastOutputs({ dag, operator }: { readonly dag: string | null; re
             >
               {t('data.of', { at: short(found.run.created_at), version: found.run.dag_version })}
             </Link>
-            {sortedText(found.params) !== sortedText(operator.params) && (
-              <Note tone="warn">{t('data.changed')}</Note>
-            )}
+            {!isEqual(found.params, operator.params) && <Note tone="warn">{t('data.changed')}</Note>}
             <OperatorOutputs run={found.run.id} operator={found.task} ports={ports} />
           </>
         )

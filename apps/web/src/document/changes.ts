@@ -1,4 +1,11 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import {
+  decodeExact,
+  encodeExact,
+  isOrdered,
+  type JsonObject,
+  type JsonValue,
+  type ValueForm,
+} from '@celeriac/core'
 import { isEqual, isObject } from './json.ts'
 
 /** A difference between two documents as data: what travels between a page and its worker in place of the whole. */
@@ -6,13 +13,14 @@ export interface DataChange {
   readonly path: readonly string[]
   /** The new value; absent: the key is gone. */
   readonly value?: JsonValue
+  readonly form?: ValueForm | undefined
   /** The order of the keys of the mapping at `path`, where it is not that of adding them. */
   readonly order?: readonly string[]
   /** The new key takes the place of this one, wherever the receiver has it: page and worker may order keys differently. */
   readonly replaces?: string
 }
 
-/** Parts that are the same object cost nothing. Lists are told as a whole. */
+/** Parts that are the same object cost nothing. Lists and ordered mappings are sent as a whole. */
 export function changesBetween(before: JsonObject, after: JsonObject): readonly DataChange[] {
   const changes: DataChange[] = []
   compare(before, after, [], changes)
@@ -37,10 +45,11 @@ function compare(
   for (const name of names) {
     const [old, value] = [Object.hasOwn(before, name) ? before[name] : undefined, after[name]]
     if (value === undefined || old === value) continue
-    if (isObject(old) && isObject(value)) compare(old, value, [...path, name], changes)
+    if (isObject(old) && isObject(value) && !isOrdered(old) && !isOrdered(value))
+      compare(old, value, [...path, name], changes)
     else if (old === undefined && replaces !== undefined)
-      changes.push({ path: [...path, name], value, replaces })
-    else if (!isEqual(old, value)) changes.push({ path: [...path, name], value })
+      changes.push({ path: [...path, name], ...encodeExact(value), replaces })
+    else if (!isEqual(old, value)) changes.push({ path: [...path, name], ...encodeExact(value) })
   }
   const usual = [...kept, ...added]
   if (!isRenamed && names.some((name, at) => name !== usual[at])) changes.push({ path, order: names })
@@ -56,7 +65,7 @@ export function applyChanges(data: JsonObject, changes: readonly DataChange[], d
     if (name === undefined) order = change.order
     else if (depth === change.path.length - 1 && change.order === undefined) {
       if (change.value === undefined) delete copy[name]
-      else copy[name] = change.value
+      else copy[name] = decodeExact({ value: change.value, form: change.form })
       if (change.replaces !== undefined)
         order = Object.keys(data).map((key) => (key === change.replaces ? name : key))
     } else {

@@ -18,7 +18,7 @@ export function deferredCalls(calls: TextCalls, data: JsonObject): TextCalls {
     },
     open(given) {
       text = given
-      return Promise.resolve({ ok: true, data })
+      return Promise.resolve({ ok: true, data: { value: data } })
     },
     write: (changes) => read().then(() => calls.write(changes)),
     retype: (edits) => read().then(() => calls.retype(edits)),

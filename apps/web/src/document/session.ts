@@ -1,3 +1,4 @@
+import { decodeExact } from '@celeriac/core'
 import type { Problem } from '@celeriac/dag'
 import { applyChanges, changesBetween } from './changes.ts'
 import {
@@ -109,7 +110,7 @@ export class DocumentSession {
 
   async #open(text: string, historyOf: (document: DagDocument) => History): Promise<void> {
     const opened = await this.#calls.open(text)
-    const document = opened.ok ? readDocument(opened.data, this.#empty) : this.#empty
+    const document = opened.ok ? readDocument(decodeExact(opened.data), this.#empty) : this.#empty
     const history = historyOf(document)
     this.#edits.clear()
     this.#unread = []

@@ -9,8 +9,10 @@ import {
   type YamlNode,
 } from '@celeriac/dag'
 import { type Event, EVENT_ID, parseEvents } from 'js-yaml'
-import { isEqual, isObject } from './json.ts'
+import { isEqual, isObject, printJson } from './json.ts'
+import { isFullyKnown } from './known-data.ts'
 import { applyEdits, type TextEdit } from './text-edits.ts'
+import { decodeTree } from './yaml/decode-tree.ts'
 import { editsFor } from './yaml/edits.ts'
 import { printEntries, writingOf } from './yaml/print.ts'
 import { punctuationOf } from './yaml/source.ts'
@@ -51,12 +53,25 @@ export function readText(text: string): TextReading {
     nearest: () => undefined,
     isFull: false,
   }
-  const root = composeYaml(text, events, defaultDagLimits, problems, punctuationOf(text))
+  const composed = composeYaml(text, events, defaultDagLimits, problems, punctuationOf(text))
+  const root = composed && decodeTree(composed)
   if (codes.some((code) => fatal.has(code))) return { ok: false, fault: unreadable }
   const brokenAliases = codes.filter((code) => code === 'unknown_alias' || code === 'recursive_alias').length
   const data = root?.value ?? {}
   if (!isObject(data)) return { ok: false, fault: noMapping }
   return { ok: true, document: { text, data, root: root?.value === null ? null : root, brokenAliases } }
+}
+
+/** The data of a stored version. Its `document` is plain JSON, so only its source can be compared with the editor's data. */
+export function readStored({
+  source,
+  document,
+}: {
+  readonly source: string
+  readonly document: object
+}): JsonObject {
+  const read = isFullyKnown(source, document as JsonObject) ? null : readText(source)
+  return read?.ok === true ? read.document.data : (document as JsonObject)
 }
 
 const here = { severity: 'error', line: 1, column: 1, path: '' } as const
@@ -127,7 +142,7 @@ function firstText(text: string, wanted: JsonObject): readonly TextEdit[] {
 
 function rewritten({ text }: TextDocument, wanted: JsonObject): TextChange {
   const isJson = /^\uFEFF?\s*\{/.test(text)
-  const written = isJson ? `${JSON.stringify(wanted, null, 2)}\n` : dumpDagDocument(wanted)
+  const written = isJson ? `${printJson(wanted)}\n` : dumpDagDocument(wanted)
   const inserted = written.replaceAll('\n', writingOf(text, null).lineBreak)
   const read = readText(inserted)
   if (!read.ok) throw new TypeError(`a document cannot be written: ${read.fault.message}`)

@@ -1,4 +1,4 @@
-import type { JsonObject } from '@celeriac/core'
+import { encodeExact, type Exact, type JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest, Problem } from '@celeriac/dag'
 import { applyChanges, changesBetween, type DataChange } from './changes.ts'
 import { type CompiledSchemas, checkText } from './problems.ts'
@@ -6,7 +6,7 @@ import { applyEdits, type TextEdit } from './text-edits.ts'
 import { changeText, readText, type TextDocument } from './text-document.ts'
 
 export type Opened =
-  { readonly ok: true; readonly data: JsonObject } | { readonly ok: false; readonly fault: Problem }
+  { readonly ok: true; readonly data: Exact<JsonObject> } | { readonly ok: false; readonly fault: Problem }
 
 export interface Written {
   readonly edits: readonly TextEdit[]
@@ -44,7 +44,7 @@ export class TextService {
     const reading = readText(text)
     this.#text = text
     this.#document = reading.ok ? reading.document : empty
-    return reading.ok ? { ok: true, data: reading.document.data } : reading
+    return reading.ok ? { ok: true, data: encodeExact(reading.document.data) } : reading
   }
 
   write(changes: readonly DataChange[]): Written {

@@ -1,4 +1,4 @@
-import type { JsonValue } from '@celeriac/core'
+import { decodeExact, parseExact, stringifyDecoded, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { isEqual, listIn } from '../document/json.ts'
 import styles from './forms.module.css'
@@ -30,11 +30,11 @@ export function ChoiceSelect({ names, choices, value, standard, onChange }: Choi
       {...names}
       className={styles['input']}
       data-default={value === undefined || value === '' || undefined}
-      value={JSON.stringify(current)}
-      onChange={({ target }) => onChange(JSON.parse(target.value) as JsonValue)}
+      value={stringifyDecoded(current)}
+      onChange={({ target }) => onChange(decodeExact(parseExact(target.value)))}
     >
       {listed.map((choice) => (
-        <option key={JSON.stringify(choice.value)} value={JSON.stringify(choice.value)}>
+        <option key={stringifyDecoded(choice.value)} value={stringifyDecoded(choice.value)}>
           {choice.label ?? (choice.value === null ? t('form.automatic') : showValue(choice.value))}
         </option>
       ))}
@@ -52,7 +52,7 @@ export function ChoiceToggles({ label, choices, value, onChange }: ChoiceToggles
   return (
     <div className={styles['toggles']} role="group" aria-label={label}>
       {choices.map((choice) => (
-        <label key={JSON.stringify(choice)}>
+        <label key={stringifyDecoded(choice)}>
           <input
             type="checkbox"
             checked={chosen.includes(choice)}

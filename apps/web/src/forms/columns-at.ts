@@ -1,4 +1,5 @@
 import type { DatasetView } from '@celeriac/contracts/http'
+import { encodeExact } from '@celeriac/core'
 import { columnsAfter, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/dag'
 import type { Algorithms } from '../api/algorithms.ts'
 import { manifestOf, type DagDocument } from '../document/document.ts'
@@ -28,7 +29,7 @@ export function columnsAt(
   )
   const graph: ColumnGraph = {
     manifestOf: (id) => manifestOf(algorithms, document.operators.get(id)),
-    paramsOf: (id) => document.operators.get(id)?.params ?? {},
+    paramsOf: (id) => encodeExact(document.operators.get(id)?.params ?? {}).value,
     sourceOf: (input) => sources.get(`${input.port} ${input.operator}`),
   }
   const source = graph.sourceOf({ operator, port })

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { ExactNumber, type JsonObject, type JsonValue } from '@celeriac/core'
 import { CircleHelp, RotateCcw } from 'lucide-react'
 import { useContext, useId, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -31,7 +31,13 @@ export function faultsOutsideRows(
   schema: JsonObject,
   value: JsonValue | undefined,
 ): readonly FieldFault[] | undefined {
-  if (typeof value !== 'object' || value === null || !['list', 'map'].includes(shapeOf(schema))) return faults
+  if (
+    typeof value !== 'object' ||
+    value === null ||
+    value instanceof ExactNumber ||
+    !['list', 'map'].includes(shapeOf(schema))
+  )
+    return faults
   return faults?.filter(({ below: [key] = [] }) => key === undefined || !Object.keys(value).includes(key))
 }
 

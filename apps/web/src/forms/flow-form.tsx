@@ -83,7 +83,7 @@ function describeParameters(child: DagView | undefined): JsonObject {
     const items = { type: ['string', 'number', 'boolean'] }
     const shape: JsonObject =
       json === 'boolean' ? { type: ['boolean', 'string'], examples: [true, false] } : { type: json, items }
-    return [name, { ...shape, title: name, 'x-placeholder': showValue(standard) }]
+    return [name, { ...shape, title: name, 'x-long-integers': true, 'x-placeholder': showValue(standard) }]
   })
   return Object.fromEntries(fields)
 }

@@ -4,7 +4,7 @@ import type { ParamSpec } from '@celeriac/dag'
 import { Braces } from 'lucide-react'
 import { useContext, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
-import { isEqual, isList, objectIn } from '../document/json.ts'
+import { isEqual, isList, objectIn, printJson } from '../document/json.ts'
 import { IconButton } from '../ui/button.tsx'
 import { ChoiceSelect } from './choice-inputs.tsx'
 import { ColumnsField } from './columns-field.tsx'
@@ -100,9 +100,7 @@ export function ParamField(props: ParamFieldProps) {
             placeholder={isMultiline ? t('forms:rows.jsonOrReference') : '${{ … }}'}
             value={value}
             show={(given) =>
-              typeof given === 'object' && isMultiline
-                ? JSON.stringify(given, null, 2)
-                : showTyped(given, anyTypes)
+              typeof given === 'object' && isMultiline ? printJson(given) : showTyped(given, anyTypes)
             }
             read={(text) => (text.trim() === '' ? undefined : readTyped(text, anyTypes))}
             onChange={(next) => {

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { stringifyDecoded, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import { isEqual, listIn } from '../document/json.ts'
 import { readTyped, Unreadable } from './read-typed.ts'
@@ -28,7 +28,7 @@ export function readScalar(text: string, types: readonly string[]): JsonValue {
 }
 
 export const showValue = (value: unknown): string =>
-  value === undefined ? '' : typeof value === 'string' ? value : JSON.stringify(value)
+  value === undefined ? '' : typeof value === 'string' ? value : stringifyDecoded(value)
 
 export interface ParamGroups {
   readonly first: readonly string[]

@@ -1,7 +1,7 @@
 /** The form of a DAG's `parameters`. */
 import { parameterTypes, runTimeTypes, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { isList, isObject, objectIn, withKey } from '../document/json.ts'
+import { isList, isObject, isScalar, numberIn, objectIn, withKey } from '../document/json.ts'
 import { faultsOutsideRows, FieldFrame } from './field-frame.tsx'
 import { showValue } from './param-kind.ts'
 import { isReference, readTyped, Unreadable } from './read-typed.ts'
@@ -28,20 +28,22 @@ function typeOfDeclaration({ type, default: standard, enum: choices }: JsonObjec
     ([name]) => isReference(sample) && showValue(sample).includes(`run.${name}`),
   )
   if (isList(sample)) return 'list'
-  return time?.[1] ?? (typeof sample === 'number' || typeof sample === 'boolean' ? typeof sample : 'string')
+  return (
+    time?.[1] ?? (numberIn(sample) !== null ? 'number' : typeof sample === 'boolean' ? 'boolean' : 'string')
+  )
 }
 
 function defaultSchema(type: string): JsonObject {
   if (type === 'list') return { type: 'array', items: { type: ['string', 'number', 'boolean'] } }
   if (type === 'boolean') return { enum: [true, false] }
-  if (type === 'integer' || type === 'number') return { type: 'number' }
+  if (type === 'integer' || type === 'number') return { type: 'number', 'x-long-integers': true }
   const times = Object.entries(runTimeTypes).filter(([, each]) => each === type)
   return { type: 'string', examples: times.map(([name]) => `\${{ run.${name} }}`) }
 }
 
 /** A default that was typed before its type was chosen is read again as that type. */
 function retype(standard: JsonValue | undefined, type: string): JsonValue | undefined {
-  if (standard === undefined || typeof standard === 'object') return standard
+  if (standard == null || !isScalar(standard)) return standard
   if (type === 'list') return [standard]
   const read = readTyped(showValue(standard), typesIn(defaultSchema(type)))
   return read instanceof Unreadable ? standard : read

@@ -1,5 +1,14 @@
 /** Turns typed text into values and back. Whatever is shown reads as the same value again, and no number is rounded. */
-import type { JsonValue } from '@celeriac/core'
+import {
+  decodeExact,
+  findRoundedNumber,
+  floatForm,
+  hasOverflow,
+  isLongInteger,
+  parseExact,
+  stringifyDecoded,
+  type JsonValue,
+} from '@celeriac/core'
 
 /** A text that stands for no value. `reason` names its message below `unreadable` in the texts. */
 export class Unreadable {
@@ -22,24 +31,16 @@ export const isReference = (value: JsonValue | undefined): boolean =>
 
 const decimal = /^[-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?$/i
 
-/** The server's rule for documents: an integer beyond 2^53 is exact only if it prints as it was written. */
-function wouldRound(digits: string): boolean {
-  const number = Number(digits)
-  if (!Number.isFinite(number)) return true
-  const whole = /^\+?(-?)0*(\d+)(?:\.0*)?$/.exec(digits)
-  return whole !== null && !Number.isSafeInteger(number) && String(number) !== `${whole[1]}${whole[2]}`
-}
+/** Add this to the types of a value that goes to the user's own code, which gets a long integer with all its digits. */
+export const longIntegerType = 'bigint'
 
 export function readJson(text: string): Reading {
-  let value: JsonValue
   try {
-    value = JSON.parse(text) as JsonValue
+    const value = decodeExact(parseExact(text))
+    return hasOverflow(value) ? new Unreadable('needsQuotes', findRoundedNumber(text)) : value
   } catch {
     return new Unreadable('json')
   }
-  const tokens = text.match(/"(?:[^"\\]|\\.)*"|-?\d[\d.e+-]*/gi) ?? []
-  const rounded = tokens.find((token) => !token.startsWith('"') && wouldRound(token))
-  return rounded === undefined ? value : new Unreadable('needsQuotes', rounded)
 }
 
 /** Reads text as one of these JSON types. Quotes force a text where a number or a boolean would be allowed too. */
@@ -65,14 +66,21 @@ function readNumber(digits: string, types: readonly string[]): Reading {
   const allowsText = types.includes('string')
   // Leading zeros mark a code, such as 007.
   if (allowsText && /^0\d+$/.test(digits)) return digits
-  if (!wouldRound(digits)) return Number(digits) + 0
+  const isFloat = types.includes('number') ? /[.e]/i.test(digits) : !/^[-+]?\d+(?:\.0*)?$/.test(digits)
+  const number = Number(digits)
+  if (!isFloat) {
+    const whole = parseExact(String(BigInt(digits.replace(/\.0*$/, ''))))
+    if (!isLongInteger(whole) || types.includes('object') || types.includes(longIntegerType))
+      return decodeExact(whole)
+  } else if (Number.isFinite(number))
+    return decodeExact({ value: number + 0, form: types.includes('number') ? floatForm(number) : null })
   if (!allowsText) return new Unreadable('tooLarge', digits)
   // A free-form value goes to the user's own code, which would notice a text in place of a number.
   return types.includes('object') ? new Unreadable('needsQuotes', digits) : digits
 }
 
 export function showTyped(value: JsonValue, types: readonly string[]): string {
-  if (typeof value !== 'string') return JSON.stringify(value)
+  if (typeof value !== 'string') return stringifyDecoded(value)
   if (!types.includes('string') || types.every((type) => type === 'string' || type === 'null')) return value
   return readTyped(value, types) === value && !/[\r\n]/.test(value) ? value : JSON.stringify(value)
 }

@@ -1,7 +1,7 @@
 import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { needsNoWorker } from '../document/flow-operators.ts'
-import { objectIn } from '../document/json.ts'
+import { numberIn, objectIn } from '../document/json.ts'
 import { DraftScope } from './drafts.tsx'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
@@ -27,13 +27,14 @@ function SettingsFields(props: SettingsFormProps) {
   const canRetry = flow === 'run' || !needsNoWorker(flow)
   const canReserve = taskName === null && !needsNoWorker(flow)
   const isJob = (details['executor'] ?? usualExecutor) === 'dc'
-  const given: JsonObject = typeof retries === 'number' ? { max: retries } : objectIn(retries)
+  const count = numberIn(retries)
+  const given: JsonObject = count !== null ? { max: count } : objectIn(retries)
   const setRetries = (name: string, value: JsonValue | undefined): void => {
     const next = Object.fromEntries(
       Object.entries({ ...given, [name]: value }).filter(([, each]) => each !== undefined),
     ) as JsonObject
     if (next['max'] === undefined) onChange('retries', undefined)
-    else onChange('retries', typeof retries === 'number' && name === 'max' ? next['max'] : next)
+    else onChange('retries', count !== null && name === 'max' ? next['max'] : next)
   }
   const duration = (text: string): JsonValue | undefined =>
     text.trim() === '' ? undefined : readScalar(text, ['number', 'string'])

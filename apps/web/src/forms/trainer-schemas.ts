@@ -62,12 +62,16 @@ export function showBounds(spec: JsonObject): string {
     .join(', ')
 }
 
-export const isOutOfBounds = (spec: JsonObject, value: JsonValue | undefined): boolean =>
-  typeof value === 'number' &&
-  (value < (numberIn(spec['minimum']) ?? -Infinity) ||
-    value <= (numberIn(spec['exclusiveMinimum']) ?? -Infinity) ||
-    value > (numberIn(spec['maximum']) ?? Infinity) ||
-    value >= (numberIn(spec['exclusiveMaximum']) ?? Infinity))
+export function isOutOfBounds(spec: JsonObject, given: JsonValue | undefined): boolean {
+  const value = numberIn(given)
+  return (
+    value !== null &&
+    (value < (numberIn(spec['minimum']) ?? -Infinity) ||
+      value <= (numberIn(spec['exclusiveMinimum']) ?? -Infinity) ||
+      value > (numberIn(spec['maximum']) ?? Infinity) ||
+      value >= (numberIn(spec['exclusiveMaximum']) ?? Infinity))
+  )
+}
 
 /** The size of the grid. Null if a range or a reference leaves it open. */
 export const countCombinations = (space: JsonObject): number | null =>

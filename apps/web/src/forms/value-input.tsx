@@ -7,7 +7,7 @@ import { CodeField } from './code/code-field.tsx'
 import { FormScopeContext } from './form-scope.ts'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import { anyTypes, readItems, readTyped, showItems, showTyped } from './read-typed.ts'
+import { anyTypes, longIntegerType, readItems, readTyped, showItems, showTyped } from './read-typed.ts'
 import { EitherInput } from './rows/either-input.tsx'
 import { ListRows } from './rows/list-rows.tsx'
 import { MapRows } from './rows/map-rows.tsx'
@@ -69,7 +69,10 @@ function ShapedInput(props: NestingProps) {
       )
     case 'scalar':
     case 'any': {
-      const types = typesIn(schema)
+      const declared = typesIn(schema)
+      const takesLong =
+        schema['x-long-integers'] === true && declared.some((type) => type === 'integer' || type === 'number')
+      const types = takesLong ? [...declared, longIntegerType] : declared
       const examples = [schema, ...listIn(schema['anyOf']).map(objectIn)]
         .flatMap((each) => listIn(each['examples'] ?? each['enum']))
         .map(showValue)
@@ -83,7 +86,7 @@ function ShapedInput(props: NestingProps) {
           inputMode={types.includes('string') ? undefined : 'decimal'}
           suggestions={suggestions?.length === 0 ? undefined : suggestions}
           show={(given) =>
-            given === null && standard === null && types.length < 3 ? '' : showTyped(given, types)
+            given === null && standard === null && declared.length < 3 ? '' : showTyped(given, types)
           }
           read={(text) =>
             (types.includes('string') ? text : text.trim()) === '' ? undefined : readTyped(text, types)

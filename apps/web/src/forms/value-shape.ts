@@ -1,7 +1,7 @@
 /** Chooses the control for a JSON Schema. Nothing here knows an algorithm, so custom ones get the same forms. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import { isEqual, isList, isObject, listIn, objectIn, textIn } from '../document/json.ts'
-import { anyTypes, isReference } from './read-typed.ts'
+import { ExactNumber, isLongInteger, type JsonObject, type JsonValue } from '@celeriac/core'
+import { isEqual, isList, isObject, isScalar, listIn, objectIn, textIn } from '../document/json.ts'
+import { anyTypes, isReference, longIntegerType } from './read-typed.ts'
 
 export type Shape =
   | 'choice'
@@ -24,8 +24,11 @@ export type Shape =
   /** The schema allows anything. */
   | 'any'
 
-const typeOf = (value: JsonValue): string =>
-  value === null ? 'null' : isList(value) ? 'array' : typeof value
+function typeOf(value: JsonValue): string {
+  if (value instanceof ExactNumber) return isLongInteger(value) ? longIntegerType : 'number'
+  return value === null ? 'null' : isList(value) ? 'array' : typeof value
+}
+
 const isStructured = (type: string): boolean => type === 'array' || type === 'object'
 const writtenAlternatives = (schema: JsonObject): readonly JsonObject[] =>
   listIn(schema['anyOf'] ?? schema['oneOf']).map(objectIn)
@@ -71,8 +74,6 @@ export function shapeOf(schema: JsonObject): Shape {
   if (item === 'choice') return 'choices'
   return item === 'scalar' && schema['x-rows'] !== true ? 'scalars' : 'list'
 }
-
-const isScalar = (value: JsonValue): boolean => !isList(value) && !isObject(value)
 
 /** Whether the schema's control can show this value without losing a part of it. Rows answer for their own cells. */
 export function canShow(schema: JsonObject, value: JsonValue | undefined): boolean {

@@ -1,4 +1,5 @@
 /** Parameters of an algorithm as fields of a form, made from its manifest. */
+import { findRoundedNumber, stringifyDecoded } from '@celeriac/core'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { readJson, Unreadable } from '../forms/read-typed.ts'
 
@@ -57,7 +58,7 @@ export function paramValues(manifest: AlgorithmManifest, texts: ParamTexts): Rec
       const text = texts[name] ?? textOfValue(usualOf(name, schema))
       return [name, valueOf(text.trim(), schema), schema.default ?? null] as const
     })
-    .filter(([, value, usual]) => JSON.stringify(value) !== JSON.stringify(usual))
+    .filter(([, value, usual]) => stringifyDecoded(value) !== JSON.stringify(usual))
   return Object.fromEntries(values.map(([name, value]) => [name, value]))
 }
 
@@ -67,10 +68,12 @@ function valueOf(text: string, { type, enum: allowed }: ParamSchema): unknown {
   const types = [type ?? []].flat()
   if (types.length === 1 && types[0] === 'string') return text
   const value = readJson(text)
-  if (!(value instanceof Unreadable)) return value
-  if (value.reason === 'json') return text
+  if (value instanceof Unreadable && value.reason === 'json') return text
+  // The parameters of a trainer take no long integers.
+  const rounded = findRoundedNumber(text)
+  if (rounded === undefined) return value
   const takesText = types.length === 0 || types.includes('string') || types.includes('object')
-  return takesText ? value : new Unreadable('tooLarge', value.text)
+  return new Unreadable(takesText ? 'needsQuotes' : 'tooLarge', rounded)
 }
 
 /** The parameters with a number that would lose digits. The form must not be sent while there are any. */

@@ -96,7 +96,13 @@ function describeValues(manifest: AlgorithmManifest, schema: JsonObject): Algori
     const type = isList(spec['type']) ? spec['type'].map(showValue) : (textIn(spec['type']) ?? anyTypes)
     return [
       name,
-      { ...spec, type, title: textIn(spec['title']) ?? name, description: textIn(spec['description']) ?? '' },
+      {
+        ...spec,
+        type,
+        'x-long-integers': true,
+        title: textIn(spec['title']) ?? name,
+        description: textIn(spec['description']) ?? '',
+      },
     ]
   })
   const required = listIn(schema['required'])

@@ -5,6 +5,7 @@ import { CommandButton } from '../canvas/command-button.tsx'
 import { useLiveRun } from '../run/live-run.ts'
 import { valueText } from '../run/parameters.ts'
 import { isFinalRun } from '../run/run-changes.ts'
+import { spellValues } from '../run/start/run-values.ts'
 import { IconButton } from '../ui/button.tsx'
 import { Took } from '../ui/format.tsx'
 import { State } from '../ui/state.tsx'
@@ -15,7 +16,7 @@ export function TrialStatus({ id, onClear }: { readonly id: string; readonly onC
   const { t } = useTranslation('editor')
   const { data, error } = useLiveRun(id)
   const run = data?.id === id ? data : undefined
-  const values = Object.entries(run?.context?.parameters ?? {})
+  const values = Object.entries(spellValues(run?.context))
     .map(([name, value]) => `${name} = ${valueText(value)}`)
     .join(', ')
   const isRunning = run?.is_draft === true && !isFinalRun(run.state)

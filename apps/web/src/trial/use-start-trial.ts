@@ -1,11 +1,12 @@
 import type { RunPlanView } from '@celeriac/contracts/http'
+import { stringifyDecoded } from '@celeriac/core'
 import { useRef, useState } from 'react'
 import { api, ApiError, requests } from '../api/client.ts'
 import { queryClient, readQuery, refresh } from '../api/queries.ts'
 import { useEditor, type TrialScope } from '../canvas/editor-state.ts'
 import { show } from '../canvas/navigate.ts'
 import { useRunKey } from '../run/start/run-key.ts'
-import { valuesToSend, type RunValues } from '../run/start/run-values.ts'
+import { spellValues, valuesToSend, type RunValues } from '../run/start/run-values.ts'
 import { problemText } from '../text/server-text.ts'
 import { listEffects, type Effect } from './effects.ts'
 import { prepareTrial, type PreparedTrial } from './prepare-trial.ts'
@@ -131,7 +132,7 @@ export function useStartTrial(
     if (trial.declared.length === 0) return plan(trial, null)
     // Trying one step after another keeps the values; only the whole draft asks every time.
     if (scope.kind !== 'all' && values !== null) return plan(trial, valuesToSend(trial.declared, values))
-    setQuestion({ kind: 'values', trial, given: values ?? trials.runs[0]?.context?.parameters ?? {} })
+    setQuestion({ kind: 'values', trial, given: values ?? spellValues(trials.runs[0]?.context) })
   }
   return {
     question,
@@ -156,4 +157,4 @@ export function useStartTrial(
 
 /** Values are part of the key, because they can change where an operator writes. */
 const effectKey = ({ operator }: Effect, values: RunValues | null): string =>
-  JSON.stringify([operator.id, definitionOf(operator), values])
+  stringifyDecoded([operator.id, definitionOf(operator), values])

@@ -1,5 +1,4 @@
 import type { RunView } from '@celeriac/contracts/http'
-import type { JsonObject } from '@celeriac/core'
 import { useQueries } from '@tanstack/react-query'
 import { createContext, useContext, useEffect, useMemo, useState } from 'react'
 import { useAlgorithms } from '../api/algorithms.ts'
@@ -7,6 +6,7 @@ import { ApiError, requests } from '../api/client.ts'
 import { queryClient, readQuery } from '../api/queries.ts'
 import { useEditor, useEditorState } from '../canvas/editor-state.ts'
 import { emptyDocumentWith, readDocument } from '../document/document.ts'
+import { readStored } from '../document/text-document.ts'
 import { isFinalRun } from '../run/run-changes.ts'
 import type { RunValues } from '../run/start/run-values.ts'
 import { storeTrials, type KeptTrials } from './kept-trials.ts'
@@ -64,10 +64,7 @@ export function useTrials(key: string, initial: () => KeptTrials): Trials {
   const documents = useMemo(() => {
     const empty = emptyDocumentWith(algorithms)
     return new Map(
-      versions.map((each) => [
-        `${each.id} ${each.version}`,
-        readDocument(each.document as JsonObject, empty),
-      ]),
+      versions.map((each) => [`${each.id} ${each.version}`, readDocument(readStored(each), empty)]),
     )
   }, [versions, algorithms])
   const datasetIds = useMemo(() => {

@@ -10,25 +10,9 @@ import {
 import { deferredCalls } from '../../src/document/deferred-calls.ts'
 import { isObject } from '../../src/document/json.ts'
 import { DocumentSession } from '../../src/document/session.ts'
-import { type TextCalls, TextService } from '../../src/document/text-service.ts'
-import { canonical, documentOf } from './documents.ts'
+import type { TextCalls } from '../../src/document/text-service.ts'
+import { canonical, documentOf, inProcess } from './documents.ts'
 import { commandOf, data, type RandomCommand, run, style, styles } from './random-documents.ts'
-
-/** The worker's part in the same process, by copies of all that crosses the line. */
-function inProcess(): TextCalls {
-  const service = new TextService()
-  const answer = async <T>(run: () => T): Promise<T> => {
-    await Promise.resolve()
-    return structuredClone(run())
-  }
-  return {
-    open: (text) => answer(() => service.open(text)),
-    write: (changes) => answer(() => service.write(structuredClone(changes))),
-    retype: (edits) => answer(() => service.retype(structuredClone(edits))),
-    learn: (manifests) => answer(() => service.learn(manifests)),
-    check: () => answer(() => service.check()),
-  }
-}
 
 async function opened(text = canonical): Promise<DocumentSession> {
   let now = 0

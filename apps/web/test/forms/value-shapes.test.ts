@@ -1,10 +1,18 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { stringifyDecoded, type JsonObject, type JsonValue } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { objectIn } from '../../src/document/json.ts'
 import { withHints } from '../../src/forms/builtin-hints.ts'
 import { kindOf } from '../../src/forms/param-kind.ts'
-import { anyTypes, readItems, readJson, readTyped, showItems, showTyped } from '../../src/forms/read-typed.ts'
+import {
+  anyTypes,
+  longIntegerType,
+  readItems,
+  readJson,
+  readTyped,
+  showItems,
+  showTyped,
+} from '../../src/forms/read-typed.ts'
 import { settleKeys, syncRows, toMap } from '../../src/forms/rows/map-draft.ts'
 import { setField } from '../../src/forms/rows/record-fields.tsx'
 import { isTrainer, searchedSchema, tunableParams } from '../../src/forms/trainer-schemas.ts'
@@ -70,14 +78,30 @@ test("a condition's value follows its operator", () => {
 
 const id = '3544790567247868102'
 
-test('a long integer keeps its digits as a text, or is refused', () => {
+test('a long integer keeps its digits, or is refused', () => {
   expect(readTyped(id, ['string', 'number'])).toBe(id)
   expect(readItems(`1, ${id}`, ['string', 'number'])).toEqual([1, id])
   expect(readTyped(id, ['integer'])).toMatchObject({ reason: 'tooLarge' })
-  expect(readTyped(id, anyTypes)).toMatchObject({ reason: 'needsQuotes' })
-  expect(readJson(`{"a": ["x", -${id}]}`)).toMatchObject({ reason: 'needsQuotes', text: `-${id}` })
-  expect(readJson(`{"${id}": "\\" ${id}", "b": 1e20}`)).toEqual({ [id]: `" ${id}`, b: 1e20 })
+  expect(stringifyDecoded(readTyped(id, anyTypes))).toBe(id)
+  expect(stringifyDecoded(readTyped(id, ['integer', longIntegerType]))).toBe(id)
+  expect(stringifyDecoded(readJson(`{"a": ["x", -${id}]}`))).toBe(`{"a":["x",-${id}]}`)
+  expect(readJson(`{"${id}": "\\" ${id}", "b": 1e21}`)).toEqual({ [id]: `" ${id}`, b: 1e21 })
+  expect(readJson('[1e999]')).toMatchObject({ reason: 'needsQuotes', text: '1e999' })
+  // A line of items would turn it into a text at the next edit.
+  expect(
+    canShow({ type: 'array', items: { type: ['string', 'number'] } }, readJson(`[${id}]`) as JsonValue),
+  ).toBe(false)
 })
+
+test.each([
+  ['2.0', 'number', '2.0'],
+  ['+2', 'number', '2'],
+  ['2e3', 'number', '2000.0'],
+  ['2.0', 'integer', '2'],
+  ['2e3', 'integer', '2000'],
+])('%s in a field of the type %s is %s', (typed, type, shown) =>
+  expect(showTyped(readTyped(typed, [type]) as JsonValue, [type])).toBe(shown),
+)
 
 test.each<JsonValue>([
   '',

@@ -51,7 +51,8 @@ test.each([
 })
 
 test.each([
-  ['[1234567890123456789]', 'digits'],
+  ['[1234567890123456789]', null],
+  ['[1e999]', 'digits'],
   ['["1234567890123456789", 1e18, 1000000000000000000]', null],
 ])('the arguments %s of a scheduled task have the fault %s', (args, fault) => {
   expect(argumentFaultOf({ ...newForm('UTC'), starts: 'task', args }, 'args')).toBe(fault)

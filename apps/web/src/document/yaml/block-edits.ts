@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { YamlEntry, YamlSequence, YamlMapping, YamlNode } from '@celeriac/dag'
+import { isObject } from '../json.ts'
 import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
@@ -46,7 +47,7 @@ export function changeBlockMapping(editing: Editing, node: YamlMapping, wanted: 
 }
 
 const kindOf = (value: JsonValue): YamlNode['kind'] =>
-  Array.isArray(value) ? 'sequence' : typeof value === 'object' && value !== null ? 'mapping' : 'scalar'
+  Array.isArray(value) ? 'sequence' : isObject(value) ? 'mapping' : 'scalar'
 
 const endOf = ({ colonEnd, node }: YamlEntry): number => Math.max(colonEnd, node.end)
 

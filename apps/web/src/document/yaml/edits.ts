@@ -1,6 +1,6 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { stringifyDecoded, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { YamlNode, YamlScalar } from '@celeriac/dag'
-import { isEqual, isList, isObject } from '../json.ts'
+import { isEqual, isList, isObject, isReordered } from '../json.ts'
 import type { TextEdit } from '../text-edits.ts'
 import { changeBlockList, changeBlockMapping } from './block-edits.ts'
 import { EditList } from './edit-list.ts'
@@ -29,7 +29,7 @@ function changeIn(editing: Editing, node: YamlNode, wanted: JsonValue): boolean 
   if (node.kind === 'scalar')
     return !isObject(wanted) && !isList(wanted) && changeScalar(editing, node, wanted)
   if (node.kind === 'mapping') {
-    if (!isObject(wanted)) return false
+    if (!isObject(wanted) || isReordered(node.value, wanted)) return false
     return node.isFlow ? changeFlowMapping(editing, node, wanted) : changeBlockMapping(editing, node, wanted)
   }
   if (!isList(wanted)) return false
@@ -42,6 +42,6 @@ function changeScalar({ text, edits, isJson }: Editing, node: YamlScalar, wanted
   if (node.form === 'literal' || node.form === 'folded') return printBlockText(text, node, wanted, edits)
   // An empty text, such as that of a new row, had to be quoted, so its quotes are no choice of style.
   const form = node.value === '' && node.form === 'single' ? 'plain' : node.form
-  edits.replace(node.start, node.end, isJson ? JSON.stringify(wanted) : printLike(wanted, form))
+  edits.replace(node.start, node.end, isJson ? stringifyDecoded(wanted) : printLike(wanted, form))
   return true
 }

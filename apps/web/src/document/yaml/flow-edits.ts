@@ -1,5 +1,6 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { YamlSequence, YamlMapping } from '@celeriac/dag'
+import { isScalar, printJson } from '../json.ts'
 import type { Editing } from './editing.ts'
 import { planMapping } from './mapping-plan.ts'
 import { matchItems } from './match-items.ts'
@@ -102,7 +103,7 @@ function printPart(
   style: FlowStyle | null,
 ): string {
   const { text, writing } = editing
-  if (typeof value !== 'object' || value === null) {
+  if (isScalar(value)) {
     const first = node.kind === 'sequence' ? node.items[0] : undefined
     const isQuoted = style?.isJson !== true && first?.kind === 'scalar' && !first.isAlias
     return isQuoted ? printLike(value, first.form) : printFlow(value, style)
@@ -112,7 +113,7 @@ function printPart(
   // The first indented line of a document shows one level.
   const indent = /^[ \t]+/m.exec(text)?.[0] ?? writing.indent
   const line = /^[ \t]*/.exec(text.slice(lineStart(text, parts[0]?.start ?? node.start)))?.[0] ?? ''
-  return JSON.stringify(value, null, indent).replaceAll('\n', writing.lineBreak + line)
+  return printJson(value, indent).replaceAll('\n', writing.lineBreak + line)
 }
 
 function changeParts(

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { orderedEntries, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { YamlEntry, YamlMapping } from '@celeriac/dag'
 import { isEqual } from '../json.ts'
 
@@ -27,8 +27,13 @@ export function planMapping(node: YamlMapping, wanted: JsonObject): MappingPlan 
   const removed = [...node.written.values()].filter(({ name }) => !Object.hasOwn(wanted, name))
   const isAdded = ([name, value]: [string, JsonValue]): boolean =>
     !node.written.has(name) && !(Object.hasOwn(merged, name) && isEqual(merged[name], value))
-  const entries = Object.entries(wanted)
-  const renamed = renamedIn(node, removed, entries.filter(isAdded), Object.keys(wanted))
+  const entries = orderedEntries(wanted)
+  const renamed = renamedIn(
+    node,
+    removed,
+    entries.filter(isAdded),
+    entries.map(([name]) => name),
+  )
   const added: AddedKey[] = []
   let after: YamlEntry | null = isMergeOver ? null : (node.merges.at(-1) ?? null)
   for (const entry of entries) {

@@ -1,7 +1,7 @@
-import type { JsonValue } from '@celeriac/core'
+import { ExactNumber, orderedEntries, stringifyDecoded, type JsonValue } from '@celeriac/core'
 import type { ScalarForm, YamlEntry, YamlNode } from '@celeriac/dag'
 import { dump } from 'js-yaml'
-import { isList, isObject } from '../json.ts'
+import { isList, isObject, isScalar } from '../json.ts'
 import { isBlockText, splitBlockText } from './print-block-text.ts'
 import { columnOf } from './source.ts'
 
@@ -35,6 +35,7 @@ export function printScalar(value: JsonValue): string {
   if (typeof value === 'number' && plainNumber.test(String(value))) return String(value)
   if (typeof value === 'boolean' || value === null) return String(value)
   if (typeof value === 'string' && plainWord.test(value) && !otherMeaning.test(value)) return value
+  if (value instanceof ExactNumber) return stringifyDecoded(value)
   return dump([value], { flowLevel: 0, lineWidth: -1, noRefs: true }).trimEnd().slice(1, -1)
 }
 
@@ -87,18 +88,17 @@ function mappingStyle(
 /** A value on one line. */
 export function printFlow(value: JsonValue, style: FlowStyle | null): string {
   const { isJson, colon, comma, padding } = style ?? usualFlow
-  const scalar = (part: JsonValue): string => (isJson ? JSON.stringify(part) : printScalar(part))
+  const scalar = (part: JsonValue): string => (isJson ? stringifyDecoded(part) : printScalar(part))
   const print = (part: JsonValue): string => {
     if (isList(part)) return `[${part.map(print).join(comma)}]`
     if (!isObject(part)) return scalar(part)
     const name = isJson ? JSON.stringify : printKey
-    const entries = Object.entries(part).map(([key, own]) => `${name(key)}${colon}${print(own)}`)
+    const entries = orderedEntries(part).map(([key, own]) => `${name(key)}${colon}${print(own)}`)
     return entries.length === 0 ? '{}' : `{${padding}${entries.join(comma)}${padding}}`
   }
   return print(value)
 }
 
-const isScalar = (value: JsonValue): boolean => typeof value !== 'object' || value === null
 const isFlat = (value: JsonValue): boolean =>
   isScalar(value) || (isList(value) === false && Object.values(value as object).every(isScalar))
 const holdsBlockText = (value: JsonValue): boolean =>
@@ -137,7 +137,7 @@ export function printEntries(
   writing: Writing,
 ): readonly string[] {
   const known = sample?.kind === 'mapping' ? sample.written : undefined
-  return Object.entries(entries).flatMap(([key, value]) =>
+  return orderedEntries(entries).flatMap(([key, value]) =>
     printEntry(key, value, known?.get(key) ?? null, writing),
   )
 }
@@ -160,7 +160,7 @@ export function printEntry(
     sample !== null &&
     sample.node.kind !== 'scalar' &&
     /[\r\n]/.test(text.slice(sample.colonEnd, sample.node.outer))
-  const isCollection = typeof value === 'object' && value !== null
+  const isCollection = isList(value) || isObject(value)
   return isOwnLine && isCollection && Object.keys(value).length > 0
     ? [`${name}:`, `${indent}${printed.beside}`]
     : [`${name}: ${printed.beside}`]

@@ -1,5 +1,5 @@
 /** The rows of a map as they are typed. A map cannot hold a row without a name, or two rows of one name, but a form must. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { createOrdered, orderedEntries, type JsonObject, type JsonValue } from '@celeriac/core'
 import { isEqual } from '../../document/json.ts'
 
 export interface MapRow {
@@ -12,7 +12,7 @@ export interface MapRow {
 }
 
 export const toMap = (rows: readonly MapRow[]): JsonObject =>
-  Object.fromEntries(rows.flatMap(({ written, value }) => (written === null ? [] : [[written, value]])))
+  createOrdered(rows.flatMap(({ written, value }) => (written === null ? [] : [[written, value] as const])))
 
 export const nextRowId = (rows: readonly MapRow[]): number => Math.max(-1, ...rows.map(({ id }) => id)) + 1
 
@@ -22,7 +22,7 @@ export function syncRows(rows: readonly MapRow[], map: JsonObject): readonly Map
   // A row whose key was changed elsewhere keeps its id, and so its controls and the focus.
   const renamed = rows.filter(({ written }) => written !== null && !Object.hasOwn(map, written))
   let id = nextRowId(rows)
-  const synced = Object.entries(map).map(([key, value]): MapRow => {
+  const synced = orderedEntries(map).map(([key, value]): MapRow => {
     const known = rows.find(({ written }) => written === key) ?? renamed.shift()
     return { id: known?.id ?? id++, key, written: key, value }
   })

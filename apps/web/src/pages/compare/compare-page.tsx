@@ -18,6 +18,7 @@ import { curveOption } from '../../report/chart-option.ts'
 import { useChartWords } from '../../report/chart-words.ts'
 import { valueText } from '../../run/parameters.ts'
 import { RunMarks } from '../../run/run-marks.tsx'
+import { spellValues } from '../../run/start/run-values.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { Chart } from '../../ui/chart.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
@@ -62,7 +63,7 @@ function Comparison({ compared, leaveOut }: ComparisonProps) {
   const steps = alignOperators(compared.map(({ operators }) => operators))
   const heads = compared.map((each) => <Head key={each.run.id} {...each} leaveOut={leaveOut} />)
   const curves = curvesOver(compared)
-  const given = differingValues(compared.map(({ run }) => run.context?.parameters ?? {}))
+  const given = differingValues(compared.map(({ run }) => spellValues(run.context)))
   return (
     <>
       <Measures steps={steps} heads={heads} />

@@ -13,6 +13,7 @@ import { Failure } from '../../run/failure.tsx'
 import { LogView } from '../../run/log/log-view.tsx'
 import { valuesText } from '../../run/parameters.ts'
 import { isFinalRun, needsWorker } from '../../run/run-changes.ts'
+import { spellValues } from '../../run/start/run-values.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
@@ -107,7 +108,7 @@ function RunValues({ id }: { readonly id: string }) {
     queryKey: ['run-values', id],
     staleTime: Infinity,
   })
-  const text = valuesText(data?.context?.parameters)
+  const text = valuesText(spellValues(data?.context))
   return text !== '' && <Facts facts={[[t('panel.values'), text]]} />
 }
 

@@ -5,6 +5,7 @@ import { createEditor } from '../../canvas/create-editor.ts'
 import { EditorContext, type Editor, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
 import { placeForViewing } from '../../canvas/lay-out.ts'
 import { deferredCalls } from '../../document/deferred-calls.ts'
+import { isFullyKnown } from '../../document/known-data.ts'
 import type { GraphView } from '../../graph/graph-view.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { startDocumentWorker } from '../../workers/document-client.ts'
@@ -49,7 +50,8 @@ export function OpenEditor(props: Opening) {
     let isOver = false
     const worker = startDocumentWorker()
     const known = draft === null && opened.text.length > largeText ? opened.data : undefined
-    const calls = known === undefined ? worker : deferredCalls(worker, known)
+    const calls =
+      known !== undefined && isFullyKnown(opened.text, known) ? deferredCalls(worker, known) : worker
     const make = async (): Promise<void> => {
       try {
         const made = await createEditor({ content: draft?.content ?? opened.text, calls, host })

@@ -1,7 +1,8 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
-import type { JsonValue } from '@celeriac/core'
+import { stringifyDecoded, type JsonValue } from '@celeriac/core'
 import { api } from '../../api/client.ts'
 import { isEqual, objectIn } from '../../document/json.ts'
+import { readStored } from '../../document/text-document.ts'
 import { findListedDag, readTopKey, savedOf, type Saved } from './saved.ts'
 
 /** What a publication under one name would replace. */
@@ -35,10 +36,11 @@ export function listScheduleChanges(
   schedule: JsonValue | undefined,
   { current, schedules }: PublishPlan,
 ): readonly ScheduleChange[] {
+  const stored = current?.data && readStored({ source: current.text, document: current.data })
   const changes = schedules.map((each): ScheduleChange => {
     const { origin, enabled, target, when, next_due_at: next } = each
     const known = { name: each.name, isPaused: !enabled }
-    const old = origin === 'document' ? readTopKey(current?.data, 'schedule') : (when as JsonValue)
+    const old = origin === 'document' ? readTopKey(stored, 'schedule') : (when as JsonValue)
     const before = scheduleText(old)
     if (origin === 'document' && schedule === undefined) return { ...known, kind: 'removed', before }
     if (origin === 'document' && !isEqual(old, schedule))
@@ -56,7 +58,7 @@ function scheduleText(schedule: JsonValue | undefined): string {
   if (typeof schedule === 'string') return schedule
   return Object.entries(objectIn(schedule))
     .map(([key, value]) => {
-      const text = typeof value === 'string' ? value : JSON.stringify(value)
+      const text = typeof value === 'string' ? value : stringifyDecoded(value)
       return key === 'cron' ? text : `${key}: ${text}`
     })
     .join(', ')

@@ -15,7 +15,7 @@ import {
   tagNewRun,
 } from '../../run/run-options.tsx'
 import { useRunKey } from '../../run/start/run-key.ts'
-import type { RunValues } from '../../run/start/run-values.ts'
+import { spellValues, type RunValues } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -67,7 +67,7 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
   const isReady = isPlanned && !planned.isPlaceholderData && !start.isPending && areValidOptions(options)
   const isWhole =
     scope.kind === 'all' || planned.data?.plan.operators.every(({ action }) => action !== 'leave_out')
-  const inherited = (planned.data?.plan.context ?? run.context)?.['parameters'] as RunValues | undefined
+  const inherited = spellValues(planned.data?.plan.context ?? run.context)
   return (
     <Dialog
       title={t(`part.${scope.kind}`)}

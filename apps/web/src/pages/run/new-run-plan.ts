@@ -1,7 +1,7 @@
 import type { BodyOf } from '@celeriac/client'
 import type { DagView, RunPlanView, RunView } from '@celeriac/contracts/http'
 import { api } from '../../api/client.ts'
-import type { Declaration, RunValues } from '../../run/start/run-values.ts'
+import { spellDefault, type Declaration, type RunValues } from '../../run/start/run-values.ts'
 
 export const runParts = ['from', 'to', 'only'] as const
 export type RunPart = (typeof runParts)[number]
@@ -21,8 +21,9 @@ export function editedValues(run: RunView, declared: readonly Declaration[], edi
   const times: RunValues = run.context ?? {}
   const entries = declared
     .filter(({ name }) => Object.hasOwn(edits, name))
-    .map(({ name, type, default: usual, default_from: time }) => {
-      const fallback = time === undefined ? (type === 'string' ? '' : usual) : times[time]
+    .map((declaration) => {
+      const { name, type, default_from: time } = declaration
+      const fallback = time === undefined ? (type === 'string' ? '' : spellDefault(declaration)) : times[time]
       return [name, edits[name] === '' ? (fallback ?? '') : edits[name]]
     })
   return Object.fromEntries(entries) as NonNullable<Body['parameters']>

@@ -1,4 +1,5 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
+import { decodeExact, stringifyDecoded, type JsonObject } from '@celeriac/core'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
@@ -10,7 +11,7 @@ import styles from './run.module.css'
 
 export const JsonText = ({ value }: { readonly value: unknown }) => (
   <pre className={styles['json']} tabIndex={0}>
-    {typeof value === 'string' ? value : JSON.stringify(value)}
+    {typeof value === 'string' ? value : stringifyDecoded(value)}
   </pre>
 )
 
@@ -27,13 +28,20 @@ export function OperatorValues({
   const whole = useRunPart(run, requests.getOperator(run.id, operator.id), !wantsAll)
   const isWhole =
     wantsAll && whole.data?.attempt === operator.attempt && operator.values_left_out !== undefined
-  const { values = {}, values_left_out: leftOut = [] } = (isWhole && whole.data) || operator
+  const {
+    values = {},
+    values_form: form,
+    values_left_out: leftOut = [],
+  } = (isWhole && whole.data) || operator
   if (Object.keys(values).length + leftOut.length === 0) return null
   return (
     <section aria-label={t('overview.values')}>
       <h3>{t('overview.values')}</h3>
       <Facts
-        facts={Object.entries(values).map(([name, value]) => [name, <JsonText key={name} value={value} />])}
+        facts={Object.entries(decodeExact({ value: values as JsonObject, form })).map(([name, value]) => [
+          name,
+          <JsonText key={name} value={value} />,
+        ])}
       />
       <Fault error={whole.error} />
       {leftOut.length > 0 && (

@@ -8,6 +8,7 @@ import { ActButton } from '../../learn/act-button.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { findFirstFailure, isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
 import { useCancelRun, useRerun } from '../../run/run-commands.ts'
+import { spellValues } from '../../run/start/run-values.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -67,7 +68,7 @@ function EndedRunActions({ run }: { readonly run: RunView }) {
   const same = {
     dag: run.dag_id,
     version: run.dag_version,
-    values: run.context?.parameters,
+    values: run.context && spellValues(run.context),
     isDraft: run.is_draft,
   }
   const continuing = { label: t('part.rest'), icon: StepForward, act: () => setScope({ kind: 'rest' }) }

@@ -13,6 +13,7 @@ import {
 import { useTranslation } from 'react-i18next'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, findFirstFailure, isFinalRun } from '../../run/run-changes.ts'
+import { spellValues } from '../../run/start/run-values.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
@@ -112,12 +113,15 @@ export function RunFacts({ run, choose }: RunFactsProps) {
 /** The interval that a scheduled run stands for, and the values of any run. */
 function RunContext({
   parameters,
+  form,
   interval_start: start,
   interval_end: end,
 }: NonNullable<RunView['context']>) {
   const { t } = useTranslation('runs')
   const { short } = useFormats()
-  const values = Object.entries(parameters).map(([name, value]) => `${name} = ${valueText(value)}`)
+  const values = Object.entries(spellValues({ parameters, form })).map(
+    ([name, value]) => `${name} = ${valueText(value)}`,
+  )
   return (
     <>
       {start !== end && (

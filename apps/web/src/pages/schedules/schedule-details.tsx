@@ -11,6 +11,7 @@ import { Card, Facts, Grid, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
 import { Causes, ScheduleWhen, WaitsFor } from './schedule-events.tsx'
+import { showTargetPart } from './schedule-form.ts'
 import { sourcesOf, targetText } from './schedule-times.ts'
 
 /** Links to the history of the DAG or of the task that a schedule starts. */
@@ -52,7 +53,7 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
     ...(end === null ? [] : [[t('endAt'), <When key="end" at={end} />] as const]),
     ...(typeof target['queue'] === 'string' ? [[t('queue'), target['queue']] as const] : []),
     ...(typeof target['expires_s'] === 'number' ? [[t('expires'), target['expires_s']] as const] : []),
-    ...given.map((key) => [t(key), <code key={key}>{JSON.stringify(target[key])}</code>] as const),
+    ...given.map((key) => [t(key), <code key={key}>{showTargetPart(schedule, key)}</code>] as const),
   ]
   return (
     <Stack>

@@ -1,4 +1,5 @@
 import type { ScheduleView } from '@celeriac/contracts/http'
+import { stringifyDecoded } from '@celeriac/core'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
@@ -38,8 +39,11 @@ export function ScheduleDialog({ schedule, dag, onClose }: ScheduleDialogProps) 
   const save = useChange(
     () =>
       schedule === null
-        ? api.createSchedule({ name: form.name, enabled: form.isEnabled, ...bodyOf(form, declared) })
-        : api.patchSchedule(schedule.name, bodyOf(form, declared)),
+        ? api.createSchedule(
+            { name: form.name, enabled: form.isEnabled, ...bodyOf(form, declared) },
+            { stringify: stringifyDecoded },
+          )
+        : api.patchSchedule(schedule.name, bodyOf(form, declared), { stringify: stringifyDecoded }),
     'schedules',
     'dags',
   )

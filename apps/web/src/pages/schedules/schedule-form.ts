@@ -1,7 +1,8 @@
 import type { PutScheduleBody, ScheduleView } from '@celeriac/contracts/http'
-import type { JsonValue } from '@celeriac/core'
+import { partOf, stringifyExact, type JsonValue, type ValueForm } from '@celeriac/core'
+import { isList, isObject } from '../../document/json.ts'
 import { readJson, Unreadable } from '../../forms/read-typed.ts'
-import { valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
+import { spellValues, valuesToSend, type Declaration, type RunValues } from '../../run/start/run-values.ts'
 import { sourcesOf, targetText, textOf } from './schedule-times.ts'
 
 const emptyTexts = {
@@ -75,19 +76,25 @@ function whenFieldsOf(when: ScheduleView['when']): Partial<ScheduleForm> {
   return { kind: 'solar', event: textOf(event), latitude: textOf(latitude), longitude: textOf(longitude) }
 }
 
+export const showTargetPart = ({ target }: ScheduleView, name: string): string =>
+  stringifyExact({ value: target[name] as JsonValue, form: partOf(target['form'] as ValueForm, name) })
+
 function targetFieldsOf(schedule: ScheduleView): Partial<ScheduleForm> {
-  const { target } = schedule
+  const { form, ...target } = schedule.target
   if ('dag' in target)
     return {
       dag: targetText(schedule),
       version: textOf(target['version']),
-      values: (target['parameters'] ?? {}) as RunValues,
+      values: spellValues({
+        parameters: target['parameters'],
+        form: partOf(form as ValueForm, 'parameters'),
+      }),
     }
   return {
     starts: 'task',
     task: textOf(target['task']),
-    args: JSON.stringify(target['args']),
-    kwargs: JSON.stringify(target['kwargs']),
+    args: showTargetPart(schedule, 'args'),
+    kwargs: showTargetPart(schedule, 'kwargs'),
     queue: textOf(target['queue']),
     expires: textOf(target['expires_s']),
     taskOptions: target,
@@ -114,9 +121,7 @@ export function argumentFaultOf(
   if (form.starts !== 'task') return null
   const value = readJson(form[name])
   if (value instanceof Unreadable) return value.reason === 'json' ? name : 'digits'
-  return typeof value === 'object' && value !== null && Array.isArray(value) === (name === 'args')
-    ? null
-    : name
+  return (name === 'args' ? isList(value) : isObject(value)) ? null : name
 }
 
 /** Without the declarations, as for a DAG that is not registered yet, the values stay as they are. */

@@ -1,5 +1,6 @@
 import type { BodyOf } from '@celeriac/client'
 import type { DatasetView } from '@celeriac/contracts/http'
+import { stringifyDecoded } from '@celeriac/core'
 import { GraduationCap, Upload } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -62,7 +63,8 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
   const whyNot = useWhyNot('editor')
   const runKey = useRunKey()
   const train = useChange(
-    (body: object) => api.train(body as BodyOf<'train'>, { idempotencyKey: runKey.of(body) }),
+    (body: object) =>
+      api.train(body as BodyOf<'train'>, { idempotencyKey: runKey.of(body), stringify: stringifyDecoded }),
     'runs',
     'dags',
   )

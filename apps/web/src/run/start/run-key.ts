@@ -1,3 +1,4 @@
+import { stringifyDecoded } from '@celeriac/core'
 import { useState } from 'react'
 
 /** `crypto.randomUUID` is missing on pages that are served over plain HTTP. */
@@ -21,7 +22,7 @@ function createRunKey(): RunKey {
   let last: { readonly request: string; readonly key: string } | null = null
   return {
     of(given) {
-      const request = JSON.stringify(given)
+      const request = stringifyDecoded(given)
       if (last?.request !== request) last = { request, key: `console-${randomHex(16)}` }
       return last.key
     },

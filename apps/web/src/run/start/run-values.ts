@@ -1,5 +1,6 @@
 import { requests, type ApiRequest } from '@celeriac/client'
 import type { DagView } from '@celeriac/contracts/http'
+import { spellParameters, type JsonObject, type ValueForm } from '@celeriac/core'
 
 export type Declaration = NonNullable<DagView['parameters']>[number]
 
@@ -20,3 +21,11 @@ export const valuesToSend = (declared: readonly Declaration[], values: RunValues
       )
       .map(({ name }) => [name, values[name]]),
   )
+
+/** The values of a run or schedule, in a way that keeps 1.0 and long integers when they are shown or sent again. */
+export const spellValues = (
+  context: { readonly parameters?: unknown; readonly form?: unknown } | null | undefined,
+): RunValues => spellParameters((context?.parameters ?? {}) as JsonObject, context?.form as ValueForm)
+
+export const spellDefault = ({ default: value, default_form: form }: Declaration): unknown =>
+  spellValues({ parameters: { value }, form: { each: form } })['value']

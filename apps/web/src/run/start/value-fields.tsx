@@ -4,7 +4,7 @@ import { showValue } from '../../forms/param-kind.ts'
 import { problemText } from '../../text/server-text.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
-import type { Declaration, RunValues } from './run-values.ts'
+import { spellDefault, type Declaration, type RunValues } from './run-values.ts'
 
 export interface ValueFieldsProps {
   readonly declared: readonly Declaration[]
@@ -31,7 +31,7 @@ export function ValueFields({ declared, values, error, onChange }: ValueFieldsPr
           key={declaration.name}
           declaration={declaration}
           value={showValue(
-            Object.hasOwn(values, declaration.name) ? values[declaration.name] : declaration.default,
+            Object.hasOwn(values, declaration.name) ? values[declaration.name] : spellDefault(declaration),
           )}
           fault={faultOf(declaration)}
           onChange={(value) => onChange({ ...values, [declaration.name]: value })}
@@ -53,13 +53,16 @@ function ValueField({ declaration, value, ...rest }: ValueFieldProps) {
   const { t } = useTranslation('runs')
   const { name, type, required, description, minimum, maximum, default_from: time } = declaration
   const choices = (type === 'boolean' ? [true, false] : declaration.enum)?.map(showValue)
+  // The choices are plain JSON, so 1 also stands for a value of 1.0.
+  const isChosen = (choice: string): boolean =>
+    choice === value || (type === 'number' && `${choice}.0` === value)
   const field = { ...rest, label: required ? `${name} *` : name, isRequired: required }
   if (choices !== undefined && type !== 'list')
     return (
       <Select
         {...field}
         hint={description}
-        value={choices.includes(value) ? value : null}
+        value={choices.find(isChosen) ?? null}
         choices={choices.map((choice) => ({ value: choice, label: choice }))}
       />
     )
@@ -76,7 +79,7 @@ function ValueField({ declaration, value, ...rest }: ValueFieldProps) {
       // A field of one line would drop the line breaks of a value at the first key.
       {...(value.includes('\n') && { lines: 4 })}
       hint={hints.filter(Boolean).join(' · ')}
-      placeholder={time === undefined ? showValue(declaration.default) : t('values.fromTime', { time })}
+      placeholder={time === undefined ? showValue(spellDefault(declaration)) : t('values.fromTime', { time })}
       value={value}
     />
   )
