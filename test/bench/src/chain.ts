@@ -2,7 +2,9 @@
  * The chain benchmark: `node scripts/bench.mjs chain [options]`. Python steps run one after the other, and each writes a
  * line to its log. One JSON line per subject has the seconds from submit to finished, and their ratio to Celeriac's.
  *
- * - celeriac: the engine on RabbitMQ and PostgreSQL, logging at level info, and a worker process with its Python pool;
+ * - celeriac: the engine on RabbitMQ and PostgreSQL, logging at level info, and a worker process with its Python pool. Each
+ *   step is a Python operator, which gets a new process;
+ * - celeriac_builtin: the same with a built-in operator, which shares its process;
  * - dbos: each step goes through a DBOS queue on the same PostgreSQL, all in one process. DBOS polls for work and for
  *   results, so it is measured at several intervals. Its default of 1 s gets only 3 steps;
  * - temporal: activities on Temporal's development server, which stores its history in SQLite.
@@ -56,12 +58,13 @@ interface Subject {
   timeChain(): Promise<number>
 }
 
+const previousOf = (ordinal: number): number[] => (ordinal === 0 ? [] : [ordinal - 1])
 const round = (value: number): number => Number(value.toFixed(3))
 const directory = await mkdtemp(join(tmpdir(), 'celeriac-bench-'))
 const artifacts = join(directory, 'artifacts')
 const cleanups: (() => unknown)[] = [() => rm(directory, { recursive: true, force: true })]
 
-async function startCeleriac(): Promise<Subject> {
+async function startCeleriac(): Promise<readonly [Subject, Subject]> {
   const artifactUrl = pathToFileURL(artifacts).href
   const destination = createWriteStream(join(directory, 'engine.log'))
   const logger = createLogger({ service: 'scheduler', level: 'info', destination })
@@ -69,9 +72,16 @@ async function startCeleriac(): Promise<Subject> {
   const engine = await startEngineUnderTest({ amqpUrl, databaseUrl, artifactUrl, logger })
   cleanups.push(() => engine.close())
   const program = join(import.meta.dirname, 'python-worker.js')
-  cleanups.push(await forkWorker(program, amqpUrl, engine.topology.prefix, join(pythonFolder, 'chain')))
-  const plan = planOf(steps, (ordinal) => (ordinal === 0 ? [] : [ordinal - 1]), 'algo_local_bench_step')
-  return { name: 'celeriac', settings: { steps, rounds }, timeChain: () => engine.runAll(plan, 1) }
+  cleanups.push(await forkWorker(program, amqpUrl, engine.topology.prefix))
+  const code = 'def run(inputs, params):\n    print("step")\n'
+  const python = planOf(steps, previousOf, 'algo_local_python', { code, inputs: [], outputs: [] })
+  const unwired = { operators: python.operators.map((operator) => ({ ...operator, inputs: [] })) }
+  const builtin = planOf(steps, previousOf, 'algo_local_test_sleep', { seconds: 0 })
+  const settings = { steps, rounds }
+  return [
+    { name: 'celeriac', settings, timeChain: () => engine.runAll(unwired, 1) },
+    { name: 'celeriac_builtin', settings, timeChain: () => engine.runAll(builtin, 1) },
+  ]
 }
 
 /** A peer's Python process is suspended between its turns, because its polling would slow down the others. */
@@ -131,15 +141,15 @@ async function takeTurns(subjects: readonly Subject[]): Promise<ReadonlyMap<Subj
 
 async function requireLogs(expected: number): Promise<void> {
   const files = await readdir(artifacts, { recursive: true, withFileTypes: true })
-  const logs = files.filter((file) => file.isFile()).length
+  const logs = files.filter((file) => file.name.endsWith('.log.jsonl')).length
   if (logs !== expected) throw new Error(`${expected} steps left ${logs} logs`)
 }
 
 try {
-  const own = await startCeleriac()
+  const [own, builtin] = await startCeleriac()
   // Celeriac goes last, so that no peer is still starting during its warm-up.
-  const taken = await takeTurns([...(values['no-peers'] ? [] : await startPeers()), own])
-  await requireLogs(steps * (1 + rounds))
+  const taken = await takeTurns([...(values['no-peers'] ? [] : await startPeers()), builtin, own])
+  await requireLogs(2 * steps * (1 + rounds))
   const ownStepS = (taken.get(own) ?? []).map((seconds) => seconds / steps)
   for (const [{ name, settings }, seconds] of taken) {
     const stepS = seconds.map((each) => each / settings.steps)

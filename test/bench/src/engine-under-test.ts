@@ -35,6 +35,7 @@ export const planOf = (
   size: number,
   upstreamOf: (ordinal: number) => readonly number[],
   algoName = 'noop',
+  params: DagPlan['operators'][number]['params'] = {},
 ): DagPlan => {
   const downstream: number[][] = Array.from({ length: size }, () => [])
   for (let ordinal = 0; ordinal < size; ordinal++)
@@ -45,7 +46,7 @@ export const planOf = (
       id: `operator_${ordinal}`,
       algoName,
       executor: 'local',
-      params: {},
+      params,
       inputs: upstreamOf(ordinal).map((from, port) => ({ port, from, fromPort: 0 })),
       upstream: upstreamOf(ordinal),
       downstream: downstream[ordinal] ?? [],

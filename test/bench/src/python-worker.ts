@@ -3,7 +3,7 @@ import { buildTopology, createAmqpBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { startWorker } from '@celeriac/worker'
 
-const [amqpUrl = '', prefix = '', algorithmsDir = null] = process.argv.slice(2)
+const [amqpUrl = '', prefix = ''] = process.argv.slice(2)
 const topology = buildTopology({ prefix })
 const broker = createAmqpBroker({ url: amqpUrl, topology, name: 'bench-worker', logger: silentLogger() })
 await broker.start()
@@ -16,7 +16,7 @@ const worker = await startWorker({
     concurrency: 4,
     name: null,
     python: process.env['CELERIAC_PYTHON'] ?? null,
-    algorithmsDir,
+    algorithmsDir: null,
     taskMemoryMib: null,
     maxTasksPerChild: 10_000,
     drainTimeoutS: 5,

@@ -46,6 +46,7 @@ export class PeerProcess {
   async ask<Answer>(request: object, schema: z.ZodType<Answer>): Promise<Answer> {
     const { stdin, stdout } = this.child
     if (stdin === null || stdout === null) throw new TypeError(`${this.#name} has no pipes`)
+    if (stdout.closed) throw new Error(`${this.#name} has ended:\n${this.#errors}`)
     this.#answers ??= createInterface({ input: stdout })[Symbol.asyncIterator]()
     stdin.write(`${JSON.stringify(request)}\n`)
     const line = await this.during(this.#answers.next())
