@@ -2,6 +2,8 @@ import { deepStrictEqual } from 'node:assert/strict'
 import { expect } from 'vitest'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { leaveFrame } from './frames.ts'
+import { leaveFloats } from './values.ts'
 
 const child = `
 name: upgrade-child
@@ -49,6 +51,7 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
     )
     return (await user.json('GET', '/api/v1/approvals')).items[0].run_id
   })
+  const checkFrame = await leaveFrame(old)
   const paths = [
     'approvals',
     'datasets/8/preview',
@@ -58,6 +61,7 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
   ]
   const read = (api: ApiClient) => Promise.all(paths.map((path) => api.json('GET', `/api/v1/${path}`)))
   const written = await read(user)
+  const checkFloats = await leaveFloats(old)
 
   return async ({ url }) => {
     const now = new ApiClient(url, token)
@@ -69,6 +73,6 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
     deepStrictEqual(rows.length, 3)
     await now.json('POST', `/api/v1/runs/${childId}/operators/ask/approve`, '{}')
     await now.waitFor(id, ['succeeded'])
-    return [id, childId]
+    return [id, childId, await checkFrame(now), ...(await checkFloats(now))]
   }
 }
