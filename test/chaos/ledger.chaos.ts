@@ -3,7 +3,7 @@ import { summaryOf } from './report.ts'
 import { runChaos } from './run-chaos.ts'
 
 // The long form is `npm run chaos`.
-test('with workers, schedulers, broker and database broken, every run ends right and every operator takes effect once', async () => {
+test('with workers, schedulers and the broker broken, every run ends right and every operator takes effect once', async () => {
   const report = await runChaos({
     seed: 20_261_121,
     runs: 30,

@@ -2,7 +2,7 @@ import { chmodSync, mkdirSync } from 'node:fs'
 import { chmod, chown, mkdir, mkdtemp, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ServiceProcess } from '../support/own-service.ts'
-import { cliPath, freePort } from '../support/processes.ts'
+import { cliPath, freePort, root } from '../support/processes.ts'
 import type { Manifest } from './chart.ts'
 import { ImageUser } from './image-user.ts'
 
@@ -80,6 +80,8 @@ export class PodProcess {
 
   #spawn({ name, args, env, envFrom = [], volumeMounts }: Manifest['spec']): ServiceProcess {
     const onHost = (value: string): string => {
+      // The checkout stands for the image, even if it lies below a mount point such as /tmp.
+      if (value.startsWith(root)) return value
       const mount = volumeMounts.find(({ mountPath }) => `${value}/`.startsWith(`${mountPath}/`))
       return mount ? join(this.#directory, mount.name, value.slice(mount.mountPath.length)) : value
     }

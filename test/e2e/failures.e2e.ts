@@ -115,7 +115,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     expect(statesOf(run)).toEqual({ slow: 'cancelled', next: 'cancelled' })
   })
 
-  test('the log of an operator has every line of both streams, with its time', async () => {
+  test('the API serves the log of an operator, and each line names its stream', async () => {
     const { id } = await platform.api.submit(
       documentOf('logs', { talk: { algorithm: 'test_sleep', params: { seconds: 0.1 } } }),
     )

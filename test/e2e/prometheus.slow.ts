@@ -245,10 +245,11 @@ test('runs that fail by one operator in ten raise the alert about runs', async (
 })
 
 test('an algorithm that keeps memory is named by an alert, and the memory of Python is seen', async () => {
-  await runToEnd(lodgers({ one: { keep_mib: 300 }, two: { keep_mib: 300 } }))
+  const leak = { seconds: 0, keep_mib: 300 }
+  await runToEnd(lodgers({ one: leak, two: leak }, 'algo_local_test_sleep'))
   await expect
     .poll(() => raised('CeleriacAlgorithmLeaking'))
-    .toMatchObject([{ algorithm: 'algo_local_lodger' }])
+    .toMatchObject([{ algorithm: 'algo_local_test_sleep' }])
   await expect
     .poll(() => prometheus.query('celeriac_worker_memory_bytes > process_resident_memory_bytes'))
     .not.toEqual([])

@@ -41,6 +41,7 @@ test('the code of the guide works as written', async () => {
     /^0\.9\d+\n\d+\n\{'depths': \[2, 3\]\} 2\nbroken Traceback[^]*guide\.py", line \d+, in broken/,
   )
   expect(stderr).toContain('diagnosis succeeded')
+  expect(stderr).not.toMatch(/celeriac: ok|could not be checked/)
 })
 
 test.each([
@@ -93,6 +94,22 @@ test.each([
   expect(stdout + stderr).toMatch(message)
   expect(code).not.toBe(0)
 })
+
+test.each(['validate', 'dags register', 'run'])(
+  'celeriac %s warns of a line that differs in a run',
+  async (command) => {
+    const code = `\
+import time
+from celeriac import dag, ops
+STARTED = time.time()
+@dag
+def stamped(): ops.sql(query=f"SELECT {STARTED} AS started")
+`
+    const ran = await inProcessCli(platform, ...command.split(' '), await writeScript('stamped.py', code))
+    expect(ran.stdout + ran.stderr).toMatch(/stamped\.py:3: warning differs_in_run: .* reads the clock once/)
+    expect(ran.code).toBe(0)
+  },
+)
 
 test('waiting outlasts a restart of the server', async () => {
   // The run waits for its retry until it is cancelled.

@@ -23,6 +23,7 @@ test.each([
   ["a failed item names the user's line, and a skip lets the run go on", 'failures'],
   ['waiting reports the approval of a child run, and a rejection fails both runs', 'approvals'],
   ['a run that times out says so, and still runs its finally step', 'timeouts'],
+  ['numbers and keys stay as written in items, conditions, child runs, schedules and large values', 'forms'],
   ['a DAG starts after another one', 'events'],
   ['the server accepts HTTP calls and Celery tasks that read values', 'calls'],
 ])('%s', (_title, name) =>

@@ -210,4 +210,45 @@ def calls():
     }
 
 
+@operator
+def echo(ctx: StepContext, value: object) -> None:
+    ctx.value("value", value)
+    ctx.value("seen", repr(value)[:200])
+
+
+@operator
+def count_down(ctx: StepContext, start: int) -> None:
+    ctx.value(
+        "by_number", {number: float(number % 2) for number in range(start, 0, -1)}
+    )
+
+
+def forms():
+    long = 2**62 + 1
+    listed = [{10: 1.0, 9: (datetime.date(2026, 1, 31),)}, 2.0, long]
+
+    @dag
+    def inner(share: float, key: int):
+        echo([share, key])
+
+    @dag
+    def outer(share: float = 0.5, key: int = 0):
+        echo(echo(item, id="each").for_each(listed).value, id="all")
+        child = run_dag("inner", {"share": share, "key": key}, output="echo")
+        echo(child.value, id="back", when=(key == long) & (key != long - 1))
+        echo(count_down(16_000).by_number, id="large")
+
+    client.register(inner)
+    run = client.run(outer, {"share": 1.0, "key": long}).wait()
+    assert run.values("each")["seen"] == [*map(repr, listed)]
+    assert run.values("all")["seen"] == repr([{10: 1.0, 9: ["2026-01-31"]}, 2.0, long])
+    assert repr(run.values("back")["value"]) == repr([1.0, long])
+    assert run.values("large")["seen"].startswith("{16000: 0.0, 15999: 1.0,")
+
+    given = {"share": 3.0, "key": long}
+    client.schedule("inner", "0 0 1 1 *", parameters=given)
+    for started in (client.trigger("inner"), client.run("inner", given)):
+        assert started.wait().values("echo")["seen"] == repr([3.0, long])
+
+
 globals()[sys.argv[1]](*sys.argv[2:])

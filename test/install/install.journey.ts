@@ -23,7 +23,7 @@ beforeAll(async () => {
   project = await projects.install('from-file', ['--ignore-scripts', tarball])
 }, 900_000)
 
-afterAll(() => projects.remove(), 120_000)
+afterAll(() => projects.remove())
 
 const celeriac = (directory: string): string => join(directory, 'node_modules', '.bin', 'celeriac')
 

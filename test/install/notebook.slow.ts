@@ -35,7 +35,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await platform?.destroy()
   await projects.remove()
-}, 120_000)
+})
 
 /** These run after the notebook's own cells. */
 const checks = [

@@ -23,7 +23,7 @@ beforeAll(async () => {
   await pip('install', '--no-compile', `git+file://${root}#subdirectory=packages/operators`)
 }, 900_000)
 
-afterAll(() => projects.remove(), 120_000)
+afterAll(() => projects.remove())
 
 const pipeline = `
 name: from-pip

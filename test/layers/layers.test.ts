@@ -5,6 +5,10 @@ import { checkImport, listImports, workspaceOrder } from './layers.ts'
 
 const root = join(import.meta.dirname, '../..')
 const read = (path) => readFileSync(join(root, path), 'utf8')
+const listSources = (folder) =>
+  readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => /\.tsx?$/.test(name))
+    .map((name) => `${folder}/src/${name}`)
 const workspaces = ['apps', 'packages']
   .flatMap((parent) => readdirSync(join(root, parent)).map((name) => `${parent}/${name}`))
   .filter((folder) => existsSync(join(root, folder, 'package.json')))
@@ -19,10 +23,9 @@ test.each(workspaces)('%s imports only what is below it and declared', (folder) 
   const { dependencies, devDependencies } = JSON.parse(read(`${folder}/package.json`))
   // The console is bundled, so it needs nothing at run time.
   const declared = Object.keys((folder === 'apps/web' ? devDependencies : dependencies) ?? {})
-  const imports = readdirSync(join(root, folder, 'src'), { recursive: true, encoding: 'utf8' })
-    .filter((name) => /\.tsx?$/.test(name))
-    .map((name) => `${folder}/src/${name}`)
-    .flatMap((file) => listImports(read(file)).map((module) => [file, module]))
+  const imports = listSources(folder).flatMap((file) =>
+    listImports(read(file)).map((module) => [file, module]),
+  )
   expect(imports).not.toEqual([])
   const faults = imports.flatMap(([file, module]) => {
     const reason = checkImport(file, module, declared)
@@ -30,6 +33,21 @@ test.each(workspaces)('%s imports only what is below it and declared', (folder) 
   })
   expect(faults).toEqual([])
 })
+
+test.each(['apps/scheduler', 'packages/workflows', 'packages/engine', 'packages/dag'])(
+  '%s has no means to run the code of a user or to open a model',
+  (folder) => {
+    const means = [
+      /'(node:)?(child_process|vm)'/,
+      /'@celeriac\/(tasks|executors|python|queue\/worker|serving\/(scoring|worker))\b/,
+      /\b(loadTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
+      /\bimport\((?!\s*'[^']+'\s*\))/,
+    ]
+    const files = listSources(folder)
+    expect(files).not.toEqual([])
+    expect(files.filter((file) => means.some((pattern) => pattern.test(read(file))))).toEqual([])
+  },
+)
 
 test('every form of import is found', () => {
   const text = [

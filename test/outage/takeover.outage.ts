@@ -8,6 +8,16 @@ beforeAll(async () => {
 })
 afterAll(() => takeovers?.fleet.destroy())
 
+test('the broker expects a heartbeat every second from each worker and scheduler that consumes', async () => {
+  const { rabbit, members } = takeovers.fleet
+  const listHeartbeats = async () =>
+    (await rabbit.ctl('list_connections', 'timeout', 'client_properties', '--no-table-headers'))
+      .split('\n')
+      .filter((line) => line.includes('connection_name') && !line.includes('(publishing)'))
+      .map((line) => Number.parseInt(line))
+  await expect.poll(listHeartbeats).toEqual(members.map(() => 1))
+})
+
 test.each(['killed', 'frozen', 'cut_off_broker'] as const)(
   'what a worker ran that is %s runs elsewhere, and ends also when the first one comes back',
   async (departure) => {

@@ -216,13 +216,15 @@ test('the schedules page names DAGs, has one next time, schedules a task, and re
   await button(page, /Starts/).click()
   await page.getByRole('option', { name: 'a Celery task' }).click()
   await field(page, 'Task').fill('app.sweep')
-  await field(page, 'Keyword arguments').fill('{"shop": 3544790567247868102}')
+  await field(page, 'Keyword arguments').fill('{"shop": 1e999}')
   await page.getByText('A number is too large to keep its digits.').waitFor()
-  await field(page, 'Keyword arguments').fill('{"shop": 7}')
+  await field(page, 'Keyword arguments').fill('{"shop": 7.0}')
   expect(await console.findings()).toEqual([])
   await button(page, 'Save').click()
   await page.getByRole('link', { name: 'sweep', exact: true }).waitFor()
-  expect(await get('schedules/sweep')).toMatchObject({ target: { task: 'app.sweep', kwargs: { shop: 7 } } })
+  expect(await get('schedules/sweep')).toMatchObject({
+    target: { task: 'app.sweep', kwargs: { shop: 7 }, form: { '.kwargs': { '.shop': 'float' } } },
+  })
 
   await button(page, 'Start weekly now').click()
   // Both clicks arrive before the button can render as disabled.

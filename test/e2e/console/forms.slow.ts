@@ -111,21 +111,21 @@ test('a long integer reaches the run with its digits, or is refused', async () =
   const { console, page } = await openChain('ids', {
     ids: `sql\n      params: { query: 'SELECT ${id} + range AS id FROM range(-200, 200)' }`,
     pick: "filter\n      params: { conditions: [{ column: id, op: '=', value: 1 }] }",
-    step: 'python\n      params: { code: "def run(inputs, params):\\n    return inputs[0].assign(given=params[\'id\'])" }',
+    step: 'python\n      params: { code: "def run(inputs, params):\\n    return inputs[0].assign(given=repr(params[\'id\']))" }',
   })
   await press(page, 'Add to Parameters')
   await page.keyboard.type('id')
-  await field(page, 'Parameters 1: Value').pressSequentially(id)
+  await field(page, 'Parameters 1: Value').pressSequentially('1e999')
   await page.keyboard.press('Tab')
   await page.getByRole('alert').getByText('Put it in double quotes').waitFor()
-  expect(await field(page, 'Parameters 1: Value').inputValue()).toBe(id)
-  // The first 16 digits were a valid number for a moment, and must not stay behind.
+  expect(await field(page, 'Parameters 1: Value').inputValue()).toBe('1e999')
+  // Its first characters were a valid number for a moment, and must not stay behind.
   await press(page.getByRole('group', { name: 'Parameters', exact: true }), 'Edit as JSON or a reference')
   expect(JSON.parse(await field(page, 'Parameters').and(page.locator('textarea')).inputValue())).toEqual({
     id: '',
   })
   await press(page.getByRole('group', { name: 'Parameters', exact: true }), 'Edit as JSON or a reference')
-  await field(page, 'Parameters 1: Value').fill(`"${id}"`)
+  await field(page, 'Parameters 1: Value').fill(id)
   await operatorNamed(page, 'pick').click()
   await field(page, 'Conditions 1: Value').fill(id)
   const run = await runTrial(page, platform.api, () => press(page, 'Run draft'))
@@ -140,13 +140,10 @@ test('a long integer reaches the run with its digits, or is refused', async () =
   )
   for (const value of [id, `"${id}"`])
     await expect(
-      platform.api.json(
-        'POST',
-        '/api/v1/dags/given/runs',
-        `{"parameters": {"id": ${value}}}`,
-        'application/json',
-      ),
-    ).rejects.toThrow('write it in quotes')
+      platform.api
+        .json('POST', '/api/v1/dags/given/runs', `{"parameters": {"id": ${value}}}`, 'application/json')
+        .then((run) => platform.api.json('GET', `/api/v1/runs/${run.id}`)),
+    ).resolves.toMatchObject({ context: { parameters: { id }, form: { '.id': 'integer' } } })
 })
 
 test('SQL is completed with tables, quoted columns and references, and a mistake is marked', async () => {
