@@ -8,15 +8,16 @@ pages:
     promises:
       - says: [Celeriac finishes, CI tests the promises]
         tests:
-          - test/chaos/ledger.chaos.ts > with workers, schedulers, broker and database broken, every run ends right and every operator takes effect once
+          - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
           - test/simulation/test/seeds.test.ts > a few dozen seeds violate nothing
+          - test/model-check/explore.test.ts > within the small bounds every property of hand-over and takeover holds
       - says: [Accepted work is stored]
         tests:
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
           - test/outage/outages.outage.ts > after all of it nothing accepted is lost, every operator has taken effect once, and nothing is left behind
       - says: [A crash can cause]
         tests:
-          - test/chaos/ledger.chaos.ts > with workers, schedulers, broker and database broken, every run ends right and every operator takes effect once
+          - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
           - packages/engine/test/engine.itest.ts > a commit that succeeded although its answer was lost is not done twice
           - packages/core/test/advance.test.ts > a result of an earlier attempt, a second result and a late start are ignored
       - says: [Operators run at least once]
@@ -39,14 +40,21 @@ pages:
           - test/outage/takeover.outage.ts > runs of a scheduler that is %s go on under another one, and end also when the first one comes back
           - test/outage/takeover.outage.ts > after all of it every run has ended right, every operator has taken effect once, and nothing is left behind
           - packages/executors/test/local/python.itest.ts > when Node is killed, no Python process stays behind
+          - packages/engine/test/partitions/event-consumers.test.ts > an idle partition that the broker has passed on reaches its next owner within a second
+          - test/outage/takeover.outage.ts > the broker expects a heartbeat every second from each worker and scheduler that consumes
+          - packages/artifacts/test/attempt-logs.test.ts > continues a file that exists
+          - apps/worker/test/artifact-logs.test.ts > the log of an attempt that a second worker takes over contains both executions
+          - packages/engine/test/partitions/event-consumers.test.ts > with %i partitions, an idle one that a dead scheduler has just listed is taken over at beat %i
       - says: [A crashing operator]
         tests:
           - test/e2e/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
       - says: [Other branches continue]
         tests:
           - test/e2e/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
-          - test/e2e/failures.e2e.ts > the log of an operator has every line of both streams, with its time
+          - apps/worker/test/start-worker.itest.ts > a message becomes a running Python operator, its log a file, its end a result
           - apps/scheduler/test/runs/runs.itest.ts > a run shows its operators, what they gave and how they failed
+          - apps/cli/test/commands.test.ts > a watched run that fails is exit code 1, with its error and traceback
+          - apps/cli/test/commands.test.ts > logs -f reads on by offset and goes over to the next attempt
       - says: [Operators are not retried]
         tests:
           - test/e2e/failures.e2e.ts > a failed operator fails what hangs on it, other branches go on, and a rerun completes the run
@@ -54,26 +62,34 @@ pages:
           - packages/core/test/policies.test.ts > the backoff doubles up to its bound
           - packages/core/test/policies.test.ts > with jitter a delay lies between 1 ms and the full delay
           - packages/engine/test/runs/recovery.itest.ts > a retry that waits for its backoff survives the restart of the scheduler
+          - packages/dag/test/document/plan.test.ts > an operator without settings gets the defaults
       - says: [Only retryable errors]
         tests:
           - packages/core/test/advance.test.ts > a failure that is not retryable fails at once
           - packages/executors/test/local/python.itest.ts > an algorithm that does not exist and a parameter that is not valid are not retried
+          - packages/operators/tests/test_runner.py > test_failures_are_results
+          - packages/operators/tests/test_runner.py > test_the_soft_time_limit_raises_in_the_operator
       - says: [timeout limits]
         tests:
           - packages/engine/test/dispatch/attempt-message.test.ts > an operator is interrupted at its timeout, and killed five seconds later
           - packages/executors/test/local/python.itest.ts > the soft time limit lets the operator clean up
           - packages/executors/test/local/python.itest.ts > an operator that hangs is killed at its time limit
           - packages/core/test/advance.test.ts > an attempt past its deadline is revoked and fails as timed out
+          - packages/core/test/policies.test.ts > a waiting retry and a running attempt with a limit are owed a later event; others are not
       - says: [CELERIAC_TASK_MEMORY_MIB]
         tests:
           - packages/executors/test/local/python.itest.ts > an operator that takes more memory than its limit fails as such
           - test/e2e/failures.e2e.ts > a Python process that ends by %s fails its attempt with %s, and the pool heals
+          - apps/worker/test/start-worker.itest.ts > the memory limit of the worker applies to its operators
       - says: [celeriac cancel RUN]
         tests:
           - test/e2e/failures.e2e.ts > a cancel stops the attempt that runs and everything that waits
           - packages/executors/test/local/faults.test.ts > an attempt that is deaf to the request to end is killed after the grace
           - packages/core/test/advance.test.ts > a cancelled run whose workers stay silent ends at its deadline
           - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
+          - packages/engine/test/batch/event-applier.test.ts > a cancel waits 15 seconds for the worker of a running operator
+          - packages/executors/test/local/faults.test.ts > by default a cancelled attempt has five seconds before it is killed
+          - packages/core/test/advance.test.ts > a cancel ends what is not running at once, revokes what is in flight and waits for what runs
       - says: [A cancel also ends]
         tests:
           - packages/engine/test/children/child-runs.itest.ts > a cancel reaches grandchildren, also one that waits for its admission
@@ -102,6 +118,7 @@ pages:
       - says: [The database is down]
         tests:
           - packages/engine/test/engine.itest.ts > while the database is away the same batch is tried until it is back, and nothing is lost
+          - packages/engine/test/metrics.test.ts > the load of the engine is what it is when somebody looks
       - says: [More runs arrive]
         tests:
           - packages/engine/test/runs/behind.itest.ts > runs that do not fit into memory wait queued in the database, and all of them end
@@ -112,6 +129,8 @@ pages:
         tests:
           - packages/engine/test/runs/poison.itest.ts > a run with a corrupt plan is set aside at a takeover; the others go on, and so does it when it is mended
           - packages/engine/test/runs/set-aside.test.ts > a run that is set aside is tried every minute, and mended when it does not come back
+          - packages/engine/test/metrics.test.ts > the load of the engine is what it is when somebody looks
+          - packages/engine/test/runs/set-aside.test.ts > a run that is set aside is logged once as an error, with its id and the cause
       - says: [An outcome cannot be stored]
         tests:
           - packages/engine/test/runs/poison.itest.ts > an outcome that the database refuses is parked, and its operator fails instead of waiting for ever
@@ -119,6 +138,8 @@ pages:
         tests:
           - test/outage/takeover.outage.ts > what a worker ran that is %s runs elsewhere, and ends also when the first one comes back
           - test/docs/security.test.ts > by default a %s listens on loopback at %i, and sends a heartbeat every second
+          - test/outage/takeover.outage.ts > the broker expects a heartbeat every second from each worker and scheduler that consumes
+          - packages/engine/test/partitions/event-consumers.test.ts > with %i partitions, an idle one that a dead scheduler has just listed is taken over at beat %i
       - says: [Operators can run for days]
         tests:
           - test/outage/long-tasks.outage.ts > an operator that outlives the acknowledgement timeout of the broker is executed once
@@ -154,6 +175,8 @@ pages:
           - packages/broker/test/topology.test.ts > queues have the names and arguments that running installations have
           - packages/engine/test/engine.itest.ts > a task message that the broker gave up on fails its operator as lost with its worker
           - packages/tasks/test/worker/stopping.test.ts > an attempt that is handed back in good order again and again is not given up on
+          - packages/tasks/test/worker/stopping.test.ts > after %i clean stops, an attempt outlives three more returns
+          - packages/core/test/worker-loss.test.ts > an attempt that the broker gave up on before it started is replaced once, without a retry
       - says: [A prediction whose worker]
         tests:
           - packages/serving/test/worker/predict-death.itest.ts > rows that end every worker which scores them end three, and are answered by the next; what comes after is scored
@@ -176,12 +199,15 @@ pages:
       - says: [A message to park]
         tests:
           - packages/broker/test/memory-broker.test.ts > a malformed message that cannot be parked goes back to its queue
-          - packages/broker/test/memory-broker.test.ts > a malformed message that can never be parked is rejected in the end
+          - packages/broker/test/memory-broker.test.ts > a malformed message that can never be parked is logged and rejected in the end
       - says: [Nothing is counted]
         tests:
           - packages/engine/test/lost/undelivered-consumer.test.ts > a failure that cannot be reported yet is reported later, without a further delivery
           - packages/engine/test/faults.itest.ts > an operator whose message the broker refuses for good fails with its words; what is ready beside it is sent
           - packages/broker/test/amqp-refusals.itest.ts > of many messages those that the broker refuses for good are rejected alone, and all others arrive
+          - packages/broker/test/memory-broker.test.ts > tries to park a message are not counted while the broker is %s
+          - packages/broker/test/amqp-refusals.itest.ts > the reason why the broker refuses a message is logged
+          - packages/executors/test/operators/log-fields.test.ts > a result that the broker refuses for good is logged with its attempt and the reason
       - says: [Parked messages are kept]
         tests:
           - test/e2e/malformed-messages.e2e.ts > a message of the wrong shape on any queue is parked with its reason, and the platform goes on
@@ -195,6 +221,7 @@ pages:
       - says: [A run's announcement]
         tests:
           - packages/engine/test/engine.itest.ts > a run that nobody announced is found by scan
+          - packages/engine/test/partitions/event-consumers.test.ts > the owner of a partition looks for queued runs every second
       - says: [The result of a leased attempt]
         tests:
           - packages/executors/test/operators/hand-over.test.ts > a lease is renewed until the result is confirmed
@@ -209,13 +236,17 @@ pages:
         tests:
           - packages/engine/test/explain/explain-missing.test.ts > %s
           - packages/engine/test/lost/lost-messages.itest.ts > a task that was purged from RabbitMQ is sent again as the same attempt, and costs no retry
+          - packages/engine/test/lost/loss-watch.test.ts > a resend is logged
+          - packages/engine/test/explain/explain-task.test.ts > is with a worker that has not begun
       - says: [Every four seconds, The results.]
         tests:
           - packages/engine/test/lost/loss-watch.test.ts > a loss is found within 30 seconds, but resent only once the event queue is read to its end
+          - packages/engine/test/lost/loss-watch.test.ts > a stalled attempt is looked for every four seconds
       - says: [The queue., The queue is never empty]
         tests:
           - packages/engine/test/lost/lost-messages.itest.ts > what waits in the queue, or at a worker for its slot, is left alone
           - packages/engine/test/lost/lost-messages.itest.ts > a loss is found in a queue that never runs empty, once it has handed out a later task
+          - packages/engine/test/lost/loss-watch.test.ts > in a queue that is never empty, a resend waits until it has been worked through twice
       - says: [The workers., A consumer does not reply]
         tests:
           - packages/engine/test/lost/lost-messages.itest.ts > a consumer that does not answer may hold the task, and a paused worker does not answer in its place
@@ -227,6 +258,7 @@ pages:
       - says: [The attempt was lost before]
         tests:
           - packages/engine/test/lost/sent-attempts.test.ts > it takes two misses in a row, and a message that is lost again and again is sent ever more rarely
+          - packages/engine/test/lost/sent-attempts.test.ts > the pause after a resend is 30 seconds, and doubles up to an hour
       - says: [A large fleet]
         tests:
           - packages/engine/test/lost/loss-watch.test.ts > %i workers that miss nothing are asked every %i seconds
@@ -253,6 +285,8 @@ pages:
           - apps/scheduler/test/runs/python-steps.itest.ts > an editor runs and edits a DAG as long as its code stays, and the audit log has the code
           - 'apps/scheduler/test/models/model-import.itest.ts > an %s with the scopes %j may run code and rerun an import: %s'
           - packages/operators/tests/test_import_refusals.py > test_a_pickle_is_not_opened_without_the_right_whatever_it_is_called
+          - test/layers/layers.test.ts > %s has no means to run the code of a user or to open a model
+          - test/layers/layers.test.ts > %s imports only what is below it and declared
       - says: [Built-in algorithms read]
         tests:
           - packages/operators/tests/test_read_file.py > test_no_other_uri_is_read
@@ -275,6 +309,7 @@ pages:
           - apps/scheduler/test/api/every-route.itest.ts > %s needs what it says of a token
           - apps/scheduler/test/admin-token.test.ts > twenty schedulers that start at once agree on one token, which only its owner can read
           - apps/scheduler/test/admin-token.test.ts > a configured token is used as it is and written nowhere
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > after a restart with a new admin token, only the new one is valid
       - says: [Passwords have]
         tests:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > a password of %i characters gets %i
@@ -283,10 +318,12 @@ pages:
           - apps/scheduler/test/accounts/password-hasher.test.ts > two hashes run at a time, some wait, and more are refused
           - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name, a wrong password and a disabled user are answered alike
           - apps/scheduler/test/accounts/accounts.itest.ts > an unknown name costs a hash as a known one does
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the password of a disabled user is hashed like any other
       - says: [Single sign-on]
         tests:
           - apps/scheduler/test/accounts/sso.itest.ts > a response works once, and only with the flow that asked for it
           - apps/scheduler/test/accounts/sso.itest.ts > an ID token with another nonce is refused
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > the tokens of the identity provider reach neither the database nor the client
       - says: [Login and API tokens]
         tests:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > the database holds only hashes of passwords and tokens
@@ -294,11 +331,15 @@ pages:
           - apps/scheduler/test/accounts/accounts.itest.ts > without the database the configured token passes, and nobody else
           - apps/scheduler/test/http/guarded-stream.test.ts > %s ends the stream
           - packages/workflows/test/live/run-events.test.ts > a second after its beginning, then every 15 s, silence is broken by a heartbeat and a look at the database
+          - apps/scheduler/test/http/guarded-stream.test.ts > the right to a stream is checked again after 15 seconds
       - says: [Failed logins]
         tests:
           - apps/scheduler/test/accounts/login-throttle.test.ts > after five failures a name waits, twice as long each time, and a minute at most; others do not
           - apps/scheduler/test/accounts/login-throttle.test.ts > an address that tries many names waits too, up to a quarter of an hour; IPv6 counts by network
           - apps/scheduler/test/accounts/accounts.itest.ts > too many wrong passwords are throttled with a time to wait; other users and addresses are not
+          - test/deploy/alerts.test.ts > %s has a rule test that fires it and one that keeps it quiet
+          - apps/scheduler/test/accounts/stored-secrets.itest.ts > a stored token keeps working while the logins of its user are throttled
+          - test/deploy/http-alerts.journey.ts > CeleriacLoginsFailing and the other HTTP alerts fire and stay quiet as their rule tests say
       - says: [The audit log]
         tests:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > a change is in the audit log when it is answered, and its entry cannot be edited
@@ -382,6 +423,7 @@ pages:
           - packages/operators/tests/test_confined.py > test_an_operator_sees_artifacts_and_files_but_no_secrets
           - packages/operators/tests/test_confined.py > test_nothing_is_laid_over_a_folder_that_others_may_enter
           - apps/worker/test/python-command.test.ts > with a data directory the processes are started where its secrets are hidden
+          - packages/operators/tests/test_confined.py > test_top_level_files_added_later_stay_hidden_until_a_restart
       - says: [Run less trusted code]
         tests:
           - apps/worker/test/config.test.ts > a worker needs the broker only; the rest has defaults
