@@ -59,6 +59,8 @@ export function stringifyExact({ value, form }: Exact, ignored?: 'float' | 'inte
     return `{${entries.map(([key, item]) => `${JSON.stringify(key)}:${stringifyExact(item, ignored)}`).join(',')}}`
   }
   if (ignored !== 'integer' && isLongInteger({ value, form })) return String(value)
+  const digits = typeof form === 'string' ? /^integer (-?[1-9]\d*)$/.exec(form)?.[1] : undefined
+  if (digits !== undefined && Number(digits) === value) return ignored === 'integer' ? `"${digits}"` : digits
   const text = JSON.stringify(value)
   if (ignored === 'float') return text
   if (form === 'negative_zero' && value === 0) return '-0.0'

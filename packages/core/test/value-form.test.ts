@@ -49,3 +49,8 @@ test.each([
 
 test('an item that was stored without a form equals the same item with one', () =>
   expect(isSameExact({ value: { a: 0.5, b: 1 } }, parseExact('{"b":1,"a":0.5}'))).toBe(true))
+
+test('a rounded default gets its digits back, unless it was replaced', () =>
+  expect(stringifyExact({ value: [1e18, 7], form: { each: 'integer 999999999999999999' } })).toBe(
+    '[999999999999999999,7]',
+  ))

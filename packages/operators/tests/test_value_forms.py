@@ -148,3 +148,9 @@ def test_an_item_follows_the_hint_of_its_argument(workspace, value, hint, arrivi
     code = f"import datetime, typing\ndef show(ctx, v: {hint}): ctx.value('seen', repr(v))"
     plain, form = encode({"code": code, "function": "show", "params": {"v": value}, "inputs": [], "outputs": []})
     assert workspace.run("algo_local_python", plain, params_form=form).raw["values"]["seen"] == repr(arriving)
+
+
+def test_a_rounded_default_gets_its_digits_back_unless_it_was_replaced():
+    form = {"each": "integer 999999999999999999"}
+    task = {"algo_name": "algo_local_mine", "params": {"seeds": [10**18, 1e18, 7]}, "params_form": {".seeds": form}}
+    assert repr(restore_task(task)["params"]["seeds"]) == "[999999999999999999, 999999999999999999, 7]"

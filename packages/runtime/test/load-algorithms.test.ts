@@ -100,22 +100,21 @@ test('a manifest changes and removes parts of the one it extends', async () => {
 })
 
 test.each([
-  ['base', '{}', '{"share":1.0,"weights":{"10":2.0,"9":1}}'],
+  ['base', '{}', '{"share":1.0,"weights":{"10":2.0,"9":9007199254740993},"seed":999999999999999999}'],
   ['base', '{ part: 1, weights: { 10: 2 }, seed: 7 }', '{"share":1,"weights":{"10":2},"seed":7}'],
   [
     'base',
     '{ seed: 1000000000000000000 }',
-    '{"share":1.0,"weights":{"10":2.0,"9":1},"seed":1000000000000000000}',
+    '{"share":1.0,"weights":{"10":2.0,"9":9007199254740993},"seed":1000000000000000000}',
   ],
-  ['base', null, '{"share":1.0,"weights":{"10":2.0,"9":1}}'],
-  ['heir', '{}', '{"share":1,"weights":{"10":2.0,"9":1},"seed":3}'],
+  ['base', null, '{"share":1.0,"weights":{"10":2.0,"9":9007199254740993},"seed":999999999999999999}'],
+  ['heir', '{}', '{"share":1,"weights":{"10":2.0,"9":9007199254740993},"seed":3}'],
 ])('the algorithm %s with the params %s gets its defaults as written', async (name, given, sent) => {
-  // The worker reads a long integer from the manifest itself, so none is sent.
   await writeFile(
     join(directory, 'algo_local_base.json'),
     `{ "inputs": [], "params": { "properties": {
       "share": { "type": "number", "minimum": 0.0, "default": 1.0, "x-plain-name": "part" },
-      "weights": { "type": "object", "default": { "10": 2.0, "9": 1 } },
+      "weights": { "type": "object", "default": { "10": 2.0, "9": 9007199254740993 } },
       "seed": { "type": "integer", "default": 999999999999999999 } } } }`,
   )
   await writeFile(
@@ -132,4 +131,6 @@ test.each([
   if (!parsed.ok) throw new Error(parsed.problems[0].message)
   const { params, form } = parsed.plan.operators[0]
   expect(stringifyExact({ value: params, form: partOf(form, 'params') })).toBe(sent)
+  // A custom executor may read the params without their form.
+  expect(params).toEqual(JSON.parse(sent))
 })

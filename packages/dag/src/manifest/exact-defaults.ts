@@ -3,6 +3,7 @@ import {
   needsForm,
   parseExact,
   partOf,
+  replaceParts,
   stringifyExact,
   type Exact,
   type JsonObject,
@@ -25,7 +26,7 @@ export function withExactDefaults(manifest: AlgorithmManifest, texts: readonly s
 /** The parameters whose defaults have a form. */
 export const listDefaultForms = ({ params }: AlgorithmManifest): [string, ValueForm][] =>
   Object.entries(params.properties).flatMap(([name, { 'x-default-json': json }]): [string, ValueForm][] =>
-    typeof json === 'string' ? [[name, parseExact(json).form ?? null]] : [],
+    typeof json === 'string' ? [[name, moveDigitsToForm(parseExact(json))]] : [],
   )
 
 function findDefault(file: Exact, name: string): Exact | null {
@@ -37,8 +38,18 @@ function findDefault(file: Exact, name: string): Exact | null {
 
 function annotate(written: Exact): JsonObject {
   if (typeof written.value === 'object' ? written.form == null : !needsForm(written)) return {}
-  const json = stringifyExact(written)
-  // The schema would refuse the digits of a long integer, so the worker reads that default from its own manifest.
-  const hasLongInteger = json !== stringifyExact(written, 'integer')
-  return { 'x-default-json': json, ...(hasLongInteger && { 'x-omit-default': true }) }
+  return { 'x-default-json': stringifyExact(written) }
+}
+
+/** The schema and custom executors expect a number, so a long default stays one and its form holds the digits. */
+function moveDigitsToForm({ value, form = null }: Exact): ValueForm {
+  if (typeof value === 'string' && form === 'integer') return `integer ${value}`
+  if (typeof value !== 'object' || value === null) return form
+  return replaceParts(
+    form,
+    Object.entries(value).map(([key, item]) => [
+      [key],
+      moveDigitsToForm({ value: item, form: partOf(form, key) }),
+    ]),
+  )
 }

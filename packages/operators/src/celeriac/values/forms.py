@@ -70,13 +70,13 @@ def restore_json(plain: Any, form: Form, *, floats: bool = True) -> Any:
         return {key: restore_json(plain[key], part_of(form, key), floats=floats) for key in _order(plain, form)}
     if isinstance(plain, list):
         return [restore_json(item, part_of(form, index), floats=floats) for index, item in enumerate(plain)]
-    return decode(plain, form) if form == "integer" or (floats and form in _FLOATS) else plain
+    return decode(plain, form) if _is_integer(form) or (floats and form in _FLOATS) else plain
 
 
 def select_python_types(plain: Any, form: Form) -> Form:
     """The part of a form that `restore_json` leaves out."""
     if not isinstance(form, dict):
-        return None if form == "integer" or form in _FLOATS else form
+        return None if _is_integer(form) or form in _FLOATS else form
     entries = plain.items() if isinstance(plain, dict) else enumerate(plain) if isinstance(plain, list) else ()
     parts = {str(key): select_python_types(item, part_of(form, key)) for key, item in entries}
     return {note: form[note] for note in ("type", "keys") if note in form} | join_parts(parts) or None
@@ -114,6 +114,10 @@ def _encode_mapping(value: Mapping[Any, Any]) -> tuple[dict[str, Any], Form]:
     return plain, join_parts(parts) | {name: note for name, note in notes.items() if note} or None
 
 
+def _is_integer(form: Form) -> bool:
+    return isinstance(form, str) and form.partition(" ")[0] == "integer"
+
+
 def _read_note(form: Form, name: str) -> Any:
     return form.get(name) if isinstance(form, dict) else None
 
@@ -136,6 +140,9 @@ def _decode_number(number: Any, form: str) -> Any:
         return number
     if form in _FLOATS:
         return -0.0 if form == "negative_zero" and number == 0 else float(number)
+    kind, _, digits = form.partition(" ")
+    if kind == "integer" and digits and float(digits) == float(number):
+        return int(digits)
     return dt.timedelta(seconds=number) if form == "timedelta" else number
 
 
