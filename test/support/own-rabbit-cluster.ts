@@ -37,8 +37,8 @@ export class OwnRabbitCluster {
     const env = {
       HOME: home,
       ERL_EPMD_PORT: String(port),
-      // One scheduler thread that does not spin lets three nodes share a small machine.
-      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none',
+      // One scheduler thread each lets three nodes share a small machine.
+      RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: '+S 1:1',
     }
     try {
       await portMapper.until(() => probePort(port))

@@ -76,7 +76,10 @@ export class OwnRabbit {
       RABBITMQ_MNESIA_BASE: join(directory, 'mnesia'),
       RABBITMQ_LOG_BASE: join(directory, 'log'),
       ERL_EPMD_ADDRESS: '127.0.0.1',
-      ERL_FLAGS: '-kernel inet_dist_use_interface {127,0,0,1}',
+      // On a busy machine, Erlang's spinning threads make each rabbitmqctl take several times as long.
+      ERL_FLAGS: '-kernel inet_dist_use_interface {127,0,0,1} +sbwt none +sbwtdcpu none +sbwtdio none',
+      // By default, every node pins its first scheduler thread to the same core.
+      RABBITMQ_SCHEDULER_BIND_TYPE: 'u',
       ...(options.programs === undefined
         ? {}
         : { PATH: `${options.programs}${delimiter}${process.env['PATH']}` }),
