@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { testedBroker } from './stock-celery.ts'
 import { celeryCommand } from './support/celery-command.ts'
-import { nodeName, startInterop, type Interop } from './support/celeriac-worker.ts'
+import { nodeName, startInterop, withIsolatedTask, type Interop } from './support/celeriac-worker.ts'
 import { interopPython, pythonFolder } from './support/python-client.ts'
 
 const slow = { timeout: 60_000 }
@@ -27,7 +27,7 @@ const control = (method: string, fields: Readonly<Record<string, unknown>> = {})
   )
 
 beforeAll(async () => {
-  interop = await startInterop({ kind: 'redis', queues: ['further'] })
+  interop = await startInterop({ kind: 'redis', queues: ['further'], args: withIsolatedTask })
 })
 afterAll(() => interop?.close())
 

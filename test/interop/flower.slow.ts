@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { freePort } from '../support/processes.ts'
-import { nodeName, startInterop, type Interop } from './support/celeriac-worker.ts'
+import { nodeName, startInterop, withIsolatedTask, type Interop } from './support/celeriac-worker.ts'
 import { interopPython, pythonFolder } from './support/python-client.ts'
 
 const slow = { timeout: 60_000 }
@@ -35,7 +35,7 @@ interface SeenTask {
 
 beforeAll(async () => {
   // Flower switches the events of workers on by itself.
-  interop = await startInterop({ kind: 'redis', queues: ['further'] })
+  interop = await startInterop({ kind: 'redis', queues: ['further'], args: withIsolatedTask })
   folder = await mkdtemp(join(tmpdir(), 'celeriac-flower-'))
   const port = await freePort()
   base = `http://127.0.0.1:${port}`

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { startInterop, type BackendKind, type Interop } from './support/celeriac-worker.ts'
+import { startInterop, withIsolatedTask, type BackendKind, type Interop } from './support/celeriac-worker.ts'
 
 /** Python's literals of all that JSON and Celery's extension of it can carry. */
 const literals = [
@@ -27,7 +27,7 @@ describe.each<BackendKind>(['redis', 'rpc'])('a Celery client calls our worker, 
   const run = <Value>(code: string): Promise<Value> => interop.python.run<Value>(code)
 
   beforeAll(async () => {
-    interop = await startInterop({ kind })
+    interop = await startInterop({ kind, args: withIsolatedTask })
   })
   afterAll(() => interop?.close())
 

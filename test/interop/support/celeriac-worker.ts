@@ -11,6 +11,8 @@ export type BackendKind = 'redis' | 'rpc'
 
 /** Compiled by `npm run build`. */
 export const tasksModule = join(root, 'test', 'interop', 'tasks', 'dist', 'tasks.js')
+/** The arguments of a worker that also has `tasks.spin` and its child processes. */
+export const withIsolatedTask = ['--import', `${tasksModule},${join(tasksModule, '..', 'isolated.js')}`]
 
 /** A worker of ours, started by the command that users start it by. */
 export class CeleriacWorker {

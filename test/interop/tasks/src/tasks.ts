@@ -93,16 +93,6 @@ app.task('tasks.guarded', z.object({ seconds: z.number() }), async ({ seconds },
   }
 })
 
-/** Listens to nothing: its process must be killed. */
-app.task(
-  'tasks.spin',
-  z.object({}),
-  () => {
-    for (;;);
-  },
-  { isolation: 'process', trackStarted: true },
-)
-
 app.task('tasks.progress', z.object({ key: z.string() }), async ({ key }, context) => {
   await context.updateState('PROGRESS', { done: 0.5 })
   await untilWritten(key)
