@@ -2,7 +2,8 @@
 import { pathToFileURL } from 'node:url'
 import { ensureComputePlatforms } from '../compute-platforms.mjs'
 import { ensureCondaPackages } from '../conda-packages.mjs'
-import { ensureInstalled } from '../requirements.mjs'
+import { tryToInstall } from '../debian-packages.mjs'
+import { ensureInstalled, findProgram } from '../requirements.mjs'
 import { serverNames } from '../services.mjs'
 import { ensureOtherNodes } from './other-node.mjs'
 
@@ -29,6 +30,8 @@ export function ensureTools(has, isStrict) {
     ...(has('chaos') || isStrict ? ['faketime'] : []),
     ...(has('spark') ? ['JDBC'] : []),
   ])
+  // It only saves time, so a system without this package uses the whole browser.
+  if (isStrict && findProgram('chromium-headless-shell') === null) tryToInstall(['chromium-headless-shell'])
   // Tests that run side by side would each install these, and a failed download would show only late in the run.
   if (isStrict) ensureCondaPackages('minio')
   if (isStrict && has('chaos')) ensureCondaPackages('rabbitmq')

@@ -3,7 +3,7 @@ import { needs } from '@celeriac/testkit'
 import axe from 'axe-core'
 import { chromium, type Browser, type BrowserContext, type Page } from 'playwright-core'
 // @ts-expect-error a plain script
-import { findChromium } from '../../scripts/requirements.mjs'
+import { findChromium, findProgram } from '../../scripts/requirements.mjs'
 
 export interface Look {
   readonly language?: 'en' | 'zh'
@@ -31,7 +31,9 @@ const quiet = [
 
 export function startBrowser(flags: readonly string[] = []): Promise<Browser> {
   needs('Chromium')
-  return chromium.launch({ executablePath: findChromium() as string, args: [...quiet, ...flags] })
+  // A whole browser also renders its own toolbars for every context, even when it is headless.
+  const executablePath = (findProgram('chromium-headless-shell') ?? findChromium()) as string
+  return chromium.launch({ executablePath, args: [...quiet, ...flags] })
 }
 
 export class Console {
