@@ -79,14 +79,13 @@ const standIn = isStrict ? tools.otherNodes.find(({ isNear }) => isNear) : undef
 const inParts = (...names) => files.filter(({ part }) => names.includes(part))
 await vitest(inParts('unit'), standIn)
 await vitest(inParts('integration', 'e2e', 'interop'), standIn)
-// The long tests wait for much of their time, and Python's tests compute.
-const pythonTests = pytest('python', python.python, 2)
+// The clusters leave a third of the processor time unused, whereas the journeys fill two cores by themselves.
+await Promise.all([pytest('python', python.python, 2), vitest(inParts('compute'))])
 // The checks read the compiled files, which the test of packing rewrites.
 await checks
-await Promise.all([pythonTests, vitest(inParts('journey', 'slow'))])
+await vitest(inParts('journey', 'slow'))
 // Beside other work, one-second heartbeats would fail and add faults that these tests did not plan.
 await vitest(inParts('chaos'))
-await vitest(inParts('compute'))
 await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 const onOtherNode = inParts('other-node').map(({ path }) => classify(path))
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
@@ -108,8 +107,8 @@ async function vitest(chosen, node) {
   const report = join(reports, `${name.replace(/,? /g, '-')}.json`)
   // What a test starts as `node` is that version too.
   const PATH = node === undefined ? env.PATH : `${dirname(node.program)}${delimiter}${env.PATH}`
-  // Extra certificates double the time that Node.js needs to start, and the default tests install no npm packages.
-  const NODE_EXTRA_CA_CERTS = chosen.some(({ tier }) => tier !== 'default')
+  // Extra certificates double the time that Node.js needs to start, and only these parts install npm packages.
+  const NODE_EXTRA_CA_CERTS = projects.some((part) => part === 'journey' || part === 'slow')
     ? env.NODE_EXTRA_CA_CERTS
     : undefined
   const options = { files: chosen, report, env: { ...env, PATH, NODE_EXTRA_CA_CERTS }, node: node?.program }
