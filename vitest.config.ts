@@ -80,7 +80,7 @@ export default defineConfig({
       project('chaos', 2, long),
       project('journey', 2, long),
       project('slow', 2, long),
-      // A cluster takes every core, which tests that depend on heartbeats would not bear beside them.
+      // A cluster takes every core at times, which tests that depend on heartbeats would not bear beside them.
       project('compute', 3, { ...long, maxWorkers: 1 }),
     ],
   },
