@@ -134,3 +134,16 @@ test.each([
   // A custom executor may read the params without their form.
   expect(params).toEqual(JSON.parse(sent))
 })
+
+test('a given value is sent although an omitted default rounds to it', async () => {
+  await writeFile(
+    join(directory, 'algo_local_seeded.json'),
+    `{ "inputs": [], "params": { "properties": {
+      "seed": { "type": "integer", "default": 999999999999999999, "x-omit-default": true } } } }`,
+  )
+  const parsed = parseDagDocument(
+    'dag: { operator_details: { mine: { algo_name: seeded, params: { seed: 1000000000000000000 } } } }',
+    { algorithms: await loadAlgorithms([builtinAlgorithmsDir(), directory]) },
+  )
+  expect(parsed).toMatchObject({ plan: { operators: [{ params: { seed: 1e18 } }] } })
+})

@@ -47,7 +47,11 @@ export function createParamsValidator(
     if (!isValid || violations.length > 0) return { violations, params: {} }
     for (const flag of flags) delete params[flag]
     // Workers of the previous release refuse a parameter that they do not know.
-    for (const name of omitted) if (params[name] === defaults[name]) delete params[name]
+    for (const name of omitted) {
+      // A long default is rounded here, so a given value that equals it may be another number.
+      const mayDiffer = name in given && manifest.params.properties[name]?.['x-default-json'] !== undefined
+      if (params[name] === defaults[name] && !mayDiffer) delete params[name]
+    }
     return { violations: [], params }
   }
   const sent = Object.entries(defaults).filter(([name]) => !omitted.includes(name))
