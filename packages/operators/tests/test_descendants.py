@@ -63,6 +63,14 @@ def started(read_output: object) -> list[int]:
     return [int(pid) for pid in text.splitlines()[0].split()[1:]]
 
 
+def wait_until_asleep(pid: int) -> None:
+    """If a signal arrives just before a sleep, Python handles it only afterwards. A worker then kills the child."""
+    deadline = time.monotonic() + WAIT_S
+    while ") S " not in Path(f"/proc/{pid}/stat").read_text():
+        assert time.monotonic() < deadline, "the operator did not go to sleep"
+        time.sleep(0.005)
+
+
 def running(pids: list[int]) -> list[int]:
     return [pid for pid in pids if Path(f"/proc/{pid}").exists()]
 
@@ -82,6 +90,7 @@ def test_they_are_gone_when_a_cancelled_operator_tells_its_end(runner: RunnerCli
     child = runner.fork("c1")
     child.start(workspace.task("algo_local_starter", {"then": "wait"}))
     pids = started(child.text)
+    wait_until_asleep(child.pid)
     os.kill(child.pid, signal.SIGTERM)
     assert child.until("result")["error"]["code"] == "TASK_CANCELLED"
     assert running(pids) == []

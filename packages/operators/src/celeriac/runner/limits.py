@@ -6,7 +6,7 @@ raises SoftTimeLimitExceeded. Between tasks SIGTERM ends the process. While outp
 
 Python runs a handler between two bytecodes. A signal that arrives after the last check before a blocking system call
 waits for that call to return (seen once in some hundred cancels of a sleeping operator). The alarm therefore repeats
-until it is handled; a lost SIGTERM is made good by sending it again, and at last by SIGKILL.
+until it is handled; after a lost SIGTERM, the worker sends SIGKILL when the grace period ends.
 """
 
 from __future__ import annotations
