@@ -38,8 +38,8 @@ type Methods = Store & TaskHistoryStore & TaskResultStore
 /** A method of the ports as a function that takes the database first. Its arguments and result are the port's. */
 export type Operation<Name extends keyof Methods> = (
   database: Database,
-  ...args: Parameters<Methods[Name]>
-) => ReturnType<Methods[Name]>
+  ...args: Parameters<NonNullable<Methods[Name]>>
+) => ReturnType<NonNullable<Methods[Name]>>
 
 export type RunScript = <Row>(text: string, params?: readonly unknown[]) => Promise<readonly Row[]>
 

@@ -13,7 +13,7 @@ export function bindTaskResultStore(
   database: Database,
   { isShared }: { readonly isShared: boolean },
 ): TaskResultStore {
-  return bindOperations<TaskResultStore>(database, {
+  return bindOperations<Required<TaskResultStore>>(database, {
     ...operations,
     start: async () => (isShared ? undefined : openUsable(database)),
     stop: async () => (isShared ? undefined : database.close()),

@@ -52,6 +52,18 @@ export interface TaskResultStore {
   ): Promise<readonly TaskResultVersion[]>
   deleteTaskResults(taskIds: readonly string[]): Promise<void>
 
+  /** Writes revocations as rows among the results. `meta` is JSON with a number `at`, and the greater `at` stays. */
+  storeTaskRevocations?(batch: {
+    readonly rows: readonly Pick<TaskResultRow, 'taskId' | 'meta'>[]
+    readonly expiresMs: number | null
+  }): Promise<void>
+  /** The first rows whose keys come after `after` and not after `last`, in the order of their keys. */
+  listTaskRevocations?(page: {
+    readonly after: string
+    readonly last: string
+    readonly limit: number
+  }): Promise<readonly Pick<TaskResultRow, 'taskId' | 'meta'>[]>
+
   /** `result`: Celery's result tuple as JSON text. */
   saveTaskGroup(group: {
     readonly groupId: string

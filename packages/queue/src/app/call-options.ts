@@ -2,12 +2,15 @@ import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from 
 import { AppError } from '@celeriac/core'
 import { callSettings } from '../canvas/call-settings.ts'
 import type { Transaction } from '../outbox/transaction.ts'
+import { replacesHeader } from '../revocation/call-time.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */
 export interface CallOptions {
   /** @default a new id */
   readonly taskId?: string
+  /** Takes the place of the earlier calls with this `taskId` that have not started. They neither run nor leave a result. */
+  readonly replace?: boolean
   readonly queue?: string
   /** With `routingKey`, instead of a queue. */
   readonly exchange?: string
@@ -53,8 +56,11 @@ export interface InTransaction {
 /** The options under Celery's names. @throws AppError CONFIG_INVALID for what is no option, or no value for it */
 export function signatureOptionsOf(options: CallOptions): SignatureOptions {
   if (hasNone(options)) return {}
-  const { options: further, ...own } = options
-  return callSettings({ ...further, ...own })
+  const { options: further, replace = false, ...own } = options
+  if (typeof replace !== 'boolean')
+    throw new AppError('CONFIG_INVALID', 'the call options are invalid: replace: true or false is expected')
+  const settings = callSettings({ ...further, ...own })
+  return replace ? { ...settings, headers: { ...settings.headers, [replacesHeader]: true } } : settings
 }
 
 /** Celery takes a list of arguments in this place. Its indexes would be reported as unknown options. */

@@ -12,10 +12,12 @@ import {
   type SignatureOptions,
   type TaskNode,
 } from '@celeriac/celery'
-import { AppError, type MarkedTransaction } from '@celeriac/core'
+import { AppError, type Instant, type MarkedTransaction } from '@celeriac/core'
 import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
 import { Signature } from '../canvas/signature.ts'
+import type { ControlClient } from '../control/control-client.ts'
 import { markTransaction, type Transaction } from '../outbox/transaction.ts'
+import { madeHeader, replacesHeader } from '../revocation/call-time.ts'
 import { currentHandler } from '../worker/plain/current-task.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
 import type { AnyResult, ResultAccess } from './any-result.ts'
@@ -32,6 +34,7 @@ export interface CallerDeps {
   readonly tasks: DeclaredTasks
   readonly middleware: MiddlewareStack
   readonly access: ResultAccess
+  readonly control: () => ControlClient
 }
 
 /** Takes a call through the middleware, and then into a transaction, to the running handler's worker, or to the broker. */
@@ -58,10 +61,10 @@ export class Caller {
       return results
     }
     if (tx !== undefined) return this.#sendOnCommit(calls, {}, tx)
-    if (middleware.wrapsCalls || this.#ownContext() !== null)
+    if (middleware.wrapsCalls || this.#ownContext() !== null || calls.some((call) => isReplacing(call, {})))
       return Promise.all(calls.map((call) => this.apply(call, {})))
     const publisher = await connections.publisher.get()
-    const plans = calls.map((call) => this.#plan(call, {}))
+    const plans = calls.map((call) => this.#plan(call, this.#withTime(call, {})))
     await publisher.run(plans.flatMap(({ steps }) => steps))
     return plans.map((plan) => this.#resultOfPlan(plan))
   }
@@ -86,6 +89,28 @@ export class Caller {
     tx: MarkedTransaction | undefined,
   ): Promise<AnyResult> {
     if (tx !== undefined) return (await this.#sendOnCommit([call], options, tx))[0] as AnyResult
+    if (!isReplacing(call, options)) return this.#sendNow(call, this.#withTime(call, options))
+    const id = chosenId(call, options)
+    if (id === null)
+      throw new AppError(
+        'CONFIG_INVALID',
+        'replace needs a taskId, and a single task instead of a chain or group',
+      )
+    return this.#deps.connections.revocations.replace(
+      id,
+      (at) => this.#sendNow(call, this.#withTime(call, options, at)),
+      (given) => this.#deps.control().broadcast('revoke', given),
+    )
+  }
+
+  /** Adds the time to a call whose id the program has chosen, so that earlier revocations of the id do not cover it. */
+  #withTime(call: Callable, options: SignatureOptions, at?: Instant): SignatureOptions {
+    if (chosenId(call, options) === null) return options
+    const made = (at ?? this.#deps.connections.revocations.now()).toFixed(4)
+    return { ...options, headers: { ...(options.headers ?? ownOptions(call).headers), [madeHeader]: made } }
+  }
+
+  async #sendNow(call: Callable, options: SignatureOptions): Promise<AnyResult> {
     const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
@@ -121,6 +146,11 @@ export class Caller {
         'CONFIG_INVALID',
         'a call with tx needs the option `outbox`: the URL of its database',
       )
+    if (calls.some((call) => isReplacing(call, options)))
+      throw new AppError(
+        'CONFIG_INVALID',
+        'replace cannot be rolled back; make the call after the commit, without tx',
+      )
     const request = this.#ownContext()?.request
     const current = request && {
       ...request,
@@ -128,7 +158,7 @@ export class Caller {
     }
     // The reply queue must exist before the task can answer.
     if (backend.name === 'rpc') await startedBackend.get()
-    const plans = calls.map((call) => this.#plan(call, options, current))
+    const plans = calls.map((call) => this.#plan(call, this.#withTime(call, options), current))
     const results = plans.map((plan) => this.#resultOfPlan(plan))
     const steps = plans.flatMap((plan) => plan.steps)
     const { messageOf } = await encoding.get()
@@ -175,6 +205,22 @@ export class Caller {
     if (tuple !== null) return resultOfTuple(tuple, this.#deps.access, ignored)
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }
+}
+
+const ownOptions = (call: Callable): SignatureOptions =>
+  (call instanceof Signature ? call.node : dictOf(call)).options ?? {}
+
+/** Headers that have a time already are those of another call, which a handler has passed on. */
+const isReplacing = (call: Callable, options: SignatureOptions): boolean => {
+  const headers = options.headers ?? ownOptions(call).headers
+  return headers?.[replacesHeader] === true && headers[madeHeader] === undefined
+}
+
+/** The id that the program has chosen for the call of a single task. */
+function chosenId(call: Callable, options: SignatureOptions): string | null {
+  const id = options.task_id ?? ownOptions(call).task_id ?? null
+  if (id === null) return null
+  return (call instanceof Signature ? call.node.kind === 'task' : !dictOf(call).subtask_type) ? id : null
 }
 
 /** Tells whether a result goes unstored. `said` is the choice of the call, or null when it leaves that to the task. */

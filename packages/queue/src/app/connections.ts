@@ -6,6 +6,7 @@ import type { DestinationsOptions } from '../destinations.ts'
 import { CallerHistory } from '../history/caller-history.ts'
 import { Outbox } from '../outbox/outbox.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
+import { AppRevocations, revocationScope } from '../revocation/app-revocations.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { backendOf } from './app-backend.ts'
 import { queueDeclaration, type CeleriacOptions } from './app-options.ts'
@@ -26,6 +27,7 @@ export class Connections {
   /** It may not be started. Its name, `replyTo` and abilities are known all the same. */
   readonly backend: ResultBackend
   readonly outbox: Outbox | null
+  readonly revocations: AppRevocations
   readonly startedBackend = new OnFirstUse(() => this.#startBackend())
   readonly publisher = new OnFirstUse(() => this.#startPublisher())
   readonly encoding = new OnFirstUse(() => this.#loadEncoding())
@@ -45,6 +47,9 @@ export class Connections {
     this.#tasks = tasks
     this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
     this.backend = backendOf(options, this.#broker, logger)
+    this.revocations = new AppRevocations(this, (backend) =>
+      backendOf({ ...options, backend }, this.#broker, logger),
+    )
     this.outbox =
       outbox === undefined || substitutes !== null
         ? null
@@ -72,7 +77,7 @@ export class Connections {
     const [backend, hasConnected] = [this.startedBackend.take(), this.#hasConnected]
     void this.publisher.take()
     this.#hasConnected = false
-    await Promise.all([this.#history?.stop(), this.outbox?.stop()])
+    await Promise.all([this.#history?.stop(), this.outbox?.stop(), this.revocations.stop()])
     await backend?.then(
       (started) => started.stop(),
       () => undefined,
@@ -90,6 +95,10 @@ export class Connections {
       ...(this.outbox === null ? {} : { outbox: this.outbox }),
       ...(await this.encoding.get()),
       backend: this.backend,
+      revocations: {
+        scope: revocationScope(this.options),
+        createOwnBackend: this.revocations.createOwnBackend,
+      },
       historySettings: { history: this.options.history, taskDefaults: this.options.taskDefaults },
       queueDeclarations: declarations,
       delayQueueType,

@@ -1,5 +1,5 @@
 import type { ChordPart, ResultTuple, TaskCall, TaskMeta } from '@celeriac/celery'
-import { AppError } from '@celeriac/core'
+import { AppError, type Instant } from '@celeriac/core'
 
 export type { ChordPart }
 
@@ -25,6 +25,29 @@ export type ChordProgress =
   | { readonly kind: 'claimed'; readonly retryAfterMs: number }
   /** The body was published or failed: nothing is left to do. */
   | { readonly kind: 'ended' }
+
+/** Covers the calls with this id that were made up to this time. */
+export interface Revocation {
+  readonly id: string
+  readonly at: Instant
+  /** A newer call has taken over the id, so the covered calls leave no result. */
+  readonly isReplaced: boolean
+}
+
+export interface RevocationScope {
+  /** The application's prefix. Applications with different prefixes do not share revocations. */
+  readonly prefix: string
+  /** Null keeps revocations for ever. */
+  readonly keepMs: number | null
+}
+
+/** Holds the latest revocation of each id. */
+export interface RevocationStore {
+  add(revocations: readonly Revocation[]): Promise<void>
+  find(id: string): Promise<Revocation | null>
+  /** Lists every revocation that was stored when the listing began, at least once and in any order. */
+  pages(): AsyncIterable<readonly Revocation[]>
+}
 
 export type ResultBackendName = 'rpc' | 'redis' | 'postgres' | 'django' | 'memory' | 'disabled'
 
@@ -78,6 +101,8 @@ export interface ResultBackend {
    * went.
    */
   removeExpired(): Promise<number>
+  /** Gives the stored revocations, which do not expire with results. They use this backend's connection. */
+  openRevocations?(scope: RevocationScope): RevocationStore | undefined
 }
 
 /** The error of a backend that lacks what a call needs. */

@@ -1,6 +1,7 @@
 /**
- * Workers hold revocations in memory, so a delayed task could outwait all that heard of one. A record in the result backend
- * outlives them. It has an id of its own, because a revoked task that is already running still ends with its own result.
+ * A record is a revocation in the form of a result, and expires with the results. Version 0.3.0 reads and writes no other
+ * form, and the Django backend has no other. Workers look for a record only before a task that has waited. It has an id of
+ * its own, because a revoked task that is already running still ends with its own result.
  */
 import { encodeException, TaskRevokedError } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
@@ -26,12 +27,13 @@ export function recordRevocations(
     children: [],
     date_done: new Date(now).toISOString(),
   }
-  return backend.store(taskIds.map((id) => ({ replyTo: null, meta: { ...meta, task_id: recordId(id) } })))
+  const fitting = taskIds.filter((id) => recordId(id).length <= 255)
+  return backend.store(fitting.map((id) => ({ replyTo: null, meta: { ...meta, task_id: recordId(id) } })))
 }
 
-/** An unreachable backend counts as no record, so that it does not hold up tasks that store no result. */
-export const hasRevocationRecord = (backend: ResultBackend, taskId: string): Promise<boolean> =>
-  backend.find([recordId(taskId)]).then(
-    (found) => found.size > 0,
-    () => false,
-  )
+/** Gives the time of the record. An unreachable backend counts as none, so that it does not hold up tasks that store no result. */
+export async function findRevocationRecord(backend: ResultBackend, taskId: string): Promise<Instant | null> {
+  const found = await backend.find([recordId(taskId)]).catch(() => null)
+  const at = Date.parse(found?.get(recordId(taskId))?.date_done ?? '')
+  return Number.isNaN(at) ? null : at
+}

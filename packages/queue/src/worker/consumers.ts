@@ -21,6 +21,7 @@ export class Consumers {
   readonly withSlots: readonly AnySlotConsumer[]
   readonly #all: readonly Omit<ExtensionConsumer, 'queue'>[]
   readonly #concurrency: number
+  readonly #revoked: WorkerNode['revoked']
   readonly #history: WorkerHistory | undefined
 
   constructor(node: WorkerNode, options: WorkerOptions, extensions: readonly WorkerExtension[]) {
@@ -51,6 +52,7 @@ export class Consumers {
     this.extensions = extensions
     this.extensionQueues = added.map(({ queue }) => queue)
     this.#concurrency = concurrency
+    this.#revoked = node.revoked
     registry.onExpose(() => {
       meters.collect()
       if (this.plain) metrics.active.set(this.plain.slots.active)
@@ -86,7 +88,10 @@ export class Consumers {
 
   /** Returns the ids of the tasks that were running and are terminated. */
   revoke(ids: ReadonlySet<string>, terminate: boolean): readonly string[] {
-    return this.withSlots.flatMap((each) => each.revoke(({ id }) => ids.has(id), terminate))
+    const isRevoked = ({ id, deliveries }: ReceivedTask): boolean =>
+      // A command may name more ids than the worker remembers.
+      ids.has(id) && (!this.#revoked.has(id) || this.#revoked.findCovering(id, deliveries) !== undefined)
+    return this.withSlots.flatMap((each) => each.revoke(isRevoked, terminate))
   }
 
   async start(): Promise<void> {

@@ -106,6 +106,7 @@ export class Worker {
         this.#node,
         new Map([...commands, ...Object.entries(this.#options.commands ?? {})]),
         this.#greetings,
+        (isListening) => this.plain?.revocations.onListening(isListening),
       )
       if (hasPeers) await this.#mingle.catchUp()
       await this.#greetings.start()

@@ -26,7 +26,7 @@ export interface RevocationKeeperDeps {
 
 /** Workers of both kinds remember this many. */
 const maxRevocations = 50_000
-/** A starting worker waits one second for its answer. */
+/** A starting Python worker waits one second for its answer. */
 const maxReadMs = 500
 const subscribeEveryMs = 2_000
 /** Celery forgets a revocation after three hours, and a worker that was disconnected has missed it. */
@@ -48,6 +48,7 @@ export class RevocationKeeper implements Service {
   #ids: readonly string[] = []
   #reading: Promise<void> = Promise.resolve()
   #isReadQueued = false
+  #endedReads = 0
 
   constructor(deps: RevocationKeeperDeps) {
     this.#deps = deps
@@ -114,7 +115,14 @@ export class RevocationKeeper implements Service {
       return this.#deps.onRevoked?.({ ids, terminate: method === 'terminate' || Boolean(given['terminate']) })
     }
     if (method !== 'hello' || replyTo === null) return
-    const answer = { revoked: await this.#readIds(), is_scheduler: true }
+    const readsBefore = this.#endedReads
+    const revoked = await this.#readIds()
+    // Our workers ask again while a slow read is under way.
+    const answer = {
+      revoked,
+      is_scheduler: true,
+      ...(this.#endedReads === readsBefore && { is_stale: true }),
+    }
     await this.#deps.taskBroker.publish([encodeControlReply(replyTo, ticket, this.#deps.name, answer)])
   }
 
@@ -157,6 +165,7 @@ export class RevocationKeeper implements Service {
     } catch (err) {
       this.#deps.logger.warn({ err }, 'cannot read the revocations; workers get the previous list')
     }
+    this.#endedReads += 1
   }
 
   #run(work: Promise<void>): void {

@@ -9,7 +9,15 @@ import {
 import { AppError, type Clock } from '@celeriac/core'
 import { newId, systemClock } from '@celeriac/runtime'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
-import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
+import type {
+  ChordPart,
+  ChordProgress,
+  ResultBackend,
+  Revocation,
+  RevocationScope,
+  RevocationStore,
+  StoredResult,
+} from '../result-backend.ts'
 import type { OnMeta } from '../watchers.ts'
 import { MemoryResults, type MemoryChord } from './memory-results.ts'
 
@@ -132,6 +140,23 @@ export class MemoryBackend implements ResultBackend {
 
   async removeExpired(): Promise<number> {
     return this.#started().removeExpired(this.#clock.now())
+  }
+
+  openRevocations({ prefix, keepMs }: RevocationScope): RevocationStore {
+    const { revocations } = this.#started()
+    const byId = revocations.get(prefix) ?? new Map<string, Revocation>()
+    revocations.set(prefix, byId)
+    return {
+      add: async (added) => {
+        for (const each of added) if ((byId.get(each.id)?.at ?? 0) <= each.at) byId.set(each.id, each)
+        if (keepMs !== null)
+          for (const { id, at } of byId.values()) if (at + keepMs < this.#clock.now()) byId.delete(id)
+      },
+      find: async (id) => byId.get(id) ?? null,
+      async *pages() {
+        yield [...byId.values()]
+      },
+    }
   }
 
   #chord(groupId: string): MemoryChord {

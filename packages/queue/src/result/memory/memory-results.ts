@@ -1,6 +1,6 @@
 import type { ResultTuple, TaskMeta } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
-import type { ChordPart } from '../result-backend.ts'
+import type { ChordPart, Revocation } from '../result-backend.ts'
 import { Watchers } from '../watchers.ts'
 
 export interface Expiring<T> {
@@ -21,6 +21,8 @@ export class MemoryResults {
   readonly metas = new Map<string, Expiring<TaskMeta>>()
   readonly groups = new Map<string, Expiring<ResultTuple>>()
   readonly chords = new Map<string, Expiring<MemoryChord>>()
+  /** By the prefix of the application, and then by id. */
+  readonly revocations = new Map<string, Map<string, Revocation>>()
   readonly watchers = new Watchers()
 
   /** Deletes what has expired; gives how many entries went. */

@@ -18,11 +18,19 @@ import {
   type TaskResultVersion,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
-import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
+import type {
+  ChordPart,
+  ChordProgress,
+  ResultBackend,
+  RevocationScope,
+  RevocationStore,
+  StoredResult,
+} from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
 import type { OnMeta, OnUnreadable } from '../watchers.ts'
 import { CallBatcher } from './call-batcher.ts'
 import { batchSize, deleteInBatches, PolledResults } from './polled-results.ts'
+import { postgresRevocations } from './postgres-revocations.ts'
 
 export interface PostgresBackendOptions extends ResultRetention {
   /** Makes the store; `start` calls it, so that programs without PostgreSQL never load its driver. */
@@ -137,6 +145,11 @@ export class PostgresBackend implements ResultBackend {
 
   removeExpired(): Promise<number> {
     return deleteInBatches((limit) => this.#started().deleteExpiredTaskResults({ limit }))
+  }
+
+  openRevocations(scope: RevocationScope): RevocationStore | undefined {
+    if (this.#started().listTaskRevocations === undefined) return undefined
+    return postgresRevocations(() => this.#started(), scope)
   }
 
   #addParts(parts: readonly TaskChordPart[]): Promise<readonly TaskChordCount[]> {

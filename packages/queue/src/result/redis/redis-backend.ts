@@ -1,10 +1,4 @@
-import {
-  connectRedis,
-  createRedisClient,
-  toRedisError,
-  type RedisClient,
-  type RedisServer,
-} from '@celeriac/broker'
+import { connectRedis, createRedisClient, toRedisError, type RedisServer } from '@celeriac/broker'
 import {
   chordPartPrefixes,
   decodeChordPart,
@@ -22,11 +16,19 @@ import {
 } from '@celeriac/celery'
 import { AppError, messageOf, type Clock } from '@celeriac/core'
 import { newId, systemClock, type Logger } from '@celeriac/runtime'
-import type { ChordPart, ChordProgress, ResultBackend, StoredResult } from '../result-backend.ts'
+import type {
+  ChordPart,
+  ChordProgress,
+  ResultBackend,
+  RevocationScope,
+  RevocationStore,
+  StoredResult,
+} from '../result-backend.ts'
 import { chordLeaseMs, resultExpiresMs, type ResultRetention } from '../retention.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
 import { MetaSubscriptions } from './meta-subscriptions.ts'
-import { resultScripts, type ResultCommands } from './redis-scripts.ts'
+import { redisRevocations } from './redis-revocations.ts'
+import { resultScripts, type ResultClient, type ResultCommands } from './redis-scripts.ts'
 
 export interface RedisBackendOptions extends ResultRetention {
   readonly server: RedisServer
@@ -37,8 +39,6 @@ export interface RedisBackendOptions extends ResultRetention {
   readonly clock?: Clock
   readonly logger?: Logger
 }
-
-type ResultClient = RedisClient<ResultCommands>
 
 const keysPerCommand = 500
 /** Where results are kept for ever, that a chord is over is known for a week: longer than messages are repeated. */
@@ -210,6 +210,10 @@ export class RedisBackend implements ResultBackend {
     return Promise.resolve(0)
   }
 
+  openRevocations({ prefix, keepMs }: RevocationScope): RevocationStore {
+    return redisRevocations(this.#keys.revocations(prefix), keepMs, (work) => this.#call(work))
+  }
+
   get #doneTtlS(): number {
     return this.#ttlS > 0 ? this.#ttlS : doneKeptS
   }
@@ -285,6 +289,10 @@ class RedisKeys {
 
   group(groupId: string): string {
     return `${this.#prefix}celery-taskset-meta-${groupId}`
+  }
+
+  revocations(appPrefix: string): string {
+    return `${this.#prefix}${appPrefix}celeriac-revocations`
   }
 
   /** The keys of a chord, as the scripts want them. */

@@ -30,6 +30,13 @@
  *   from it was decided against: when the one with the claim dies, that repeated part is what saves the body;
  * - a worker of 5.7 drops a part that is repeated while the claim of a dead worker lasts. Leases are short for its sake.
  */
+import type { RedisClient } from '@celeriac/broker'
+
+/**
+ * A full Redis refuses a script only at its first write, and never refuses a deletion. Scripts that finish a task begin with
+ * this one, because memory is freed only when tasks are acknowledged. The key does not exist.
+ */
+const evenIfFull = `redis.call('DEL', KEYS[1] .. '.none')`
 
 /**
  * KEYS: task. ARGV: meta, seconds to live (0: for ever), 1 if it is an end. Stores and publishes by the rule of
@@ -145,6 +152,23 @@ if ARGV[2] ~= '1' then redis.call('DEL', KEYS[1]) end
 return 1
 `
 
+/** KEYS: the sorted set of redis-revocations.ts. ARGV: ms to keep (0: for ever), then letter, id and time of each. */
+const addRevocationsScript = `
+${evenIfFull}
+for index = 2, #ARGV, 3 do
+  local id, at = ARGV[index + 1], ARGV[index + 2]
+  local known = redis.call('ZSCORE', KEYS[1], 'r' .. id) or redis.call('ZSCORE', KEYS[1], 'p' .. id)
+  if not known or tonumber(known) <= tonumber(at) then
+    redis.call('ZREM', KEYS[1], 'r' .. id, 'p' .. id)
+    redis.call('ZADD', KEYS[1], at, ARGV[index] .. id)
+  end
+end
+if tonumber(ARGV[1]) > 0 then
+  redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', redis.call('TIME')[1] * 1000 - ARGV[1])
+end
+return 1
+`
+
 /** The scripts under the names of their commands. */
 export const resultScripts = {
   celeriacStoreMeta: { lua: storeMetaScript, numberOfKeys: 1 },
@@ -152,9 +176,13 @@ export const resultScripts = {
   celeriacGrowChord: { lua: growChordScript, numberOfKeys: 6 },
   celeriacAddChordPart: { lua: addChordPartScript, numberOfKeys: 6 },
   celeriacEndChord: { lua: endChordScript, numberOfKeys: 6 },
+  celeriacAddRevocations: { lua: addRevocationsScript, numberOfKeys: 1 },
 }
 
+export type ResultClient = RedisClient<ResultCommands>
+
 export interface ResultCommands {
+  celeriacAddRevocations(key: string, keepMs: number, fields: readonly string[]): Promise<number>
   celeriacStoreMeta(task: string, meta: string, ttlS: number, isEnd: 0 | 1): Promise<number>
   celeriacSetChordSize(...keysThenArgs: readonly (string | number)[]): Promise<number>
   celeriacGrowChord(...keysThenArgs: readonly (string | number)[]): Promise<number>

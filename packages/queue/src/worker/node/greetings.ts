@@ -2,7 +2,7 @@ import { anyWorkerQueue } from '@celeriac/broker'
 import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts/messages'
 import { isAppError, messageOf, type Consumer, type Delivery, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
-import { revokedListSchema } from './revoked-ids.ts'
+import { revokedListSchema, type RevokedIds } from './revoked-ids.ts'
 import type { WorkerNode } from './worker-node.ts'
 
 /** The arguments of Celery's `hello`. Only our workers ask for pages, because Celery keeps one answer of each node. */
@@ -12,7 +12,7 @@ export const helloSchema = z.looseObject({
   in_pages: z.boolean().optional(),
 })
 
-/** A page of UUIDs has 78 kB. */
+/** A page of UUIDs with their times has less than 220 kB. */
 const idsPerPage = 2_000
 
 /**
@@ -88,7 +88,7 @@ export class Greetings {
     const hello = message && this.#read(message)
     if (!message?.replyTo || hello === null || hello.from_node === worker) return
     const clock = logicalClock.forward()
-    for (const answer of hello.in_pages ? pagesOf(revoked.all()) : [{ revoked: revoked.byTime() }])
+    for (const answer of hello.in_pages ? pagesOf(revoked) : [{ revoked: revoked.byTime() }])
       void publisher.send(
         encodeControlReply(message.replyTo, message.ticket, worker, { clock, ...answer }, clock),
       )
@@ -105,10 +105,13 @@ function decoded(delivery: Delivery): ControlMessage | null {
   }
 }
 
-function pagesOf(ids: readonly string[]): readonly JsonObject[] {
-  const pages = Math.max(1, Math.ceil(ids.length / idsPerPage))
+function pagesOf(revoked: RevokedIds): readonly JsonObject[] {
+  const ids = revoked.all()
+  const timed = revoked.timed().map(({ id, at, isReplaced }) => [id, at, isReplaced])
+  const pages = Math.max(1, Math.ceil(Math.max(ids.length, timed.length) / idsPerPage))
   return Array.from({ length: pages }, (_, page) => ({
     revoked: ids.slice(page * idsPerPage, (page + 1) * idsPerPage),
+    timed: timed.slice(page * idsPerPage, (page + 1) * idsPerPage),
     page,
     pages,
   }))

@@ -6,17 +6,19 @@ import { within } from '@celeriac/runtime'
 import { z } from 'zod'
 import { encodeControlRequest } from '../../control/control-message.ts'
 import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
-import { revokedListSchema } from './revoked-ids.ts'
+import { revocationsSchema, revokedListSchema } from './revoked-ids.ts'
 import type { WorkerNode } from './worker-node.ts'
 
 const replySchema = z.record(
   z.string(),
   z.looseObject({
     revoked: revokedListSchema,
+    timed: revocationsSchema,
     clock: z.number().nullish(),
     page: z.int().optional(),
     pages: z.int().optional(),
     is_scheduler: z.boolean().optional(),
+    is_stale: z.boolean().optional(),
   }),
 )
 
@@ -24,6 +26,8 @@ const replySchema = z.record(
 const patienceMs = 1_000
 /** A scheduler listens to broadcasts too, so with one there may be no other worker to wait for. */
 const patienceWithSchedulerMs = 200
+/** A scheduler is asked this often, so that a database that hangs does not keep all workers from starting. */
+const mostSchedulerQuestions = 30
 
 /**
  * Asks what is revoked, as Celery's workers do when they start, because the sender of a revocation does not repeat it.
@@ -63,7 +67,7 @@ export class Mingle {
 
   /** It is called once this worker listens to remote control, so that no revocation falls between the two. */
   async catchUp(): Promise<void> {
-    const { broker, topology, clock, logger } = this.#node
+    const { broker, topology, logger } = this.#node
     this.#stopListening = await listenPrivately(broker, {
       name: `${topology.prefix}${this.#replyKey}.reply.celery.pidbox`,
       bindings: [{ exchange: topology.controlReplyExchange, routingKey: this.#replyKey }],
@@ -73,7 +77,7 @@ export class Mingle {
     const isAsked = await this.#sendToOne(this.#hello({ in_pages: true }))
     const isAnswered = isAsked && (await this.#isAnswered(patienceMs))
     if (!isAnswered) await this.#askAll(hasScheduler && !isAsked)
-    if (hasScheduler && !(await within(patienceMs, this.#schedulerWaitEnded, clock)))
+    if (hasScheduler && !(await this.#hearFromScheduler()))
       logger.warn('no scheduler has reported its revocations')
     // The reply queue stays after a broadcast, because the first answer may be that of a worker that is just as new.
     else if (isAnswered) await this.stop()
@@ -83,6 +87,15 @@ export class Mingle {
     this.#endWait()
     this.#endSchedulerWait()
     await this.#stopListening?.()
+  }
+
+  /** A scheduler that is busy is asked again. One that has stopped is not, because its queue is gone. */
+  async #hearFromScheduler(): Promise<boolean> {
+    for (let asked = 1; ; asked++) {
+      if (await within(patienceMs, this.#schedulerWaitEnded, this.#node.clock)) return true
+      if (asked === mostSchedulerQuestions || !(await this.#sendTo(schedulerHelloKey, this.#hello({}))))
+        return false
+    }
   }
 
   async #askAll(mayBeAlone: boolean): Promise<void> {
@@ -128,11 +141,12 @@ export class Mingle {
     const { revoked, logicalClock, logger } = this.#node
     try {
       const replies = replySchema.parse(JSON.parse(Buffer.from(body).toString('utf8')))
-      for (const { revoked: theirs, clock, page, pages, is_scheduler: isScheduler } of Object.values(
-        replies,
-      )) {
+      for (const reply of Object.values(replies)) {
+        const { revoked: theirs, timed, clock, page, pages, is_scheduler: isScheduler } = reply
+        for (const revocation of timed) revoked.learn(revocation)
         for (const id of theirs) revoked.add(id)
         if (typeof clock === 'number') logicalClock.adjust(clock)
+        if (reply.is_stale === true) continue
         if (isScheduler === true) this.#endSchedulerWait()
         else if (page === undefined || this.#pages.add(page).size === pages) this.#endWait()
       }

@@ -17,12 +17,15 @@ export function listenToControl(
   node: WorkerNode,
   commands: Commands,
   greetings: Greetings,
+  onListening: (isListening: boolean) => void,
 ): Promise<StopListening> {
   const { broker, topology, worker } = node
   return listenPrivately(broker, {
     name: `${topology.prefix}${worker}.celery.pidbox`,
     bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
     messageTtlMs,
+    onActive: () => onListening(true),
+    onLost: () => onListening(false),
     onDelivery: (delivery) => void obey(delivery, commands, greetings, node),
   })
 }

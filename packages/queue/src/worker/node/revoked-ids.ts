@@ -1,11 +1,25 @@
-import type { Clock, Instant } from '@celeriac/core'
+import type { Clock } from '@celeriac/core'
 import { z } from 'zod'
+import type { Revocation } from '../../result/result-backend.ts'
+import { madeAt, type HasHeaders } from '../../revocation/call-time.ts'
+import { IdFilter } from '../../revocation/id-filter.ts'
 
 /** Celery 5.7 tells other workers a list of revoked ids. Older versions and ours tell the time of each by its id. */
 export const revokedListSchema = z
   .union([z.array(z.string()), z.record(z.string(), z.unknown())])
   .nullish()
   .transform((given) => (Array.isArray(given) ? given : Object.keys(given ?? {})))
+
+/** Our workers also tell each other when each id was revoked, and whether it was replaced. */
+export const revocationsSchema = z
+  .array(z.tuple([z.string(), z.number(), z.boolean()]))
+  .default([])
+  .transform((rows) => rows.map(([id, at, isReplaced]): Revocation => ({ id, at, isReplaced })))
+
+interface Entry extends Revocation {
+  /** The id came in a list without times, so `at` is when this worker learned of it. */
+  readonly isEstimated?: true
+}
 
 /**
  * The ids of revoked tasks that may yet arrive. By default only their number is bounded, because a task can wait
@@ -16,7 +30,9 @@ export class RevokedIds {
   readonly #maxIds: number
   readonly #maxAgeMs: number
   /** They are in order of revocation, so that the oldest come first. */
-  readonly #ids = new Map<string, Instant>()
+  readonly #ids = new Map<string, Entry>()
+  /** Holds the ids that there was no room for. */
+  #dropped: IdFilter | null = null
 
   constructor(clock: Clock, limits: { readonly maxIds?: number; readonly maxAgeMs?: number } = {}) {
     this.#clock = clock
@@ -28,19 +44,37 @@ export class RevokedIds {
     return this.#ids.size
   }
 
+  /** Adds an id whose time is unknown. Lists are repeated, so an id that is known keeps its time. */
   add(id: string): void {
-    const now = this.#clock.now()
-    this.#ids.delete(id)
-    this.#ids.set(id, now)
-    for (const [oldest, at] of this.#ids) {
-      if (this.#ids.size <= this.#maxIds && at + this.#maxAgeMs > now) return
-      this.#ids.delete(oldest)
-    }
+    this.#set(this.#find(id) ?? { id, at: this.#clock.now(), isReplaced: false, isEstimated: true })
   }
 
-  /** Lists those that are still remembered. */
+  /** The later of two revocations of an id takes precedence. */
+  learn(revocation: Revocation): void {
+    const known = this.#find(revocation.id)
+    if (known === undefined || known.isEstimated === true || known.at <= revocation.at) this.#set(revocation)
+  }
+
+  /** Like `learn`, but drops this revocation instead of an older one, which may be stored nowhere. */
+  learnIfRoom(revocation: Revocation): boolean {
+    const hasRoom = this.#ids.size < this.#maxIds || this.#ids.has(revocation.id)
+    if (hasRoom) this.learn(revocation)
+    else (this.#dropped ??= new IdFilter()).add(revocation.id)
+    return hasRoom
+  }
+
+  mayHaveDropped(id: string): boolean {
+    return this.#dropped?.mayHave(id) === true
+  }
+
+  /** Lists those that are still remembered. Replaced ids are left out, or others would discard the new calls too. */
   all(): readonly string[] {
-    return [...this.#ids.keys()].filter((id) => this.has(id))
+    return this.#revoked().map(({ id }) => id)
+  }
+
+  /** Lists the revocations whose time is known, replacements among them. */
+  timed(): readonly Revocation[] {
+    return [...this.#ids.values()].filter(({ id, isEstimated }) => isEstimated !== true && this.has(id))
   }
 
   /**
@@ -48,12 +82,37 @@ export class RevokedIds {
    * that is a whole number, as JSON writes one of a full second.
    */
   byTime(): Readonly<Record<string, number>> {
-    const remembered = [...this.#ids].filter(([id]) => this.has(id))
-    return Object.fromEntries(remembered.map(([id, at]) => [id, (at % 1_000 === 0 ? at + 1 : at) / 1_000]))
+    return Object.fromEntries(
+      this.#revoked().map(({ id, at }) => [id, (at % 1_000 === 0 ? at + 1 : at) / 1_000]),
+    )
   }
 
   has(id: string): boolean {
-    const at = this.#ids.get(id)
-    return at !== undefined && at + this.#maxAgeMs > this.#clock.now()
+    return this.#find(id) !== undefined
+  }
+
+  /** Finds the revocation that covers a task. If one of its messages is a later call, the task runs for that call. */
+  findCovering(id: string, messages: readonly HasHeaders[]): Revocation | undefined {
+    const known = this.#find(id)
+    return known !== undefined && messages.every((each) => madeAt(each) <= known.at) ? known : undefined
+  }
+
+  #revoked(): readonly Entry[] {
+    return [...this.#ids.values()].filter(({ id, isReplaced }) => !isReplaced && this.has(id))
+  }
+
+  #find(id: string): Entry | undefined {
+    const known = this.#ids.get(id)
+    return known !== undefined && known.at + this.#maxAgeMs > this.#clock.now() ? known : undefined
+  }
+
+  #set(entry: Entry): void {
+    this.#ids.delete(entry.id)
+    this.#ids.set(entry.id, entry)
+    for (const { id } of this.#ids.values()) {
+      if (this.#ids.size <= this.#maxIds && this.has(id)) return
+      this.#ids.delete(id)
+      ;(this.#dropped ??= new IdFilter()).add(id)
+    }
   }
 }

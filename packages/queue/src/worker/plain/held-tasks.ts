@@ -1,6 +1,8 @@
 import type { TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
+import { madeAt, replacesHeader } from '../../revocation/call-time.ts'
 import { Reservations } from '../delivery/reservations.ts'
+import type { RevokedIds } from '../node/revoked-ids.ts'
 import { attemptOf, PlainTask } from './plain-task.ts'
 import type { RegisteredTask } from './registered-task.ts'
 
@@ -29,15 +31,20 @@ const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: Tas
 /** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
 export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   readonly #worker: string
+  readonly #revoked: RevokedIds | undefined
 
-  constructor(worker: string) {
+  constructor(worker: string, revoked?: RevokedIds) {
     super(rememberedEnds)
     this.#worker = worker
+    this.#revoked = revoked
   }
 
   /** Tells whether the delivery repeats a task that is here or has ended here. If so, it is taken care of. */
   isRepeated(delivery: Delivery, call: TaskCall, key = attemptOf(delivery, call)): boolean {
-    const held = this.findMatching(key, (each) => isSameMessage(each, delivery, call))
+    const held = this.findMatching(
+      key,
+      (each) => isSameMessage(each, delivery, call) && !this.#succeeds(each, call),
+    )
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {
       held.attach(delivery)
@@ -51,6 +58,13 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
 
   hold(delivery: Delivery, call: TaskCall, task: RegisteredTask, key = attemptOf(delivery, call)): PlainTask {
     return this.add(new PlainTask(call, task, delivery, this.#worker, key))
+  }
+
+  /** A call that follows a revocation or replacement of its id must not share the fate of the earlier call. */
+  #succeeds(held: PlainTask, call: TaskCall): boolean {
+    if (madeAt(held.call) === madeAt(call)) return false
+    const isReplacing = replacesHeader in call.headers || replacesHeader in held.call.headers
+    return isReplacing || this.#revoked?.has(call.id) === true
   }
 
   remember({ key, queue, call: { task, argsrepr, kwargsrepr } }: PlainTask): void {

@@ -15,6 +15,7 @@ import {
   type TaskMeta,
 } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
+import { madeHeader } from '../../revocation/call-time.ts'
 import type { Acknowledgement } from '../delivery/received-task.ts'
 import { mostLostProcesses, mostRejections } from '../delivery/redelivery.ts'
 import type { JobEnd } from '../pool/task-pool.ts'
@@ -55,7 +56,10 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
       return { outcome: 'retried', steps: afterRetry(ended, retry, failure, context), failure }
     }
     case 'replaced':
-      return { outcome: 'replaced', steps: replaceTask(ended, end.signature, context).steps }
+      return {
+        outcome: 'replaced',
+        steps: withTimeOf(task, replaceTask(ended, end.signature, context).steps),
+      }
     case 'ignored':
       return { outcome: 'ignored', steps: [] }
     case 'rejected':
@@ -98,6 +102,23 @@ export function stepsLeft(meta: TaskMeta, task: PlainTask, planner: Planner): re
   return status === 'FAILURE'
     ? afterFailure(ended, failure, context, isInline)
     : afterRevoked(ended, failure, context)
+}
+
+/** A call that a newer one has replaced stores nothing under its id, but its chain and chord must not wait for ever. */
+export const stepsOfReplaced = (task: PlainTask, planner: Planner): readonly CanvasStep[] =>
+  revoked('revoked', endedTask(task, planner), planner).steps.filter(
+    (step) => step.kind !== 'store' || step.taskId !== task.id,
+  )
+
+/** The task that takes over a call's id takes over its time too, or an older revocation of the id would cover it. */
+function withTimeOf({ id, call }: PlainTask, steps: readonly CanvasStep[]): readonly CanvasStep[] {
+  const made = call.headers[madeHeader]
+  if (made === undefined) return steps
+  return steps.map((step) =>
+    step.kind === 'publish' && step.call.id === id
+      ? { ...step, call: { ...step.call, headers: { ...step.call.headers, [madeHeader]: made } } }
+      : step,
+  )
 }
 
 export function endedTask({ call, children, storesResult }: PlainTask, { context }: Planner): EndedTask {

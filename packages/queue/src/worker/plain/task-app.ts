@@ -3,7 +3,7 @@ import type { Declaration, Instant, JsonValue, OutgoingMessage, QueueSpec } from
 import type { Logger } from '@celeriac/runtime'
 import type { HistorySettings } from '../../history/history-options.ts'
 import type { AppLimits } from '../../limits/app-limits.ts'
-import type { ResultBackend } from '../../result/result-backend.ts'
+import type { ResultBackend, RevocationScope } from '../../result/result-backend.ts'
 import type { TaskRegistry } from './registered-task.ts'
 
 /** A remote control command of the user's own; its answer is sent as it is. */
@@ -30,6 +30,11 @@ export interface TaskApp {
   readonly backend: ResultBackend
   /** Its relay is started and stopped by the worker. */
   readonly outbox?: { start(): void; stop(): Promise<void> }
+  readonly revocations?: {
+    readonly scope: RevocationScope
+    /** Makes the backend that holds them, which the worker starts and stops. Null: the result backend holds them. */
+    readonly createOwnBackend: (() => ResultBackend) | null
+  }
   readonly hooks?: WorkerHooks
   readonly limits?: AppLimits
   readonly historySettings?: HistorySettings

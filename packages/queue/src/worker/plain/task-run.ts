@@ -21,7 +21,15 @@ import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
 import type { PlainTask } from './plain-task.ts'
-import { endedTask, failed, settle, stepsLeft, type Settlement, type TaskEnd } from './settlement.ts'
+import {
+  endedTask,
+  failed,
+  settle,
+  stepsLeft,
+  stepsOfReplaced,
+  type Settlement,
+  type TaskEnd,
+} from './settlement.ts'
 import { StepRunner, type StepDeps } from './step-runner.ts'
 
 export interface TaskRunDeps extends StepDeps {
@@ -119,6 +127,11 @@ export class TaskRun implements JobHost {
     const received = this.#received
     const steps = this.#steps()
     let settlement: Settlement
+    if (
+      end.kind === 'refused' &&
+      this.#deps.revoked.findCovering(received.id, received.deliveries)?.isReplaced === true
+    )
+      return this.#discardReplaced(steps)
     try {
       try {
         settlement = settle(end, received, steps, limitS)
@@ -152,6 +165,18 @@ export class TaskRun implements JobHost {
       this.#span?.end({ error: isReturned ? undefined : errorTypeOf(err) })
       this.#deps.onEnded(received, last.outcome)
     }
+  }
+
+  /** The result, the history and the events of this id belong to the call that has replaced this one. */
+  async #discardReplaced(steps: StepRunner): Promise<void> {
+    const received = this.#received
+    const isTold = await steps.tell(stepsOfReplaced(received, steps)).then(
+      () => true,
+      () => false,
+    )
+    received.acknowledge(isTold ? 'ack' : 'requeue')
+    this.#span?.end({ attributes: { 'celery.state': celeryStates.revoked } })
+    this.#deps.onEnded(received, isTold ? 'revoked' : 'returned')
   }
 
   /** Does what is left to do when the end of the task is stored already. Resolves with null when the task has to run. */

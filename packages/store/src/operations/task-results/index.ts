@@ -9,3 +9,4 @@ export {
   findTaskResults,
   storeTaskResults,
 } from './task-results.ts'
+export { listTaskRevocations, storeTaskRevocations } from './task-revocations.ts'
