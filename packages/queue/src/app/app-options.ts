@@ -75,6 +75,8 @@ export interface CeleriacOptions
   readonly compression?: string
   /** Results are kept for this many seconds, or with null for as long as the backend does. @default one day */
   readonly resultExpires?: number | null
+  /** Revocations are stored for this many seconds, which must exceed the longest wait of a call. @default for ever */
+  readonly revocationExpires?: number | null
   /** This is Celery's `global_keyprefix` for a `redis://` backend. */
   readonly keyPrefix?: string
   /** A call must reach its queue within this many seconds. @default 10 */
@@ -210,6 +212,7 @@ const optionsSchema = z.strictObject({
   accept: z.array(z.string()).nonempty().optional(),
   compression: compression.optional(),
   resultExpires: seconds.nullish(),
+  revocationExpires: seconds.nullish(),
   keyPrefix: z.string().optional(),
   publishTimeout: seconds.optional(),
   prefix: z.string().optional(),

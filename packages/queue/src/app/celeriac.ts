@@ -4,7 +4,6 @@ import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import { AppLimits } from '../limits/app-limits.ts'
-import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
@@ -55,13 +54,16 @@ export class Celeriac {
     checkOptions(options)
     this.#configure(options, null)
     const { clock, logger } = this.#connections
-    this.control = new ControlClient({
-      broker: () => this.#connections.connectBroker(),
-      prefix: options.prefix ?? '',
-      clock,
-      logger,
-      serializer: controlSerializer(options),
-    })
+    this.control = new ControlClient(
+      {
+        broker: () => this.#connections.connectBroker(),
+        prefix: options.prefix ?? '',
+        clock,
+        logger,
+        serializer: controlSerializer(options),
+      },
+      (ids, send) => this.#connections.revocations.revoke(ids, send),
+    )
   }
 
   /**
@@ -235,18 +237,12 @@ export class Celeriac {
       tasks: this.#tasks,
       middleware: this.#middleware,
       access: this.#access,
+      control: () => this.control,
     })
   }
 
   async #revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void> {
-    const { backend, startedBackend, clock, logger } = this.#connections
     await this.control.revoke(taskIds, options)
-    if (!isSharedBackend(backend)) return
-    try {
-      await recordRevocations(await startedBackend.get(), taskIds, clock.now())
-    } catch (err) {
-      logger.warn({ err }, 'a revocation was not stored; only running workers know of it')
-    }
   }
 }
 

@@ -31,6 +31,12 @@ export interface ConsumerOptions extends CommandOptions {
   readonly routingKey?: string
 }
 
+/** Lets an application store a revocation before it is sent. */
+type AroundRevoke = (
+  ids: readonly string[],
+  send: (further: TaskObject) => Promise<Replies<Verdict>>,
+) => Promise<Replies<Verdict>>
+
 /**
  * Remote control of workers, those of Python Celery among them. Without `destination` or `pattern` a command goes to all.
  * Every method rejects with an AppError BROKER_UNAVAILABLE when the broker does not take the command.
@@ -38,10 +44,13 @@ export interface ConsumerOptions extends CommandOptions {
 export class ControlClient {
   readonly inspect: Inspect
   readonly #requests: ControlRequests
+  readonly #around: AroundRevoke | undefined
 
   constructor(
     options: Omit<ControlRequestsOptions, 'serializer' | 'logger'> & Partial<ControlRequestsOptions>,
+    around?: AroundRevoke,
   ) {
+    this.#around = around
     const { serializer = 'json', logger = silentLogger() } = options
     this.#requests = new ControlRequests({ ...options, serializer, logger })
     this.inspect = new Inspect(this.#requests, logger)
@@ -65,7 +74,10 @@ export class ControlClient {
   /** Workers do not start these tasks any more; with `terminate`, those that run them end them. */
   revoke(taskIds: string | readonly string[], options: RevokeCommandOptions = {}): Promise<Replies<Verdict>> {
     const { terminate = false, signal = 'SIGTERM', ...command } = options
-    return this.command('revoke', { task_id: [taskIds].flat(), terminate, signal }, command)
+    const ids = [taskIds].flat()
+    const send = (further: TaskObject): Promise<Replies<Verdict>> =>
+      this.command('revoke', { task_id: ids, terminate, signal, ...further }, command)
+    return this.#around?.(ids, send) ?? send({})
   }
 
   /** Tasks that carry one of the values in one of the headers are revoked. */

@@ -4,6 +4,7 @@ interface PrivateListener extends PrivateQueueOptions {
   readonly onDelivery: (delivery: Delivery) => void
   /** The subscription has begun or is resumed. What was sent while it was lost has not arrived. */
   readonly onActive?: () => void
+  readonly onLost?: () => void
 }
 
 /** It may be called more than once, and never rejects. */
@@ -14,9 +15,9 @@ export type StopListening = () => Promise<void>
  * the control exchange would look like one more worker. Rejects with BROKER_UNAVAILABLE.
  */
 export async function listenPrivately(broker: Broker, listener: PrivateListener): Promise<StopListening> {
-  const { onDelivery, onActive, ...queue } = listener
+  const { onDelivery, onActive, onLost, ...queue } = listener
   await broker.declarePrivateQueue(queue)
-  const onState = (state: string): void => (state === 'active' ? onActive?.() : undefined)
+  const onState = (state: string): void => (state === 'active' ? onActive?.() : onLost?.())
   const consumer = await broker.consume({ queue: queue.name, prefetch: 0, noAck: true, onDelivery, onState })
   let isStopped = false
   return async () => {

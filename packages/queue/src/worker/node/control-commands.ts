@@ -9,7 +9,12 @@ import { inspectCommands } from './inspect-commands.ts'
 import type { ControlCommand } from './remote-control.ts'
 import { carriesStamp, type StampsByHeader } from './revoked-stamps.ts'
 
-const revokeSchema = z.looseObject({ task_id: idsSchema, terminate: flag })
+const revokeSchema = z.looseObject({
+  task_id: idsSchema,
+  terminate: flag,
+  replaced: idsSchema.default([]),
+  revoked_at: z.number().optional(),
+})
 const stampsSchema = z.looseObject({
   headers: z.union([
     z.record(z.string(), z.union([z.array(z.json()), z.json()])),
@@ -38,13 +43,16 @@ export function controlCommands(node: ControlledNode): ReadonlyMap<string, Contr
   ])
 }
 
-function revocations({ consumers, revoked }: ControlledNode): Commands {
+function revocations({ consumers, revoked, clock }: ControlledNode): Commands {
   const revoke: ControlCommand = (given) => {
     const parsed = revokeSchema.safeParse(given)
     if (!parsed.success) return nok('revoke needs a task_id: a string or a list of strings')
-    const { task_id: ids, terminate } = parsed.data
-    for (const id of ids) revoked.add(id)
-    const terminated = consumers.revoke(new Set(ids), terminate)
+    const { task_id: ids, terminate, replaced, revoked_at: storedAt } = parsed.data
+    const at = storedAt ?? clock.now()
+    for (const id of ids) revoked.learn({ id, at, isReplaced: false })
+    for (const id of replaced) revoked.learn({ id, at, isReplaced: true })
+    if (storedAt === undefined) void consumers.plain?.revocations.keep(ids, at)
+    const terminated = consumers.revoke(new Set([...ids, ...replaced]), terminate)
     if (!terminate) return ok(`tasks ${ids.join(', ')} flagged as revoked`)
     return ok(terminated.length === 0 ? 'terminate: tasks unknown' : `terminate: ${terminated.join(', ')}`)
   }

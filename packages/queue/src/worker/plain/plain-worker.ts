@@ -5,7 +5,7 @@ import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
-import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
+import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
@@ -47,7 +47,8 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  *   or answered when the task has ended here or the result backend knows its end.
  */
 export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOptions> {
-  readonly held = new HeldTasks(this.options.worker)
+  readonly held = new HeldTasks(this.options.worker, this.options.revoked)
+  readonly revocations = new StoredRevocations(this.options)
   readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
@@ -122,6 +123,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
 
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
+    await this.revocations.start()
     this.options.app.outbox?.start()
     await this.options.app.hooks?.start({ name: this.options.worker })
     await this.resize(this.concurrency)
@@ -140,6 +142,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
     await this.#quarantine?.stop()
+    await this.revocations.stop()
     await this.#limiter?.close()
     const { app, worker, logger, borrowsServices } = this.options
     await app.hooks?.stop({ name: worker }, logger)
@@ -193,7 +196,8 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
 
   #accept(delivery: Delivery, call: TaskCall, key: string): void {
     const { revoked, clock } = this.options
-    if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
+    if (revoked.findCovering(call.id, [delivery]) || this.stamps.has(call))
+      return this.#refuseCall(delivery, call, 'revoked')
     if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
@@ -209,17 +213,14 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       return this.refuse(received, 'expired')
     }
     if (received.limited !== null) return received.limited.start(() => this.#startUnlessRevoked(received))
-    const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
-    return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
+    return this.revocations.needsLookUp(received) ? this.#startUnlessRevoked(received) : this.#start(received)
   }
 
   /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
   async #startUnlessRevoked(received: PlainTask): Promise<void> {
-    const { app, revoked } = this.options
-    const { id, call, limited } = received
-    const hasWaited = (call.eta !== null || (limited?.waits ?? 0) > 0) && isSharedBackend(app.backend)
-    const isRevoked =
-      (hasWaited && (await hasRevocationRecord(app.backend, id))) || revoked.has(id) || this.stamps.has(call)
+    const { id, call, deliveries } = received
+    if (this.revocations.needsLookUp(received)) await this.revocations.lookUp(received)
+    const isRevoked = this.options.revoked.findCovering(id, deliveries) !== undefined || this.stamps.has(call)
     if (!isRevoked) return this.#start(received)
     this.free(received)
     this.refuse(received, 'revoked')
