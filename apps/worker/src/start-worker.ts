@@ -211,6 +211,7 @@ export async function startDistributedWorker(
   const broker = createBroker({
     url,
     heartbeatS: config.amqpHeartbeatS,
+    writesWhenFull: true,
     mayBlockEventLoop: app !== null && hasInlineTasks(app, config),
     topology: workerTopology(topology, {
       executors: served.executors.length > 0,

@@ -1,6 +1,9 @@
 import type { Broker } from '@celeriac/core'
 
-type Operations = Omit<Broker, 'state' | 'isDurable' | 'canDelay' | 'start' | 'stop' | 'onState'>
+type Operations = Omit<
+  Broker,
+  'state' | 'isDurable' | 'canDelay' | 'canKeepOrder' | 'start' | 'stop' | 'onState'
+>
 
 /** Passes each operation on to the broker that `target` gives at that moment. Wrappers replace those that they change. */
 export const forwardedOperations = (target: () => Broker): Operations => ({

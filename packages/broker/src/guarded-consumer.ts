@@ -3,9 +3,19 @@ import type { Logger } from '@celeriac/runtime'
 
 /** Wraps the callbacks of a consumer, because a defect in one of them must not end the adapter that calls it. */
 export function guardedConsumer(options: ConsumeOptions, logger: Logger | undefined): ConsumeOptions {
-  const { queue } = options
+  const { queue, whenFiled } = options
+  const onFailed = (err: unknown): void => logger?.error({ err, queue }, 'consumer failed to file a batch')
   return {
     ...options,
+    ...(whenFiled && {
+      whenFiled() {
+        try {
+          return whenFiled()?.catch(onFailed)
+        } catch (err) {
+          return void onFailed(err)
+        }
+      },
+    }),
     onDelivery(delivery) {
       try {
         options.onDelivery(delivery)

@@ -11,3 +11,13 @@ export const refuseForGood = (message: OutgoingMessage, reason: string): void =>
  * time, as by a queue that was full. Ask about the same object that was published.
  */
 export const refusalOf = (message: OutgoingMessage): string | null => reasons.get(message) ?? null
+
+const passingReasons = new WeakMap<OutgoingMessage, string>()
+
+/** The message's outcome is `rejected`, but a later try may succeed. */
+export const refuseForNow = (message: OutgoingMessage, reason: string): void =>
+  void passingReasons.set(message, reason)
+
+/** Why the broker last rejected a message that it may take later, with the remedy. Null if it gave no reason. */
+export const passingRefusalOf = (message: OutgoingMessage): string | null =>
+  passingReasons.get(message) ?? null

@@ -26,5 +26,5 @@ exerciseBroker(
       close: () => redis.close(),
     }
   },
-  { isAmqp: false },
+  { isAmqp: false, canKeepOrder: true },
 )

@@ -100,3 +100,17 @@ test('a thread renews the lease while the event loop is blocked', async () => {
   expect(status).toBe(0)
   expect(await redis.client.hlen(key('unacked'))).toBe(1)
 })
+
+test('the turn of a holder that is cut off passes only after its batch is back in order', async () => {
+  const { broker: caller, url } = await useRedisBroker()
+  const { proxy, url: proxied } = await openProxy(url)
+  await caller.publish(['a', 'b', 'c'].map((text) => to('jobs', text)))
+  await caller.stop()
+  const holder = await connectTo(proxied, { leaseMs: 600 })
+  const first = await receive(holder, 'jobs', { prefetch: 2, whenFiled: () => new Promise(() => {}) })
+  await expect.poll(first.texts, waiting).toEqual(['a', 'b'])
+  proxy.refuse()
+  proxy.cut()
+  const next = await receive(await connectTo(url, { leaseMs: 1_500 }), 'jobs', { whenFiled: () => undefined })
+  await expect.poll(next.texts, waiting).toEqual(['a', 'b', 'c'])
+})

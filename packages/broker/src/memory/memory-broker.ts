@@ -43,6 +43,7 @@ interface Subscription {
 
 class MemoryBroker implements Broker {
   readonly isDurable = false
+  readonly canKeepOrder = true
   readonly #server: MemoryServer
   readonly #logger: Logger | undefined
   readonly #connection: ConnectionToken = Symbol('memory connection')
@@ -143,6 +144,7 @@ class MemoryBroker implements Broker {
       prefetch: options.prefetch,
       noAck: options.noAck ?? false,
       unacked: new Map(),
+      whenFiled: options.whenFiled,
       deliver: (tag, message) => options.onDelivery(deliveryOf(queue, consumer, tag, message)),
       onLost: () => this.#onQueueDeleted(subscription),
     }
@@ -189,6 +191,7 @@ function deliveryOf(
     deliveryCount: message.deliveryCount,
     ack: () => queue.ack(consumer, tag),
     requeue: () => queue.requeue(consumer, tag),
+    giveBack: () => queue.requeue(consumer, tag, false),
     reject: () => queue.reject(consumer, tag),
     ...copyProperties(message.properties),
   }

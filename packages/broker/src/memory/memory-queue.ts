@@ -18,6 +18,7 @@ export interface QueueConsumer {
   /** The keys are delivery tags, in the order of delivery. */
   readonly unacked: Map<number, StoredMessage>
   readonly deliver: (tag: number, message: StoredMessage) => void
+  readonly whenFiled?: (() => Promise<void> | undefined) | undefined
   /** The queue was deleted. */
   readonly onLost: () => void
 }
@@ -31,12 +32,17 @@ export interface QueueEvents {
 /** One macrotask delivers at most this many, so that a long queue does not hold up the rest of the process. */
 const drainLimit = 256
 
+const roomOf = ({ noAck, prefetch, unacked }: QueueConsumer): number =>
+  noAck || prefetch === 0 ? Infinity : prefetch - unacked.size
+
 export class MemoryQueue {
   readonly options: QueueSpec
   readonly #clock: Clock
   readonly #events: QueueEvents
   readonly #ready: ReadyMessages
   readonly #consumers: QueueConsumer[] = []
+  /** This consumer is filing a batch, and the others with `whenFiled` wait. */
+  #filing: QueueConsumer | null = null
   #next = 0
   #lastTag = 0
   #isDrainScheduled = false
@@ -110,11 +116,12 @@ export class MemoryQueue {
     if (consumer.unacked.delete(tag)) this.#scheduleDrain()
   }
 
-  requeue(consumer: QueueConsumer, tag: number): void {
+  requeue(consumer: QueueConsumer, tag: number, isCounted = true): void {
     const message = consumer.unacked.get(tag)
     if (message === undefined) return
     consumer.unacked.delete(tag)
-    this.#takeBack(message)
+    if (isCounted) this.#takeBack(message)
+    else this.#ready.putBack(message)
     this.#scheduleDrain()
   }
 
@@ -131,6 +138,7 @@ export class MemoryQueue {
     const held = [...consumer.unacked.values()]
     consumer.unacked.clear()
     for (const message of held.toReversed()) this.#takeBack(message)
+    if (this.#filing === consumer) this.#filing = null
     this.#scheduleDrain()
   }
 
@@ -159,7 +167,7 @@ export class MemoryQueue {
     if (type === 'quorum') message.deliveryCount++
     if (deliveryLimit !== undefined && message.deliveryCount > deliveryLimit)
       this.#die(message, 'delivery_limit')
-    else this.#ready.pushFront(message)
+    else this.#ready.putBack(message)
   }
 
   #scheduleDrain(): void {
@@ -178,12 +186,36 @@ export class MemoryQueue {
       if (this.#ready.size === 0) return
       const consumer = this.#takeTurn()
       if (consumer === undefined) return this.#armExpiry()
-      const message = this.#ready.popFront() as StoredMessage
-      const tag = ++this.#lastTag
-      if (!consumer.noAck) consumer.unacked.set(tag, message)
-      consumer.deliver(tag, message)
+      if (consumer.whenFiled === undefined) this.#deliver(consumer)
+      else delivered += this.#deliverBatch(consumer) - 1
     }
     this.#scheduleDrain()
+  }
+
+  #deliver(consumer: QueueConsumer): void {
+    const message = this.#ready.popFront() as StoredMessage
+    const tag = ++this.#lastTag
+    if (!consumer.noAck) consumer.unacked.set(tag, message)
+    consumer.deliver(tag, message)
+  }
+
+  /** Returns the size of the batch. */
+  #deliverBatch(consumer: QueueConsumer): number {
+    const most = Math.min(this.#ready.size, roomOf(consumer), drainLimit)
+    let size = 0
+    this.#filing = consumer
+    for (; size < most && this.#ready.size > 0 && this.#consumers.includes(consumer); size++) {
+      this.#deliver(consumer)
+      this.#dropExpired()
+    }
+    const passTurn = (): void => {
+      if (this.#filing === consumer) this.#filing = null
+      this.#scheduleDrain()
+    }
+    const filed = consumer.whenFiled?.()
+    if (filed === undefined) passTurn()
+    else void filed.then(passTurn)
+    return size
   }
 
   /** Gives the next consumer with room, in turn. */
@@ -195,7 +227,7 @@ export class MemoryQueue {
     for (let step = 0; step < count; step++) {
       const index = (this.#next + step) % count
       const consumer = this.#consumers[index] as QueueConsumer
-      if (consumer.noAck || consumer.prefetch === 0 || consumer.unacked.size < consumer.prefetch) {
+      if (roomOf(consumer) > 0 && (consumer.whenFiled === undefined || this.#filing === null)) {
         this.#next = index + 1
         return consumer
       }

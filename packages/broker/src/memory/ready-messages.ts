@@ -6,6 +6,7 @@ export class ReadyMessages {
   /** By priority. */
   readonly #lanes: readonly Deque<StoredMessage>[]
   #size = 0
+  #lastPlace = 0
 
   /** Higher priorities than `maxPriority` count as that. */
   constructor(maxPriority = 0) {
@@ -17,12 +18,18 @@ export class ReadyMessages {
   }
 
   pushBack(message: StoredMessage): void {
+    message.place = ++this.#lastPlace
     this.#laneOf(message).pushBack(message)
     this.#size++
   }
 
-  pushFront(message: StoredMessage): void {
-    this.#laneOf(message).pushFront(message)
+  /** Only older messages that have returned too stay ahead of it. */
+  putBack(message: StoredMessage): void {
+    const lane = this.#laneOf(message)
+    const older: StoredMessage[] = []
+    while ((lane.peek()?.place ?? Infinity) < (message.place ?? 0))
+      older.push(lane.popFront() as StoredMessage)
+    for (const each of [message, ...older.toReversed()]) lane.pushFront(each)
     this.#size++
   }
 

@@ -12,6 +12,8 @@ export interface StoredMessage {
   readonly expiresAt: Instant | null
   deliveryCount: number
   redelivered: boolean
+  /** Its place in the order of its queue, which it takes again when it returns. */
+  place?: number
 }
 
 export type DeathReason = 'rejected' | 'expired' | 'delivery_limit' | 'maxlen'

@@ -2,16 +2,26 @@ import { ListWatchers } from './list-watchers.ts'
 import { transferScript } from './message-scripts.ts'
 import type { RedisConsumer, Settlement } from './redis-consumer.ts'
 import type { LinkOptions, RedisLink, ScriptSettings } from './redis-link.ts'
+import { wakeList } from './turn-scripts.ts'
 
 /** The request of the transfer script. */
 interface Transfer {
   readonly epoch: string
   /** Deliveries are numbered from here. A tag is the session and that number, so it never names two deliveries. */
   readonly firstNumber: number
-  readonly requeued: readonly string[]
-  /** These were taken for a consumer that was cancelled meanwhile. Their return is not counted. */
+  readonly returned: readonly string[]
+  /** The returned deliveries on which no work has started. Their return is not counted. */
   readonly unseen: readonly string[]
-  readonly requests: readonly { readonly queue: string; readonly room: number; readonly isOrdered: boolean }[]
+  /** The session neither holds nor awaits the turn at these queues any more. */
+  readonly passed: readonly string[]
+  readonly requests: readonly Request[]
+}
+
+interface Request {
+  readonly queue: string
+  readonly room: number
+  readonly isOrdered: boolean
+  readonly takesTurn: boolean
 }
 
 type Taken = readonly [hasMore: number, ...stepsAndEnvelopes: (number | Buffer[])[]]
@@ -30,7 +40,10 @@ export class ListReader {
   readonly held = new Set<string>()
   readonly #settings: ScriptSettings
   readonly #watchers: ListWatchers
-  readonly #settled: Record<Settlement | 'unseen', string[]> = { ack: [], requeue: [], unseen: [] }
+  readonly #settled: Record<Settlement, string[]> = { ack: [], requeue: [], unseen: [] }
+  /** The queues whose turn is asked for or held. Their returns are kept until it passes, so that they go back in order. */
+  readonly #turns = new Map<string, [tag: string, how: Settlement][]>()
+  readonly #passed = new Set<string>()
   readonly #transfers = new Set<Promise<void>>()
   #link: RedisLink | null = null
   #epoch = ''
@@ -40,6 +53,11 @@ export class ListReader {
   constructor(settings: ScriptSettings, linkOptions: LinkOptions) {
     this.#settings = settings
     this.#watchers = new ListWatchers(linkOptions, (queue) => this.poll(queue))
+  }
+
+  /** The deliveries that were given back during a turn that has not passed. */
+  get keptUnseen(): string[] {
+    return [...this.#turns.values()].flat().flatMap(([tag, how]) => (how === 'unseen' ? [tag] : []))
   }
 
   attach(link: RedisLink, epoch: number): void {
@@ -61,6 +79,7 @@ export class ListReader {
   remove(consumer: RedisConsumer): void {
     this.consumers.splice(this.consumers.indexOf(consumer), 1)
     if (!this.consumers.some(({ queue }) => queue === consumer.queue)) this.#watchers.close(consumer.queue)
+    if (consumer.whenFiled !== undefined && !this.#turns.has(consumer.queue)) this.#passed.add(consumer.queue)
   }
 
   /** Looks for messages in one queue, or in all. */
@@ -70,8 +89,10 @@ export class ListReader {
     this.#schedule()
   }
 
-  settle(tag: string, how: Settlement): void {
-    this.#settled[how].push(tag)
+  settle(tag: string, how: Settlement, queue: string): void {
+    const kept = how === 'ack' ? undefined : this.#turns.get(queue)
+    if (kept === undefined) this.#settled[how].push(tag)
+    else kept.push([tag, how])
     this.#schedule()
   }
 
@@ -88,7 +109,20 @@ export class ListReader {
 
   get #hasSettlements(): boolean {
     const { ack, requeue, unseen } = this.#settled
-    return ack.length + requeue.length + unseen.length > 0
+    return ack.length + requeue.length + unseen.length + this.#passed.size > 0
+  }
+
+  #roomOf({ room, whenFiled, queue }: RedisConsumer): number {
+    return whenFiled !== undefined && this.#turns.has(queue) ? 0 : Math.min(room, mostPerBatch)
+  }
+
+  /** With `mayHold`, Redis may have given this session the turn. */
+  #endTurn(queue: string, mayHold: boolean): void {
+    for (const [tag, how] of this.#turns.get(queue) ?? []) this.#settled[how].push(tag)
+    this.#turns.delete(queue)
+    if (!mayHold) return
+    this.#passed.add(queue)
+    this.#schedule()
   }
 
   #schedule(): void {
@@ -103,7 +137,7 @@ export class ListReader {
     if (link?.isOpen !== true) return
     while (this.#transfers.size < mostTransfers) {
       // A second batch is asked for only when the first has shown that the queue is long.
-      const wanting = this.consumers.filter((each) => each.mayHaveMessages && each.room > 0)
+      const wanting = this.consumers.filter((each) => each.mayHaveMessages && this.#roomOf(each) > 0)
       if (wanting.length === 0 && !this.#hasSettlements) return
       void this.#start(link, wanting)
     }
@@ -124,50 +158,67 @@ export class ListReader {
     const consumers = isStrict
       ? this.consumers.filter((each) => wanting.includes(each) || (each.isActive && each.isWorkQueue))
       : wanting
-    const requests = consumers.map((consumer) => {
-      const room = Math.min(consumer.room, mostPerBatch)
+    const requests = consumers.map((consumer): Request => {
+      const room = this.#roomOf(consumer)
+      const takesTurn = room > 0 && consumer.whenFiled !== undefined
+      if (takesTurn) this.#turns.set(consumer.queue, [])
       consumer.reserved += room
       consumer.mayHaveMessages &&= consumer.hasBacklog
-      return { queue: consumer.queue, room, isOrdered: isStrict && consumer.isWorkQueue }
+      return { queue: consumer.queue, room, isOrdered: isStrict && consumer.isWorkQueue, takesTurn }
     })
     const { ack, requeue, unseen } = this.#settled
     const acked = ack.splice(0, mostAcks)
+    const requeued = requeue.splice(0)
     const transfer: Transfer = {
       epoch: this.#epoch,
       firstNumber: this.#nextNumber,
-      requeued: requeue.splice(0),
+      returned: requeued.concat(unseen),
       unseen: unseen.splice(0),
+      passed: [...this.#passed],
       requests,
     }
+    this.#passed.clear()
     for (const { room } of requests) this.#nextNumber += room
     const reply = await link
       .run<readonly [number, ...Taken[]] | null>(transferScript, [JSON.stringify(transfer), ...acked])
       .catch((error: unknown) => link.fail(error))
     for (const [at, consumer] of consumers.entries()) consumer.reserved -= requests[at]?.room ?? 0
+    if (reply == null) {
+      for (const queue of transfer.passed) this.#passed.add(queue)
+      for (const { queue, takesTurn } of requests) if (takesTurn) this.#endTurn(queue, true)
+    }
     if (reply === undefined) {
       // Settling twice does no harm, so the next connection repeats it.
       this.#settled.ack = acked.concat(this.#settled.ack)
-      this.#settled.requeue = transfer.requeued.concat(this.#settled.requeue)
+      this.#settled.requeue = requeued.concat(this.#settled.requeue)
       this.#settled.unseen = transfer.unseen.concat(this.#settled.unseen)
       return
     }
-    for (const tags of [acked, transfer.requeued, transfer.unseen])
-      for (const tag of tags) this.held.delete(tag)
+    for (const tags of [acked, transfer.returned]) for (const tag of tags) this.held.delete(tag)
     if (reply === null) return link.close('the session has ended')
     const [now, ...taken] = reply
     let number = transfer.firstNumber
     for (const [at, consumer] of consumers.entries()) {
       const [hasMore, ...batches] = taken[at] as Taken
       number = this.#deliver(consumer, batches, number, now)
+      if (requests[at]?.takesTurn === true) this.#awaitFiling(consumer, batches.length > 0)
       consumer.hasBacklog = hasMore === 1 && batches.length > 0
       // A queue that a strict order held back is asked again by the next poll, or along with an earlier queue.
       if (hasMore === 1) consumer.mayHaveMessages = consumer.hasBacklog || requests[at]?.room === 0
-      else if (consumer.isActive && link.isOpen) this.#watch(consumer)
+      else if (consumer.isActive && link.isOpen) this.#watch(consumer, hasMore === 2)
     }
   }
 
-  #watch({ queue, steps }: RedisConsumer): void {
-    const { keyPrefix, separator } = this.#settings
+  #awaitFiling(consumer: RedisConsumer, hasTurn: boolean): void {
+    const filed = hasTurn ? consumer.whenFiled?.() : undefined
+    const end = (): void => this.#endTurn(consumer.queue, hasTurn || !consumer.isActive)
+    if (filed === undefined) end()
+    else void filed.then(end)
+  }
+
+  #watch({ queue, steps }: RedisConsumer, awaitsTurn: boolean): void {
+    const { keyPrefix, separator, session } = this.#settings
+    if (awaitsTurn) return this.#watchers.watch(queue, wakeList(keyPrefix, session, queue))
     for (const step of steps)
       this.#watchers.watch(queue, keyPrefix + queue + (step === 0 ? '' : separator + step))
   }
@@ -187,7 +238,7 @@ export class ListReader {
         const tag = `${session}:${number++}`
         this.held.add(tag)
         if (consumer.isActive) consumer.receive(tag, envelope, now)
-        else this.#settled.unseen.push(tag)
+        else this.settle(tag, 'unseen', consumer.queue)
       }
     }
     return number

@@ -12,6 +12,8 @@
  *   expiring, delayed, sessions     sorted sets of queues, messages and sessions, by deadline in milliseconds
  *   session.ID                      the epoch of its connection, and the queues that it owns or consumes
  *   held.ID                         tag → list, for each of its unacknowledged deliveries
+ *   turn.QUEUE, waiters.QUEUE       the session that may take from the queue, and the list of those that wait for that
+ *   wake.ID.QUEUE                   a list that is filled when the session's turn has come
  */
 export const luaPrelude = String.raw`
 local settings = cjson.decode(ARGV[1])
@@ -119,16 +121,17 @@ local function countReturn(envelope)
   return '{"x-returns":' .. digits((count or 0) + 1) .. ',' .. rest
 end
 
--- Returns deliveries to the head of their lists, in their original order.
-local function restore(session, tags, isCounted)
-  local held = own .. 'held.' .. session
+-- Returns deliveries to the head of their lists, in their original order. Those in unseen are not counted.
+local function restore(session, tags, unseen)
+  local held, isUnseen = own .. 'held.' .. session, {}
+  for _, tag in ipairs(unseen) do isUnseen[tag] = true end
   table.sort(tags, function(a, b) return #a > #b or (#a == #b and a > b) end)
   for _, tag in ipairs(tags) do
     local list, entry = call('HGET', held, tag), call('HGET', unacked, tag)
     if list and entry then
       local envelope = entry:match('^%[(.*),"",".*$')
       -- If another program has overwritten the list, the entry stays for the sweep of overdue entries.
-      if tonumber(redis.pcall('RPUSH', list, isCounted and countReturn(envelope) or envelope)) then
+      if tonumber(redis.pcall('RPUSH', list, isUnseen[tag] and envelope or countReturn(envelope))) then
         call('HDEL', unacked, tag)
         call('ZREM', unackedIndex, tag)
       end

@@ -1,5 +1,6 @@
 import { luaEnvelopes, luaPrelude, luaRouting } from './lua-prelude.ts'
 import { defineScript } from './redis-link.ts'
+import { luaTurns } from './turn-scripts.ts'
 
 /** A reply to a Python caller is kept as long as Celery keeps results, in case that caller is gone. */
 const replyLifeMs = 86_400_000
@@ -9,6 +10,8 @@ const replyLifeMs = 86_400_000
  * is full), or the text of Redis's refusal.
  */
 export const publishScript = defineScript(String.raw`${luaPrelude}${luaRouting}${luaEnvelopes}
+if settings.writesWhenFull then allowWhenFull() end
+
 local function plan(route)
   local exchange, routingKey, queues = route.exchange, route.routingKey, { route.routingKey }
   if exchange ~= '' then
@@ -105,9 +108,10 @@ const batchBytes = 4_194_304
 /**
  * Settles deliveries and takes new ones, as ARGV[2] (`Transfer` as JSON) says. The remaining arguments are tags to
  * acknowledge. Returns false if the connection was replaced or its session has ended. Otherwise it returns the time and,
- * for each request, whether messages remain, followed by pairs of a priority step and its envelopes, the newest first.
+ * for each request, 0 (empty), 1 (messages remain) or 2 (another session has the turn), followed by
+ * pairs of a priority step and its envelopes, the newest first.
  */
-export const transferScript = defineScript(String.raw`${luaPrelude}${luaEnvelopes}
+export const transferScript = defineScript(String.raw`${luaPrelude}${luaEnvelopes}${luaTurns}
 allowWhenFull()
 local transfer, held = cjson.decode(ARGV[2]), own .. 'held.' .. me
 if #ARGV > 2 then
@@ -115,9 +119,9 @@ if #ARGV > 2 then
   call('ZREM', unackedIndex, unpack(ARGV, 3))
   call('HDEL', held, unpack(ARGV, 3))
 end
-restore(me, transfer.unseen, false)
-restore(me, transfer.requeued, true)
+restore(me, transfer.returned, transfer.unseen)
 if call('HGET', own .. 'session.' .. me, 'epoch') ~= transfer.epoch then return false end
+for _, queue in ipairs(transfer.passed) do passTurn(me, queue) end
 
 -- The score is the end of our lease, so a Python worker leaves the entry alone whatever its visibility_timeout.
 local score, number = digits(leaseEnd / 1000), transfer.firstNumber
@@ -145,6 +149,11 @@ local replies, isEarlierWaiting = { now }, false
 for at, request in ipairs(transfer.requests) do
   local reply, room = { 0 }, request.room
   if request.isOrdered and isEarlierWaiting then room = 0 end
+  local isWaiting = false
+  if request.takesTurn then
+    if room == 0 or depthOf(request.queue) == 0 then passTurn(me, request.queue)
+    elseif not takeTurn(request.queue) then room, isWaiting = 0, true end
+  end
   for _, step in ipairs(settings.prioritySteps) do
     local list = listOf(request.queue, step)
     local length = lengthOf(list)
@@ -155,7 +164,7 @@ for at, request in ipairs(transfer.requests) do
       length, room = length - #envelopes, room - #envelopes
     end
     if length > 0 then
-      reply[1], isEarlierWaiting = 1, isEarlierWaiting or request.isOrdered
+      reply[1], isEarlierWaiting = isWaiting and 2 or 1, isEarlierWaiting or request.isOrdered
       break
     end
   end

@@ -63,10 +63,8 @@ export class RedisBroadcasts {
   }
 
   settle(broadcast: Broadcast, how: Settlement): void {
-    if (how === 'requeue') {
-      broadcast.returns += 1
-      this.#inboxes.get(broadcast.queue)?.waiting.pushFront(broadcast)
-    }
+    if (how === 'requeue') broadcast.returns += 1
+    if (how !== 'ack') this.#inboxes.get(broadcast.queue)?.waiting.pushFront(broadcast)
     this.deliverSoon()
   }
 

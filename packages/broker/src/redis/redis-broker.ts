@@ -48,6 +48,8 @@ export interface RedisBrokerOptions {
   readonly logger: Logger
   /** Set this in a process that runs user code on its event loop: a thread then renews its lease. */
   readonly mayBlockEventLoop?: boolean
+  /** Set this for a worker: Redis then takes its messages above `maxmemory` too, so that it can empty the queues. */
+  readonly writesWhenFull?: boolean
   /** The first connection may take this long. @default 10,000 */
   readonly connectTimeoutMs?: number
   /** A message becomes `unknown` after waiting this long for a connection. @default 10,000 */
@@ -66,6 +68,7 @@ export const createRedisBroker = (options: RedisBrokerOptions): Broker => new Re
 class RedisBroker implements Broker {
   readonly isDurable = true
   readonly canDelay = true
+  readonly canKeepOrder = true
   readonly #options: RedisBrokerOptions
   readonly #logger: Logger
   readonly #state: StateCell
@@ -86,6 +89,7 @@ class RedisBroker implements Broker {
       ...transport,
       session: randomBytes(9).toString('base64url'),
       leaseMs,
+      writesWhenFull: options.writesWhenFull === true,
       channelPrefix: `${transport.keyPrefix}/${server.db ?? 0}.`,
     }
     const linkOptions = { server, name, connectTimeoutMs, replyTimeoutMs, settings: JSON.stringify(settings) }
@@ -272,7 +276,9 @@ class RedisBroker implements Broker {
     await this.#publisher.drain()
     await new Promise((resolve) => setImmediate(resolve))
     await this.#consumers.reader.flush()
-    const messages = await link.run<number>(closeSessionScript, [])
+    const messages = await link.run<number>(closeSessionScript, [
+      JSON.stringify(this.#consumers.reader.keptUnseen),
+    ])
     if (messages > 0)
       this.#logger.warn(
         { messages },

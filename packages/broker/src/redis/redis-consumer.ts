@@ -8,7 +8,8 @@ import type { Topology } from '../topology.ts'
 import { readEnvelope } from './kombu-envelope.ts'
 import type { StoredSpec } from './redis-declarations.ts'
 
-export type Settlement = 'ack' | 'requeue'
+/** An `unseen` message returns to its queue without being counted. */
+export type Settlement = 'ack' | 'requeue' | 'unseen'
 
 /** A message from a channel. Only this process holds it. */
 export interface Broadcast {
@@ -25,7 +26,7 @@ export interface ConsumerContext {
   readonly broker: Broker
   readonly topology: Topology
   readonly logger: Logger
-  readonly settle: (receipt: Receipt, how: Settlement) => void
+  readonly settle: (receipt: Receipt, how: Settlement, queue: string) => void
 }
 
 /** Applies to tasks in queues without a limit. It equals that of RabbitMQ 4, which the worker's quarantine expects. */
@@ -55,6 +56,10 @@ class RedisDelivery implements Delivery {
 
   requeue(): void {
     this.#take()?.settle(this.#receipt, 'requeue')
+  }
+
+  giveBack(): void {
+    this.#take()?.settle(this.#receipt, 'unseen')
   }
 
   reject(reason: DeathReason = 'rejected'): void {
@@ -96,6 +101,10 @@ export class RedisConsumer {
     return this.isActive ? Math.max(0, this.#prefetch - this.#unsettled - this.reserved) : 0
   }
 
+  get whenFiled(): ConsumeOptions['whenFiled'] {
+    return this.#options.whenFiled
+  }
+
   /** Broadcasts ignore reservations, which every poll of an empty list makes. */
   get takesBroadcast(): boolean {
     return this.isActive && this.#unsettled < this.#prefetch
@@ -134,8 +143,8 @@ export class RedisConsumer {
 
   settle(receipt: Receipt, how: Settlement): void {
     this.#unsettled -= 1
-    if (how === 'requeue') this.mayHaveMessages = true
-    this.#context.settle(receipt, how)
+    if (how !== 'ack') this.mayHaveMessages = true
+    this.#context.settle(receipt, how, this.queue)
   }
 
   /** Drops the message, once its queue's dead-letter exchange has a copy. */

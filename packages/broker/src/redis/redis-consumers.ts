@@ -32,8 +32,8 @@ export class RedisConsumers {
     })
     this.#context = {
       ...context,
-      settle: (receipt, how) => {
-        if (typeof receipt === 'string') this.reader.settle(receipt, how)
+      settle: (receipt, how, queue) => {
+        if (typeof receipt === 'string') this.reader.settle(receipt, how, queue)
         else this.#broadcasts.settle(receipt, how)
       },
     }

@@ -13,6 +13,7 @@ export interface Script {
 export interface ScriptSettings extends RedisTransportOptions {
   readonly session: string
   readonly leaseMs: number
+  readonly writesWhenFull: boolean
   /** Precedes the name of a fanout exchange in its channel. */
   readonly channelPrefix: string
 }

@@ -1,7 +1,7 @@
 import { messageOf, type ExchangeType, type OutgoingMessage, type PublishOutcome } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { assertPublishable } from '../message-limits.ts'
-import { refuseForGood } from '../refused-messages.ts'
+import { refuseForGood, refuseForNow } from '../refused-messages.ts'
 import { timeToLiveOf } from '../time-to-live.ts'
 import { encodeEnvelope } from './kombu-envelope.ts'
 import { publishScript } from './message-scripts.ts'
@@ -170,6 +170,8 @@ export class RedisPublisher {
         "another Redis key has the queue's name; rename the queue or set global_keyprefix",
       )
     else this.#warn(refusal)
+    if (/\bOOM\b/.test(refusal))
+      refuseForNow(message, 'Redis is full; let workers empty the queues, or raise its maxmemory')
   }
 
   #warn(reason: string): void {

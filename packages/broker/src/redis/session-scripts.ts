@@ -1,5 +1,6 @@
 import { luaEnvelopes, luaPrelude, luaQueues, luaRouting } from './lua-prelude.ts'
 import { defineScript } from './redis-link.ts'
+import { luaTurns } from './turn-scripts.ts'
 
 const luaRenew = String.raw`
 local function renew()
@@ -16,11 +17,12 @@ local function renew()
 end
 `
 
-const luaEndSession = String.raw`
-local function endSession(session)
-  restore(session, call('HKEYS', own .. 'held.' .. session), true)
+const luaEndSession = String.raw`${luaTurns}
+local function endSession(session, unseen)
+  restore(session, call('HKEYS', own .. 'held.' .. session), unseen)
   for _, field in ipairs(call('HKEYS', own .. 'session.' .. session)) do
-    local queue = field:match('^queue%.(.*)')
+    local queue, turn = field:match('^queue%.(.*)'), field:match('^turn%.(.*)')
+    if turn then passTurn(session, turn) end
     if queue then
       leaveQueue(session, queue)
       if (specOf(queue) or {}).owner == session then deleteQueue(queue) end
@@ -33,7 +35,7 @@ end
 
 /**
  * Starts or resumes the session with the epoch ARGV[2], which fences off commands of its earlier connections. ARGV[3] lists
- * the tags that the client knows. It never received the session's other deliveries, so they return to their queues.
+ * the tags that the client knows. It never received the session's other deliveries, so they return uncounted.
  * Returns 1 if the session still existed.
  */
 export const openSessionScript = defineScript(`${luaPrelude}${luaEnvelopes}${luaRenew}
@@ -48,7 +50,7 @@ for _, tag in ipairs(cjson.decode(ARGV[3])) do known[tag] = true end
 for _, tag in ipairs(call('HKEYS', own .. 'held.' .. me)) do
   if not known[tag] then missed[#missed + 1] = tag end
 end
-restore(me, missed, true)
+restore(me, missed, missed)
 renew()
 return epoch and 1 or 0
 `)
@@ -58,10 +60,10 @@ allowWhenFull()
 renew()
 `)
 
-/** Returns the number of delayed messages if no session is left to promote them. */
+/** ARGV[2] lists the tags whose return is not counted. Returns the number of delayed messages if no session is left to promote them. */
 export const closeSessionScript = defineScript(`${luaPrelude}${luaEnvelopes}${luaQueues}${luaEndSession}
 allowWhenFull()
-endSession(me)
+endSession(me, cjson.decode(ARGV[2]))
 return call('ZCOUNT', own .. 'sessions', digits(now), '+inf') == 0 and call('ZCARD', own .. 'delayed') or 0
 `)
 
@@ -97,7 +99,7 @@ end
 
 if chores.reaps then
   for _, session in ipairs(overdue(own .. 'sessions', 10)) do
-    if session ~= me then endSession(session) end
+    if session ~= me then endSession(session, {}) end
   end
 end
 

@@ -59,7 +59,7 @@ export async function startEmbeddedWorker(
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
   const broker =
     typeof given === 'string'
-      ? createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true })
+      ? createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, writesWhenFull: true })
       : given
   const connection = broker === given ? null : broker
   const metrics = createMetrics({ processMetrics: false })

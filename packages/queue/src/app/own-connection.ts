@@ -13,7 +13,7 @@ export function ownConnection(url: string, name: string, logger: Logger): Broker
   const topology = { ...buildTopology(), exchanges: [], queues: [], bindings: [] }
   const adapter = (): Broker => createBroker({ url, topology, name, logger })
   // Making an adapter checks the URL, so that a wrong one is refused here and not by the first call.
-  const { canDelay = false } = adapter()
+  const { canDelay = false, canKeepOrder } = adapter()
   const listeners = new Set<(state: BrokerState) => void>()
   let current: Broker | null = null
   const started = new OnFirstUse(async () => {
@@ -31,6 +31,7 @@ export function ownConnection(url: string, name: string, logger: Logger): Broker
     }),
     isDurable: true,
     canDelay,
+    ...(canKeepOrder && { canKeepOrder }),
     get state() {
       return current?.state ?? 'closed'
     },

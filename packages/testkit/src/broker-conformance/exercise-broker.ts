@@ -10,13 +10,19 @@ import { exerciseLifecycle } from './lifecycle.ts'
 import { exerciseParked } from './parked.ts'
 import { exerciseParking } from './parking.ts'
 import { exercisePublishing } from './publishing.ts'
+import { exerciseTurns } from './turns.ts'
 
 /**
  * The conformance suite of the Broker port: declares its tests in the calling file, over one server.
  * `isAmqp` adds what only AMQP has: single active consumers, exclusive queues, bindings between exchanges, `CC` headers,
  * higher priorities first, and dead-lettering without a consumer, on which the delay exchanges rest.
+ * `canKeepOrder` adds turns and uncounted returns.
  */
-export function exerciseBroker(name: string, makeServer: MakeBrokerServer, { isAmqp = true } = {}): void {
+export function exerciseBroker(
+  name: string,
+  makeServer: MakeBrokerServer,
+  { isAmqp = true, canKeepOrder = false } = {},
+): void {
   describe(`broker on ${name}`, () => {
     let current: BrokerServerUnderTest | null = null
     let brokers: Broker[] = []
@@ -57,6 +63,7 @@ export function exerciseBroker(name: string, makeServer: MakeBrokerServer, { isA
     describe('dead letters', () => exerciseDeadLetters(use, isAmqp))
     describe('parking of malformed messages', () => exerciseParking(use, isAmqp))
     describe('parked messages', () => exerciseParked(use, isAmqp))
+    if (canKeepOrder) describe('turns', () => exerciseTurns(use))
     describe('lifecycle', () => exerciseLifecycle(use))
   })
 }
