@@ -1,4 +1,4 @@
-import { refusalOf } from '@celeriac/broker'
+import { passingRefusalOf, refusalOf } from '@celeriac/broker'
 import type { CanvasStep, PublishStep } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
@@ -167,7 +167,8 @@ const shownIds = 20
 function notPublished(outcome: keyof typeof faults, messages: readonly OutgoingMessage[]): AppError {
   const [code, text] = faults[outcome]
   const reason = messages.map(refusalOf).find((words) => words !== null)
-  return new AppError(code, text, {
+  const cause = outcome === 'rejected' && messages.map(passingRefusalOf).find((words) => words !== null)
+  return new AppError(code, cause ? `${text}: ${cause}` : text, {
     details: {
       calls: messages.length,
       task_ids: messages.slice(0, shownIds).map(({ correlationId = '' }) => correlationId),

@@ -68,6 +68,7 @@ export class TestBroker {
       ...forwardedOperations(() => this.#assertOpen()),
       isDurable: false,
       canDelay: true,
+      canKeepOrder: true,
       get state() {
         return memory.state
       },
@@ -80,7 +81,11 @@ export class TestBroker {
         this.#assertOpen().consume({
           ...given,
           onDelivery: (delivery) =>
-            given.onDelivery({ ...delivery, requeue: () => this.#takeBack(delivery) }),
+            given.onDelivery({
+              ...delivery,
+              requeue: () => this.#takeBack(delivery, 'requeue'),
+              giveBack: () => this.#takeBack(delivery, 'giveBack'),
+            }),
         }),
       purge: async (queue) => this.drop(({ queues }) => queues.includes(queue)),
     }
@@ -134,13 +139,13 @@ export class TestBroker {
   }
 
   /** A task that returns to its queue waits at the gate again. */
-  #takeBack(delivery: Delivery): void {
-    if (!isCall(delivery)) return delivery.requeue()
+  #takeBack(delivery: Delivery, how: 'requeue' | 'giveBack'): void {
+    if (!isCall(delivery)) return delivery[how]?.()
     const { clock, codec } = this.#options
     const call = readTask(delivery, codec.decodeBody(delivery))
     this.activity += 1
     this.#held.set({ call, queues: [delivery.queue], dueAt: clock.now() }, () => {
-      delivery.requeue()
+      delivery[how]?.()
       return true
     })
   }
