@@ -1,3 +1,4 @@
+import { AppError, isAppError } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { Deque } from '../deque.ts'
 import { topicMatches } from '../memory/routing.ts'
@@ -54,7 +55,10 @@ export class RedisBroadcasts {
       subscriber.patterns = wanted
       await Promise.all([
         unwanted.length > 0 && link.send('punsubscribe', unwanted),
-        wanted.length > 0 && link.send('psubscribe', wanted),
+        wanted.length > 0 &&
+          link.send('psubscribe', wanted).catch((error: unknown) => {
+            throw namePatterns(error, wanted)
+          }),
       ])
     } catch (error) {
       main.fail(error)
@@ -131,6 +135,14 @@ export class RedisBroadcasts {
     }
     inbox.isOverflowing = false
   }
+}
+
+/** An ACL must list each pattern literally, which a rule such as `&shop:*` does not do. */
+function namePatterns(error: unknown, patterns: readonly string[]): unknown {
+  if (!isAppError(error) || error.details['refusal'] !== 'NOPERM') return error
+  const rules = patterns.map((pattern) => `&${pattern}`).join(' ')
+  const message = `redis refuses a subscription; add +psubscribe ${rules} to the user's ACL`
+  return new AppError(error.code, message, { details: error.details, cause: error.cause })
 }
 
 const escapeGlob = (text: string): string => text.replaceAll(/[*?[\]\\]/g, (character) => `\\${character}`)

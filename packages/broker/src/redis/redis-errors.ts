@@ -5,7 +5,7 @@ export type RedisUnavailableCode = 'STORE_UNAVAILABLE' | 'BROKER_UNAVAILABLE'
 
 /** Refusals that pass, or that an administrator can fix: the call may succeed later. */
 const transient =
-  /^(?:BUSY|CLUSTERDOWN|LOADING|MASTERDOWN|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN|UNBLOCKED|WRONGPASS|ERR max number of clients|ERR Client sent AUTH|ERR invalid password|ERR AUTH)/
+  /^(?:BUSY|CLUSTERDOWN|LOADING|MASTERDOWN|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN|UNBLOCKED|WRONGPASS|ERR max number of clients|ERR Client sent AUTH|ERR invalid password|ERR AUTH|ERR The user executing the script|ERR ACL failure)/
 
 /** Next steps for faults of the setup, by the driver's error code and message. */
 const advice: readonly (readonly [RegExp, string])[] = [
@@ -42,6 +42,16 @@ const advice: readonly (readonly [RegExp, string])[] = [
   ],
 ]
 
+/** Redis names a refused command only outside of scripts, and a refused key or channel only in its log. */
+function explainPermission(text: string): string | undefined {
+  if (!/NOPERM|The user executing the script can't|ACL failure in script/.test(text)) return undefined
+  const command = /run the '([\w|]+)' command/.exec(text)?.[1]
+  const refused =
+    command ??
+    (/channel/.test(text) ? 'a channel' : /\bkeys?\b/.test(text) ? 'a key' : 'a command of a script')
+  return `the user's ACL does not allow ${refused}; \`ACL LOG\` on the server names it, and the reference on services has an ACL that works`
+}
+
 /** True if the server answered with an error. After any other error, the command may or may not have run. */
 export const isReplyError = (thrown: unknown): thrown is Error =>
   thrown instanceof Error && thrown.name === 'ReplyError'
@@ -54,7 +64,7 @@ export function toRedisError(
   if (thrown instanceof AppError) return thrown
   const text =
     thrown instanceof Error ? `${'code' in thrown ? String(thrown.code) : ''} ${thrown.message}` : ''
-  const next = advice.find(([pattern]) => pattern.test(text))?.[1]
+  const next = explainPermission(text) ?? advice.find(([pattern]) => pattern.test(text))?.[1]
   const explain = (message: string): string => (next === undefined ? message : `${message}: ${next}`)
   if (thrown instanceof Error) Reflect.deleteProperty(thrown, 'command')
   // The client's own errors are all about the connection: closed, timed out, not writable.

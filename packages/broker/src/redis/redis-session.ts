@@ -123,7 +123,8 @@ export class RedisSession {
 const isPermanent = (error: unknown): boolean =>
   isAppError(error) &&
   (error.code !== 'BROKER_UNAVAILABLE' ||
-    (isReplyError(error.cause) && /NOAUTH|WRONGPASS|NOPERM/.test(error.cause.message)))
+    (isReplyError(error.cause) &&
+      /NOAUTH|WRONGPASS|NOPERM|user executing the script|ACL failure/.test(error.cause.message)))
 
 /** Reads `INFO`, because hosted servers often forbid `CONFIG`. A server that refuses both is taken on trust. */
 async function checkServer(link: RedisLink, logger: Logger): Promise<void> {

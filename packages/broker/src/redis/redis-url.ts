@@ -34,7 +34,7 @@ const queueOrders = ['round_robin', 'priority', 'sorted'] as const
 
 /** These transport options only tune Python's client. They are accepted, so that a whole configuration can be copied. */
 const pythonOnly =
-  /^(socket_\w+|unacked_(mutex|restore)_\w+|health_check_interval|max_connections|polling_interval|retry_on_timeout)$/
+  /^(socket_\w+|unacked_(mutex|restore)_\w+|client_name|health_check_interval|max_connections|polling_interval|retry_on_timeout)$/
 
 const schemeOf = (text: string): string => /^\s*([a-z+]+):\/\//i.exec(text)?.[1]?.toLowerCase() ?? ''
 
@@ -63,6 +63,8 @@ export function parseRedisUrl(text: string, subject = 'the Redis URL'): RedisUrl
   const urls = texts.map((each) => new URL(each))
   const parameters = new Parameters(urls, problems)
   const parsed = { server: readServer(scheme, urls, parameters), transport: readTransport(parameters) }
+  for (const name of ['fanout_prefix', 'fanout_patterns'])
+    if (parameters.takeFlag(name) === false) problems.push(`${name} must be true, which is Celery's default`)
   parameters.refuseRest()
   if (problems.length > 0) throw invalid()
   // Report an unusable certificate file now, and not at the first connection.
@@ -131,7 +133,9 @@ function readServer(scheme: string, urls: readonly URL[], parameters: Parameters
   }
   const path = shared('database', (url) => url.pathname.slice(1))
   const isSocket = scheme === 'redis+socket'
-  const dbText = isSocket ? (parameters.take('virtual_host') ?? parameters.take('db') ?? '') : path
+  const dbText = isSocket
+    ? (parameters.take('virtual_host') ?? parameters.take('db') ?? '')
+    : path.replace(/^\/$/, '')
   // Other text in this place may be the end of a password with an unencoded slash.
   if (!/^\d*$/.test(dbText))
     problems.push(
