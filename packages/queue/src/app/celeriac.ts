@@ -2,6 +2,7 @@ import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@cel
 import type { z } from 'zod'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
+import { QueueHandle } from '../control/queue-handle.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
@@ -189,6 +190,17 @@ export class Celeriac {
     const broker = await this.#connections.connectBroker()
     const counts = await Promise.all(queues.map((queue) => broker.purge(queue)))
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */
+  queue(name: string = this.#connections.defaultQueue): QueueHandle {
+    return new QueueHandle(name, {
+      broker: () => this.#connections.connectBroker(),
+      control: this.control,
+      prefix: this.#options.prefix ?? '',
+      countLimited: this.taskNames.length === 0 ? undefined : (queue) => this.#limits.countWaiting(queue),
+      workers: this.#connections.substitutes === null ? undefined : 1,
+    })
   }
 
   /** Connects, if that was not done yet. @throws AppError BROKER_UNAVAILABLE, STORE_UNAVAILABLE, CONFIG_INVALID */

@@ -127,7 +127,8 @@ export class Driver {
   #select({ selects }: Goal): readonly HeldCall[] {
     const { broker, worker } = this.#deps
     return broker.held.filter(
-      (held) => worker.tasks.find(held.call.task) !== null && (selects?.(held) ?? true),
+      (held) =>
+        worker.tasks.find(held.call.task) !== null && !broker.isPaused(held) && (selects?.(held) ?? true),
     )
   }
 

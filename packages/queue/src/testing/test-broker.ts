@@ -4,6 +4,7 @@ import { readTask, type MessageCodec, type TaskCall } from '@celeriac/celery'
 import type { TaskObject, TaskValue } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import type { Broker, Clock, Delivery, Instant, OutgoingMessage, PublishOutcome } from '@celeriac/core'
+import { pauseMarker } from '../control/queue-handle.ts'
 
 /** A call that has been sent and has not started. Its arguments have passed through the serializer. */
 export interface EnqueuedCall {
@@ -87,6 +88,16 @@ export class TestBroker {
               giveBack: () => this.#takeBack(delivery, 'giveBack'),
             }),
         }),
+      depths: async (queues) =>
+        (await this.#assertOpen().depths(queues)).map((depth) => ({
+          ...depth,
+          messages: depth.messages + this.#heldFor(depth.queue, true).length,
+        })),
+      countDelayed: async (queue) => this.#heldFor(queue, false).length,
+      endDelay: async (queue, id) => {
+        for (const held of this.#heldFor(queue, false))
+          if (held.call.id === id) Object.assign(held, { dueAt: options.clock.now() })
+      },
       purge: async (queue) => this.drop(({ queues }) => queues.includes(queue)),
     }
   }
@@ -120,6 +131,16 @@ export class TestBroker {
     const dropped = this.held.filter(isMeant)
     for (const held of dropped) this.#held.delete(held)
     return dropped.length
+  }
+
+  isPaused({ queues }: HeldCall): boolean {
+    const { prefix } = this.#options.topology
+    return this.#server.depths(queues.map((queue) => pauseMarker(queue, prefix))).length > 0
+  }
+
+  #heldFor(queue: string, isDue: boolean): readonly HeldCall[] {
+    const now = this.#options.clock.now()
+    return this.held.filter(({ queues, dueAt }) => queues.includes(queue) && dueAt <= now === isDue)
   }
 
   #hold(message: OutgoingMessage, tx: unknown): PublishOutcome {

@@ -9,6 +9,7 @@ import { controlCommands } from './node/control-commands.ts'
 import { Greetings } from './node/greetings.ts'
 import { Heartbeat } from './node/heartbeat.ts'
 import { Mingle } from './node/mingle.ts'
+import { QueuePauses } from './node/queue-pauses.ts'
 import { listenToControl } from './node/remote-control.ts'
 import { RevokedIds } from './node/revoked-ids.ts'
 import type { WorkerNode } from './node/worker-node.ts'
@@ -43,6 +44,7 @@ export class Worker {
   readonly #mingle: Mingle
   readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
+  readonly #pauses: QueuePauses
   #stopControl?: StopListening
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
@@ -54,6 +56,7 @@ export class Worker {
     this.#node = node
     this.#consumers = new Consumers(this.#node, options, extensions)
     this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
+    this.#pauses = new QueuePauses(node, this.#consumers.plain)
     this.#mingle = new Mingle(this.#node)
     this.#greetings = new Greetings(this.#node)
   }
@@ -95,6 +98,7 @@ export class Worker {
       ...this.#node,
       consumers: this.#consumers,
       heartbeat: this.#heartbeat,
+      pauses: this.#pauses,
       app: this.#options.plain?.app,
       startedAt: this.#node.clock.now(),
       shutDown: this.#options.onShutdown ?? (() => void this.stop()),
@@ -106,10 +110,14 @@ export class Worker {
         this.#node,
         new Map([...commands, ...Object.entries(this.#options.commands ?? {})]),
         this.#greetings,
-        (isListening) => this.plain?.revocations.onListening(isListening),
+        (isListening) => {
+          this.plain?.revocations.onListening(isListening)
+          if (isListening) this.#pauses.refresh()
+        },
       )
       if (hasPeers) await this.#mingle.catchUp()
       await this.#greetings.start()
+      await this.#pauses.start(this.#options.plain?.queues ?? [])
       await this.#consumers.start()
     } catch (error) {
       await this.#consumers.stopTaking()
@@ -180,6 +188,7 @@ export class Worker {
   }
 
   async #stopListening(): Promise<void> {
+    this.#pauses.stop()
     await this.#greetings.stop()
     await this.#stopControl?.()
     for (const extension of this.#consumers.extensions) await extension.stop?.()
