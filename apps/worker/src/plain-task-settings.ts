@@ -36,6 +36,12 @@ export const plainTaskSettings = {
     description:
       'Maximum and minimum number of concurrent plain tasks, as max,min; default: --concurrency, fixed.',
   }),
+  queueConcurrency: optionalSetting({
+    type: queueSlotsSetting(),
+    env: 'CELERIAC_QUEUE_CONCURRENCY',
+    description:
+      'Most concurrent plain tasks of single queues, within --concurrency, as mail=2,video=1; default: no limit per queue.',
+  }),
   taskEvents: setting({
     type: booleanSetting(),
     env: 'CELERIAC_TASK_EVENTS',
@@ -72,6 +78,19 @@ export const plainTaskSettings = {
       'A process of --pool child is replaced after a plain task that left it with more memory, in MiB; default: no limit.',
   }),
 } as const
+
+/** `queue=n,…`; an object in the file. */
+function queueSlotsSetting(): z.ZodType<Record<string, number>> {
+  const error = 'must be given as queue=number, separated by commas'
+  const readPair = (pair: string): [string, number] => {
+    const [, queue = '', slots] = /^(.+)=(\d+)$/.exec(pair.trim()) ?? []
+    return [queue, Number(slots)]
+  }
+  return z.preprocess(
+    (value) => (typeof value === 'string' ? Object.fromEntries(value.split(',').map(readPair)) : value),
+    z.record(z.string().min(1), z.int({ error }).min(1).max(1_024), { error }),
+  ) as z.ZodType<Record<string, number>>
+}
 
 /** `max,min` as Celery has it, or `max` alone; an object in the file. */
 function scaleSetting(): z.ZodType<ScaleRange> {

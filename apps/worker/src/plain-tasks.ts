@@ -1,3 +1,4 @@
+import { AppError } from '@celeriac/core'
 import { stopNoticeMs, type Logger } from '@celeriac/runtime'
 import {
   ChildPool,
@@ -53,11 +54,18 @@ export const hasInlineTasks = (app: TaskApp, settings: PlainTaskSettings): boole
 
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
-  settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir'>>,
+  settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir' | 'queueConcurrency'>>,
   queues: readonly string[],
   logger: Logger,
 ): Promise<PlainTasksOptions> {
   const { autoscale, dataDir, maxMemoryPerTaskChildMib: memoryMib } = settings
+  const queueConcurrency = settings.queueConcurrency ?? {}
+  const unserved = Object.keys(queueConcurrency).filter((queue) => !queues.includes(queue))
+  if (unserved.length > 0)
+    throw new AppError(
+      'CONFIG_INVALID',
+      `--queue-concurrency names ${unserved.join(', ')}; add that to --queues`,
+    )
   // Children have the same working directory, but a package must not depend on it.
   const modules = settings.import.map((name) => (name.startsWith('.') ? path.resolve(name) : name))
   const isolation = isolationOf[settings.pool]
@@ -77,6 +85,7 @@ export async function plainTasksOf(
   return {
     app,
     queues,
+    queueConcurrency,
     isolation,
     pools: (['process', 'thread'] as const).filter((kind) => asked.has(kind)).map(childPool),
     quarantine: {

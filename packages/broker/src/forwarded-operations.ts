@@ -16,4 +16,6 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   purge: async (queue) => target().purge(queue),
   deleteQueue: async (queue) => target().deleteQueue(queue),
   depths: async (queues) => target().depths(queues),
+  countDelayed: async (queue) => target().countDelayed?.(queue),
+  endDelay: async (queue, correlationId) => target().endDelay?.(queue, correlationId),
 })

@@ -104,3 +104,26 @@ deleteQueue(ARGV[2])
 call('HDEL', own .. 'consumers.' .. ARGV[2], me)
 call('HDEL', own .. 'session.' .. me, 'queue.' .. ARGV[2])
 `)
+
+/**
+ * Counts the delayed messages of the queue ARGV[2] in the page at the cursor ARGV[3]. With ARGV[4], it takes only those that
+ * contain this text, and moves them to the head of their list. Returns the number and the next cursor, 0 at the end.
+ */
+export const scanDelayedScript = defineScript(String.raw`${luaPrelude}
+local found, lists = 0, {}
+for _, step in ipairs(settings.prioritySteps) do lists['L' .. listOf(ARGV[2], step)] = true end
+local page = call('ZSCAN', own .. 'delayed', ARGV[3], 'COUNT', 500)
+for at = 1, #page[2], 2 do
+  local member = page[2][at]
+  local target = member:match('^%Z*')
+  if lists[target] and (not ARGV[4] or member:find(ARGV[4], 1, true)) then
+    found = found + 1
+    if ARGV[4] then
+      allowWhenFull()
+      call('RPUSH', target:sub(2), member:sub(#target + 2))
+      call('ZREM', own .. 'delayed', member)
+    end
+  end
+end
+return { found, page[1] }
+`)

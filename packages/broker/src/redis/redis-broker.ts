@@ -28,11 +28,11 @@ import { assertPublishable } from '../message-limits.ts'
 import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { LeaseThread } from './lease-thread.ts'
-import { deleteQueueScript, depthsScript, purgeScript } from './queue-scripts.ts'
+import { deleteQueueScript, depthsScript, purgeScript, scanDelayedScript } from './queue-scripts.ts'
 import { RedisConsumers } from './redis-consumers.ts'
 import { RedisDeclarations } from './redis-declarations.ts'
 import { isReplyError } from './redis-errors.ts'
-import type { RedisLink, ScriptSettings } from './redis-link.ts'
+import type { RedisLink, Script, ScriptSettings } from './redis-link.ts'
 import { RedisPublisher } from './redis-publisher.ts'
 import { RedisSession } from './redis-session.ts'
 import { RedisUpkeep, renewalsPerLease } from './redis-upkeep.ts'
@@ -197,16 +197,17 @@ class RedisBroker implements Broker {
     this.#declarations.forget(names)
   }
 
-  async purge(queue: string): Promise<number> {
-    const link = this.#openLink()
-    let [total, cursor] = [0, '0']
+  purge(queue: string): Promise<number> {
     // Each page empties the lists too, so a message that becomes due during the scan does not escape.
-    do {
-      const [dropped, next] = await link.run<readonly [number, Buffer]>(purgeScript, [queue, cursor])
-      total += dropped
-      cursor = next.toString()
-    } while (cursor !== '0')
-    return total
+    return this.#scanDelayed(purgeScript, queue)
+  }
+
+  countDelayed(queue: string): Promise<number> {
+    return this.#scanDelayed(scanDelayedScript, queue)
+  }
+
+  async endDelay(queue: string, correlationId: string): Promise<void> {
+    await this.#scanDelayed(scanDelayedScript, queue, `"correlation_id":${JSON.stringify(correlationId)}`)
   }
 
   async deleteQueue(queue: string): Promise<void> {
@@ -229,6 +230,18 @@ class RedisBroker implements Broker {
 
   onState(listener: (state: BrokerState) => void): () => void {
     return this.#state.onChange(listener)
+  }
+
+  /** Runs a script on each page of the delayed messages, and sums its counts. */
+  async #scanDelayed(script: Script, queue: string, ...more: string[]): Promise<number> {
+    const link = this.#openLink()
+    let [total, cursor] = [0, '0']
+    do {
+      const [count, next] = await link.run<readonly [number, Buffer]>(script, [queue, cursor, ...more])
+      total += count
+      cursor = next.toString()
+    } while (cursor !== '0')
+    return total
   }
 
   async #declare(declaration: Declaration, isPrivate: boolean): Promise<void> {

@@ -216,6 +216,10 @@ export interface Broker {
   deleteQueue(queue: string): Promise<void>
   /** Depth of the named queues; a queue that does not exist is left out. */
   depths(queues: readonly string[]): Promise<readonly QueueDepth[]>
+  /** Counts the messages that wait for their `delayMs` before they enter the queue. Only with `canDelay`. */
+  countDelayed?: ((queue: string) => Promise<number | undefined>) | undefined
+  /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */
+  endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
   /** Registers a listener of state changes; returns its removal. */
   onState(listener: (state: BrokerState) => void): () => void
 }

@@ -4,10 +4,12 @@ import type { TaskApp } from '../worker/plain/task-app.ts'
 
 /** The options of `app.worker()`. Times are seconds. */
 export interface EmbeddedWorkerOptions {
-  /** @default the application's default queue */
+  /** @default the queues of `queueConcurrency`, or the application's default queue */
   readonly queues?: readonly string[]
-  /** Tasks at a time. @default 10 */
+  /** Tasks at a time, of all queues together. @default 10, or the sum of `queueConcurrency` if that is more */
   readonly concurrency?: number
+  /** The most tasks at a time of each named queue, within `concurrency`. */
+  readonly queueConcurrency?: Readonly<Record<string, number>>
   /** The node name, which must be unique in the fleet. @default `worker-RANDOM@HOST` */
   readonly name?: string
   /** The path or file URL of the module that exports the application. Child processes and threads load it. */

@@ -19,6 +19,7 @@ import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedd
 const optionsSchema = z.strictObject({
   queues: z.array(z.string().min(1).max(255)).nonempty().optional(),
   concurrency: z.int().positive().optional(),
+  queueConcurrency: z.record(z.string().min(1).max(255), z.int().positive()).optional(),
   name: z.string().min(1).optional(),
   module: z.union([z.string().min(1), z.instanceof(URL)]).optional(),
   isolation: z.enum(['inline', 'thread', 'process']).optional(),
@@ -44,13 +45,26 @@ export async function startEmbeddedWorker(
   if (isPoolChild())
     throw invalid('the task module calls app.worker() when it is loaded; start the worker in another module')
   const { broker: given, prefix = '', defaultQueue = `${prefix}celery`, clock } = appOptions
-  const { name = `worker-${newId().slice(-8)}@${hostname()}`, concurrency = 10, drainTimeout = 30 } = options
-  const { logger = appOptions.logger ?? createErrorLogger(), queues = [defaultQueue] } = options
+  const { queueConcurrency = {} } = options
+  const named = Object.keys(queueConcurrency)
+  const slots = Object.values(queueConcurrency).reduce((sum, each) => sum + each, 0)
+  const {
+    name = `worker-${newId().slice(-8)}@${hostname()}`,
+    concurrency = Math.max(10, slots),
+    drainTimeout = 30,
+  } = options
+  const {
+    logger = appOptions.logger ?? createErrorLogger(),
+    queues = named.length > 0 ? named : [defaultQueue],
+  } = options
+  const unserved = named.filter((queue) => !queues.includes(queue))
+  if (unserved.length > 0) throw invalid(`queueConcurrency names ${unserved.join(', ')}; add that to queues`)
   const { isolation, prefetchMultiplier, timeLimit, softTimeLimit, taskEvents: sendsEvents } = options
   const app = await host.forWorker()
   const plain: PlainTasksOptions = {
     app,
     queues,
+    queueConcurrency,
     borrowsServices: true,
     ...chooseChildPools(app, options, logger),
     ...defined({ isolation, prefetchMultiplier, timeLimit, softTimeLimit, sendsEvents }),

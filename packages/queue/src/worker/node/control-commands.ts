@@ -38,7 +38,13 @@ const queueSchema = z.looseObject({ queue: z.string().min(1) })
 export function controlCommands(node: ControlledNode): ReadonlyMap<string, ControlCommand> {
   const inspect = inspectCommands(node)
   return new Map<string, ControlCommand>([
-    ...Object.entries({ ...inspect, ...revocations(node), ...taskCommands(node), ...poolCommands(node) }),
+    ...Object.entries({
+      ...inspect,
+      ...revocations(node),
+      ...taskCommands(node),
+      ...poolCommands(node),
+      ...queueCommands(node),
+    }),
     ...(node.app?.controlCommands ?? []),
   ])
 }
@@ -111,7 +117,7 @@ function taskCommands(node: ControlledNode): Commands {
   }
 }
 
-function poolCommands({ consumers: { plain } }: ControlledNode): Commands {
+function poolCommands({ consumers: { plain }, pauses }: ControlledNode): Commands {
   const autoscaler = plain?.autoscaler
   const worker = (): PlainWorker => {
     if (plain !== undefined) return plain
@@ -138,6 +144,7 @@ function poolCommands({ consumers: { plain } }: ControlledNode): Commands {
     },
     add_consumer: async (given) => {
       const { queue } = queueSchema.parse(given)
+      await pauses.read([queue])
       await worker().addQueue(queue)
       return ok(`add consumer ${queue}`)
     },
@@ -146,6 +153,27 @@ function poolCommands({ consumers: { plain } }: ControlledNode): Commands {
       await worker().cancel(queue)
       return ok(`no longer consuming from ${queue}`)
     },
+  }
+}
+
+/** The workers' side of `QueueHandle`. These commands are not Celery's. */
+function queueCommands({ consumers: { plain }, pauses, app }: ControlledNode): Commands {
+  if (plain === undefined) return {}
+  return {
+    read_pause: async (given) => {
+      await pauses.read([queueSchema.parse(given).queue])
+      return ok('pause read')
+    },
+    queue_counts: async (given) => {
+      const { queue } = queueSchema.parse(given)
+      const count = (state: 'active' | 'reserved' | 'scheduled'): number =>
+        plain.held.all(state).filter((task) => task.queue === queue).length
+      const held = { running: count('active'), waiting: count('reserved'), delayed: count('scheduled') }
+      return { ...held, limited: (await app?.limits?.countWaiting(queue).catch(() => null)) ?? null }
+    },
+    purge_limited: async (given) => ({
+      purged: (await app?.limits?.purge(queueSchema.parse(given).queue)) ?? 0,
+    }),
   }
 }
 

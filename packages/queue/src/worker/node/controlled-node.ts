@@ -3,6 +3,7 @@ import { z } from 'zod'
 import type { Consumers } from '../consumers.ts'
 import type { TaskApp } from '../plain/task-app.ts'
 import type { Heartbeat } from './heartbeat.ts'
+import type { QueuePauses } from './queue-pauses.ts'
 import type { ControlCommand } from './remote-control.ts'
 import type { WorkerNode } from './worker-node.ts'
 
@@ -12,6 +13,7 @@ export type Commands = Readonly<Record<string, ControlCommand>>
 export interface ControlledNode extends WorkerNode {
   readonly consumers: Consumers
   readonly heartbeat: Heartbeat
+  readonly pauses: QueuePauses
   readonly app: TaskApp | undefined
   readonly startedAt: number
   /** The worker is to stop as if told by a signal. */

@@ -1,0 +1,114 @@
+import { createHash } from 'node:crypto'
+import { AppError, type Broker } from '@celeriac/core'
+import { z } from 'zod'
+import { declareMissing } from '../declare-missing.ts'
+import type { ControlClient } from './control-client.ts'
+
+/** The calls of one queue. A count that nobody can give is null. */
+export interface QueueCounts {
+  /** Calls that are due and wait for a slot, in the broker or prefetched by a worker. */
+  readonly waiting: number | null
+  /** Calls that are not due yet. RabbitMQ cannot count them by queue. */
+  readonly delayed: number | null
+  /** Calls that wait in the limit store for their key's turn. */
+  readonly limited: number | null
+  readonly running: number | null
+  readonly isPaused: boolean
+}
+
+export interface QueueHandleDeps {
+  readonly broker: () => Promise<Broker>
+  readonly control: ControlClient
+  readonly prefix: string
+  /** Absent where the application's limit store is unknown. */
+  readonly countLimited?: ((queue: string) => Promise<number>) | undefined
+  /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
+  readonly workers?: number | undefined
+}
+
+const longestName = 255
+
+/** A queue is paused while an empty queue of this name exists, which every broker keeps across restarts. */
+export function pauseMarker(queue: string, prefix: string): string {
+  const start = `${prefix}celeriac.paused.`
+  const isShort = Buffer.byteLength(start + queue) <= longestName
+  return start + (isShort ? queue : createHash('sha256').update(queue).digest('hex'))
+}
+
+const count = z.int().nonnegative()
+const heldSchema = z.object({ running: count, waiting: count, delayed: count, limited: count.nullable() })
+const purgedSchema = z.object({ purged: count })
+
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0)
+
+/** Counts, pauses and resumes one queue of plain tasks, and removes calls from it. It needs no scheduler. */
+export class QueueHandle {
+  readonly name: string
+  readonly #deps: QueueHandleDeps
+  readonly #marker: string
+
+  /** @internal */
+  constructor(name: string, deps: QueueHandleDeps) {
+    if (name === '' || Buffer.byteLength(name) > longestName)
+      throw new AppError('CONFIG_INVALID', `the name of a queue must have 1 to ${longestName} bytes`)
+    this.name = name
+    this.#deps = deps
+    this.#marker = pauseMarker(name, deps.prefix)
+  }
+
+  /** Asks the broker and the workers, which takes a second. A call that moves meanwhile may be missed or counted twice. */
+  async counts(): Promise<QueueCounts> {
+    const broker = await this.#deps.broker()
+    const [depths, delayed, stored, held] = await Promise.all([
+      broker.depths([this.name, this.#marker]),
+      broker.countDelayed?.(this.name),
+      this.#deps.countLimited?.(this.name),
+      this.#ask('queue_counts', heldSchema),
+    ])
+    const depth = depths.find(({ queue }) => queue === this.name)
+    const total = (kind: 'running' | 'waiting' | 'delayed'): number => sum(held.map((each) => each[kind]))
+    // All workers read the same limit store.
+    const limited = [stored, ...held.map((each) => each.limited)].filter((each) => typeof each === 'number')
+    return {
+      waiting: depth?.isUnreachable === true ? null : (depth?.messages ?? 0) + total('waiting'),
+      delayed: delayed === undefined ? null : delayed + total('delayed'),
+      limited: limited.length === 0 ? null : Math.max(...limited),
+      running: held.length < Math.min(1, depth?.consumers ?? 0) ? null : total('running'),
+      isPaused: depths.some(({ queue }) => queue === this.#marker),
+    }
+  }
+
+  /** No worker starts a call of this queue until `resume`, not even one that starts later. Running calls finish. */
+  async pause(): Promise<void> {
+    const broker = await this.#deps.broker()
+    await declareMissing(broker, { queues: [{ name: this.#marker, type: 'classic' }] })
+    // Otherwise a reconnect of this process would undo another's `resume`.
+    broker.undeclare({ queues: [this.#marker] })
+    await this.#ask('read_pause', z.unknown())
+  }
+
+  async resume(): Promise<void> {
+    await (await this.#deps.broker()).deleteQueue(this.#marker)
+    await this.#ask('read_pause', z.unknown())
+  }
+
+  /**
+   * Makes sure that a call which has not started never runs. The next worker that reads it ends it as revoked. On Redis a
+   * delayed call moves to the head of the queue for that.
+   */
+  async remove(taskId: string): Promise<void> {
+    await this.#deps.control.revoke(taskId)
+    await (await this.#deps.broker()).endDelay?.(this.name, taskId)
+  }
+
+  /** Has the workers delete the calls that wait in their limit store, and returns the number. @internal */
+  async purgeLimited(): Promise<number> {
+    return sum((await this.#ask('purge_limited', purgedSchema)).map(({ purged }) => purged))
+  }
+
+  async #ask<Answer>(method: string, schema: z.ZodType<Answer>): Promise<Answer[]> {
+    const { control, workers: limit } = this.#deps
+    const replies = await control.request(method, { queue: this.name }, limit === undefined ? {} : { limit })
+    return [...replies.values()].flatMap((reply) => schema.safeParse(reply).data ?? [])
+  }
+}
