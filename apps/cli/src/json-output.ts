@@ -176,6 +176,10 @@ export const jsonOutputs = {
   call: document(local.calledSchema),
   'call --wait': document(local.calledResultSchema, 'Also printed when the task fails (exit code 1).'),
   purge: document(local.purgedSchema),
+  'queue counts': document(local.queueCountsSchema),
+  'queue pause': document(local.queuePauseSchema),
+  'queue resume': document(local.queuePauseSchema),
+  'queue remove': document(local.removedCallSchema),
   replicate: document(local.replicatedSchema),
   'parked list': document(local.parkedListSchema),
   'parked replay': document(

@@ -164,6 +164,18 @@ export const purgedSchema = z.object({
   queues: z.array(z.object({ queue: z.string(), messages: z.int().describe('Messages that were dropped.') })),
 })
 
+export const queuePauseSchema = z.object({ queue: z.string(), is_paused: z.boolean() })
+
+const callCount = z.int().nullable().describe('Null if it is unknown.')
+export const queueCountsSchema = queuePauseSchema.extend({
+  waiting: callCount,
+  delayed: callCount,
+  limited: callCount,
+  running: callCount,
+})
+
+export const removedCallSchema = z.object({ queue: z.string(), task_id: z.string() })
+
 export const replicatedSchema = z.object({
   queues: z.array(
     z.object({

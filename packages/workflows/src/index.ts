@@ -21,6 +21,7 @@ export {
 export { Fleet } from './fleet/fleet.ts'
 export { inspectWorker, readWorkerSettings } from './fleet/inspect-worker.ts'
 export { listParked, replayParked } from './fleet/parked-messages.ts'
+export { countQueue, setQueuePaused } from './fleet/queue-pause.ts'
 export { listPartitions, listQueues, purgeQueue } from './fleet/queues.ts'
 export { controlWorkers, listWorkers } from './fleet/workers.ts'
 export { idOf } from './inputs/dataset-pins.ts'

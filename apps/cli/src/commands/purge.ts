@@ -31,7 +31,10 @@ export const purgeCommand: AddCommands = (program, { io }) => {
         )
       const purged = await withTaskApp({ ...flags }, (app) =>
         Promise.all(
-          [...new Set(queues)].map(async (queue) => ({ queue, messages: await app.purge([queue]) })),
+          [...new Set(queues)].map(async (queue) => ({
+            queue,
+            messages: (await app.purge([queue])) + (await app.queue(queue).purgeLimited()),
+          })),
         ),
       )
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))

@@ -6,6 +6,7 @@ import { inspectCommand } from './inspect.ts'
 import { parkedCommands } from './parked.ts'
 import { partitionsCommand } from './partitions.ts'
 import { purgeCommand } from './purge.ts'
+import { queueCommands } from './queue.ts'
 import { replicateCommand } from './replicate.ts'
 
 /** Commands that talk to workers over the broker; they load its driver. */
@@ -16,6 +17,7 @@ export const taskCommands: AddCommands = (program, cli) => {
     eventsCommand,
     callCommand,
     purgeCommand,
+    queueCommands,
     replicateCommand,
     parkedCommands,
     partitionsCommand,

@@ -5,6 +5,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import {
   checkConnections,
   controlWorkers,
+  countQueue,
   inspectWorker,
   listConnections,
   listParked,
@@ -15,6 +16,7 @@ import {
   readWorkerSettings,
   replayParked,
   requireConnection,
+  setQueuePaused,
   type ConnectionCheckDeps,
   type Fleet,
 } from '@celeriac/workflows'
@@ -30,6 +32,7 @@ const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null 
 const ok = async (body: Promise<unknown>) => ({ status: 200, body: await body })
 const read = { method: 'get', tag: 'fleet', access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
 const change = { method: 'post', tag: 'fleet', access: 'admin' } as const
+const queueErrors = ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'] as const
 const ofWorker = { ...read, params: api.workerParamsSchema, query: api.workerQuerySchema }
 
 export const fleetRoutes: readonly Route<FleetDeps>[] = [
@@ -105,6 +108,38 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     answers: { 200: { description: 'The queue was purged', schema: api.purgedQueueSchema } },
     errors: ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
     handle: ({ body }, { fleet }) => ok(purgeQueue(body, fleet)),
+  }),
+  defineRoute({
+    ...read,
+    path: '/api/v1/queues/counts',
+    operationId: 'countQueue',
+    summary: 'Counts the calls in a queue of plain tasks, and waits a second for the answers of workers.',
+    query: api.queueQuerySchema,
+    answers: { 200: { description: 'The counts', schema: api.queueCountsSchema } },
+    errors: queueErrors,
+    handle: ({ query }, { fleet }) => ok(countQueue(query, fleet)),
+  }),
+  defineRoute({
+    ...change,
+    path: '/api/v1/queues/pause',
+    operationId: 'pauseQueue',
+    summary: 'Pauses a queue of plain tasks until it is resumed, also for workers that start later.',
+    audit: { action: 'queue.pause', target: (_params, { queue }) => queue },
+    body: jsonBody(api.queueBodySchema),
+    answers: { 200: { description: 'The queue is paused', schema: api.queuePauseSchema } },
+    errors: queueErrors,
+    handle: ({ body }, { fleet }) => ok(setQueuePaused(body, true, fleet)),
+  }),
+  defineRoute({
+    ...change,
+    path: '/api/v1/queues/resume',
+    operationId: 'resumeQueue',
+    summary: 'Lets workers start the calls of a paused queue again.',
+    audit: { action: 'queue.resume', target: (_params, { queue }) => queue },
+    body: jsonBody(api.queueBodySchema),
+    answers: { 200: { description: 'The queue is resumed', schema: api.queuePauseSchema } },
+    errors: queueErrors,
+    handle: ({ body }, { fleet }) => ok(setQueuePaused(body, false, fleet)),
   }),
   defineRoute({
     ...read,

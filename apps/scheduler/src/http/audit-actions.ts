@@ -45,6 +45,8 @@ export const auditActions = {
   'connection.check': 'workers were asked to try their connections',
   'worker.control': 'a remote control command was sent to workers',
   'queue.purge': 'the waiting messages of a queue were deleted',
+  'queue.pause': 'a queue was paused',
+  'queue.resume': 'a queue was resumed',
   'parked.replay': 'parked messages were sent back to their queues',
   'notify.test': 'a test message was sent to a target',
   'notify.resend': 'a notification was resent manually',

@@ -36,6 +36,23 @@ export const fleetRouteCases: Readonly<Record<string, RouteCase>> = {
       ['a broker that is not configured', 404, json({ queue: 'celery', broker: 'tasks' })],
     ],
   },
+  countQueue: { good: () => ({ path: '/api/v1/queues/counts?queue=celery', status: 200 }) },
+  pauseQueue: {
+    good: () => ({ path: '/api/v1/queues/pause', status: 200, options: json({ queue: 'celery' }) }),
+    bad: [
+      ...notJson,
+      ['a queue of operators', 409, json({ queue: 'celeriac.local' })],
+      ['an unknown queue', 404, json({ queue: 'nowhere' })],
+    ],
+  },
+  resumeQueue: {
+    good: () => ({ path: '/api/v1/queues/resume', status: 200, options: json({ queue: 'celery' }) }),
+    bad: [
+      ...notJson,
+      ['a queue of operators', 409, json({ queue: 'celeriac.local' })],
+      ['an unknown queue', 404, json({ queue: 'nowhere' })],
+    ],
+  },
   listParkedMessages: { good: () => ({ path: '/api/v1/parked-messages?limit=5', status: 200 }) },
   replayParkedMessages: {
     good: () => ({ path: '/api/v1/parked-messages/replay', status: 200, options: json({ all: true }) }),

@@ -176,6 +176,30 @@ export const purgedQueueSchema = named(
   }),
 )
 
+export const queueQuerySchema = z.strictObject({
+  queue: textSchema(255),
+  broker: brokerRoleSchema.default('engine'),
+})
+export const queueBodySchema = named('QueueBody', z.strictObject(queueQuerySchema.shape))
+export const queuePauseSchema = named(
+  'QueuePause',
+  z.object({ queue: z.string(), broker: brokerRoleSchema, is_paused: z.boolean() }),
+)
+const callCount = (what: string): z.ZodNullable<z.ZodNumber> =>
+  z.number().int().nullable().describe(`Calls that ${what}; null if that is unknown.`)
+export const queueCountsSchema = named(
+  'QueueCounts',
+  z.object({
+    ...queuePauseSchema.shape,
+    waiting: callCount('are due and wait for a slot'),
+    delayed: callCount('are not due yet'),
+    limited: callCount("wait for their key's turn"),
+    running: callCount('are running'),
+  }),
+)
+export type QueuePauseView = z.output<typeof queuePauseSchema>
+export type QueueCountsView = z.output<typeof queueCountsSchema>
+
 export const partitionListSchema = named(
   'PartitionList',
   z.object({

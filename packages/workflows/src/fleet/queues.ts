@@ -2,6 +2,7 @@ import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/
 import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
 import { AppError, servedPartitions, type QueueUses } from '@celeriac/core'
 import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
+import { QueueHandle } from '@celeriac/queue'
 import type { Fleet, Site } from './fleet.ts'
 
 /** RabbitMQ is asked for one queue at a time. */
@@ -146,8 +147,12 @@ export async function purgeQueue({ queue, broker }: PurgeQueueBody, fleet: Fleet
   if (site === undefined || listed?.some((each) => each.queue === queue && each.purgeable) !== true)
     throw new AppError('NOT_FOUND_QUEUE', 'this broker has no such queue; `celeriac queues` shows the names')
   const messages = await (queue === topology.deadLetter ? site.parked.purge() : site.broker.purge(queue))
-  return { queue, broker, messages }
+  const limited = queue === topology.deadLetter ? 0 : await createHandle(queue, site, fleet).purgeLimited()
+  return { queue, broker, messages: messages + limited }
 }
+
+export const createHandle = (queue: string, { broker, control }: Site, { deps }: Fleet): QueueHandle =>
+  new QueueHandle(queue, { broker: async () => broker, control, prefix: deps.topology.prefix })
 
 /** As `celeriac partitions`, but the owners come from what the engine has heard, so there is no wait. */
 export async function listPartitions({ deps }: Fleet): Promise<PartitionListView> {

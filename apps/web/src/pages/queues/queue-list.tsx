@@ -1,6 +1,6 @@
 import type { BrokerView, QueueListView, QueueView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
-import { Trash2 } from 'lucide-react'
+import { Pause, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
@@ -14,6 +14,7 @@ import { FilterBar, StatTiles } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
 import { UnreachableBrokers, WorkerLink } from '../workers/fleet-parts.tsx'
 import styles from '../workers/workers.module.css'
+import { PauseDialog } from './pause-dialog.tsx'
 import { PurgeDialog } from './purge-dialog.tsx'
 
 const views = ['work', 'problems', 'all'] as const
@@ -27,7 +28,8 @@ export function QueueList({ items, parked, brokers, unreachable, complete }: Que
   const [typed, setTyped] = useState(search)
   const [show, setShow] = useSearchState<(typeof views)[number]>('show', 'work')
   const [purged, setPurged] = useState<QueueView | null>(null)
-  const columns = useColumns(brokers, setPurged)
+  const [opened, setOpened] = useState<QueueView | null>(null)
+  const columns = useColumns(brokers, setPurged, setOpened)
   const sought = search.trim().toLowerCase()
   const problems = items.filter(({ warning }) => warning !== null)
   const rows = (show === 'problems' ? problems : items)
@@ -86,6 +88,9 @@ export function QueueList({ items, parked, brokers, unreachable, complete }: Que
       <Small>
         {t('queues.hint')} {brokers.some(({ kind }) => kind === 'redis') && t('queues.redisHint')}
       </Small>
+      {opened !== null && (
+        <PauseDialog queue={opened.queue} broker={opened.broker} onClose={() => setOpened(null)} />
+      )}
       {purged !== null && (
         <PurgeDialog
           queues={[
@@ -101,6 +106,7 @@ export function QueueList({ items, parked, brokers, unreachable, complete }: Que
 function useColumns(
   brokers: readonly BrokerView[],
   onPurge: (queue: QueueView) => void,
+  onOpen: (queue: QueueView) => void,
 ): Column<QueueView>[] {
   const { t } = useTranslation('fleet')
   const { number } = useFormats()
@@ -179,19 +185,28 @@ function useColumns(
       align: 'end',
       width: '1%',
       cell: (queue) => (
-        <IconButton
-          icon={Trash2}
-          label={t('purge.title', { queue: queue.queue })}
-          whyNot={
-            whyNot ??
-            (queue.use !== 'parked' && queue.use !== 'tasks'
-              ? t('purge.reserved')
-              : queue.messages === 0
-                ? t('purge.empty')
-                : null)
-          }
-          onPress={() => onPurge(queue)}
-        />
+        <span className={styles['nowrap']}>
+          {queue.use === 'tasks' && (
+            <IconButton
+              icon={Pause}
+              label={t('pause.title', { queue: queue.queue })}
+              onPress={() => onOpen(queue)}
+            />
+          )}
+          <IconButton
+            icon={Trash2}
+            label={t('purge.title', { queue: queue.queue })}
+            whyNot={
+              whyNot ??
+              (queue.use !== 'parked' && queue.use !== 'tasks'
+                ? t('purge.reserved')
+                : queue.messages === 0
+                  ? t('purge.empty')
+                  : null)
+            }
+            onPress={() => onPurge(queue)}
+          />
+        </span>
       ),
     },
   ]
