@@ -115,8 +115,6 @@ export class AppLimits {
     }
     return problems
   }
-  countWaiting = async (_queue: string): Promise<number> => 0
-  purge = async (_queue: string): Promise<number> => 0
 }
 
 const noStore =

@@ -18,7 +18,6 @@ export interface PlainTasksOptions {
   readonly quarantine?: QuarantineOptions
   /** Tasks at a time. @default the worker's concurrency */
   readonly concurrency?: number
-  readonly queueConcurrency?: Readonly<Record<string, number>>
   /** @default a fixed number of slots */
   readonly autoscale?: ScaleRange
   /** Deliveries held per slot and queue. @default 4 */

@@ -159,16 +159,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     await this.adjusted()
   }
 
-  readonly #pausedQueues = new Set<string>()
-
-  async setPaused(queue: string, isPaused: boolean): Promise<void> {
-    if (isPaused) this.#pausedQueues.add(queue)
-    else this.#pausedQueues.delete(queue)
-    await this.adjusted()
-  }
-
   protected room(): Room {
-    if (this.#pausedQueues.size > 0) return null
     return { kind: 'steady', prefetch: this.prefetch + (this.#limiter?.extraPrefetch ?? 0) }
   }
 
