@@ -37,6 +37,7 @@ export function measureBroker(broker: Broker, registry: MetricsRegistry): Broker
     },
     isDurable: broker.isDurable,
     canDelay: broker.canDelay === true,
+    isLowPriorityFirst: broker.isLowPriorityFirst === true,
     start: () => broker.start(),
     stop: () => broker.stop(),
     publish: async (messages) => {

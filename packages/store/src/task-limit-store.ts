@@ -1,4 +1,10 @@
-import type { LeaseAnswer, LimitRecord, TaskLimitStore } from '@celeriac/core'
+import {
+  lineTiming,
+  type LeaseAnswer,
+  type LimitRecord,
+  type LineAnswer,
+  type TaskLineStore,
+} from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Statement } from './database.ts'
 import { openUsable } from './migration/migrate.ts'
@@ -57,9 +63,28 @@ const removeExpired: Statement = {
     )) returning 1`,
 }
 
+// The functions of the lines are in migrations/0038_task_lines.sql.
+const exchangeCalls: Statement = {
+  name: 'exchange_task_calls',
+  text: `select exchange_task_calls($1::jsonb, '${JSON.stringify(lineTiming)}') as answer`,
+}
+
+const wakeCalls: Statement = { name: 'wake_task_calls', text: 'select wake_task_calls($1::text[]) as count' }
+
+const countCalls: Statement = { name: 'count_task_calls', text: 'select count_task_calls($1::text) as count' }
+
+const purgeCalls: Statement = {
+  name: 'purge_task_calls',
+  text: 'select purged as count, last_id as "lastId" from purge_task_calls($1::text, $2::text)',
+}
+
+interface Counted {
+  readonly count: number
+}
+
 /** Task limits on PostgreSQL, over connections of their own. `start` needs a migrated database. */
-export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLimitStore =>
-  bindOperations<TaskLimitStore>(new PgDatabase(options), {
+export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStore =>
+  bindOperations<Omit<TaskLineStore, 'checkCopies' | 'watchCalls'>>(new PgDatabase(options), {
     start: (database) => openUsable(database),
     stop: (database) => database.close(),
     acquireLease: async (database, { key, holder, max, leaseMs }) =>
@@ -76,6 +101,23 @@ export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLimitSto
       return written.length > 0
     },
     removeExpired: async (database, limit) => (await database.call(removeExpired, [limit])).length,
+    exchangeCalls: async (database, exchange) =>
+      onlyRow(await database.call<{ readonly answer: LineAnswer }>(exchangeCalls, [JSON.stringify(exchange)]))
+        .answer,
+    wakeCalls: async (database, prefixes) =>
+      onlyRow(await database.call<Counted>(wakeCalls, [prefixes])).count,
+    countCalls: async (database, queue) => onlyRow(await database.call<Counted>(countCalls, [queue])).count,
+    purgeCalls: async (database, queue) => {
+      let total = 0
+      for (let after: string | null = ''; after !== null;) {
+        const batch: Counted & { readonly lastId: string | null } = onlyRow(
+          await database.call(purgeCalls, [queue, after]),
+        )
+        total += batch.count
+        after = batch.lastId
+      }
+      return total
+    },
   })
 
 function onlyRow<Row>([row]: readonly Row[]): Row {

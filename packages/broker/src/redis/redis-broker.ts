@@ -66,6 +66,7 @@ export const createRedisBroker = (options: RedisBrokerOptions): Broker => new Re
 class RedisBroker implements Broker {
   readonly isDurable = true
   readonly canDelay = true
+  readonly isLowPriorityFirst = true
   readonly #options: RedisBrokerOptions
   readonly #logger: Logger
   readonly #state: StateCell

@@ -45,7 +45,7 @@ export interface OutgoingMessage extends MessageProperties {
  */
 export type PublishOutcome = 'confirmed' | 'unroutable' | 'rejected' | 'unknown'
 
-/** One message handed to a consumer. Exactly one of `ack`, `requeue`, `reject` counts; later calls do nothing. */
+/** One message handed to a consumer. It is settled once; later calls do nothing. */
 export interface Delivery extends MessageProperties {
   readonly queue: string
   readonly exchange: string
@@ -58,6 +58,11 @@ export interface Delivery extends MessageProperties {
   ack(): void
   /** Back to the queue, for this or another consumer. */
   requeue(): void
+  /**
+   * Returns a message on which no work has started to the head of its queue, neither counted nor marked as redelivered.
+   * Messages that are given back together keep their order. RabbitMQ cannot do this.
+   */
+  giveBack?(): void
   /** Not wanted: dead-lettered where the queue has a dead-letter exchange, else dropped. */
   reject(): void
 }
@@ -72,6 +77,12 @@ export interface ConsumeOptions {
   readonly onDelivery: (delivery: Delivery) => void
   /** Called after each (re)subscription of the consumer, and when it is lost. */
   readonly onState?: (state: 'active' | 'lost') => void
+  /**
+   * Makes the consumers with this option take turns at the queue, on a broker with `canKeepOrder`. It is called after each
+   * batch of deliveries, and none of them gets another batch until the promise settles. Settle the batch's ordered messages
+   * before that. Messages that are returned meanwhile, or whose connection ends, are back in their order before the turn passes.
+   */
+  readonly whenFiled?: () => Promise<void> | undefined
 }
 
 export interface Consumer {
@@ -172,6 +183,10 @@ export interface Broker {
   readonly isDurable: boolean
   /** True when `publish` honours `delayMs`. Other brokers delay through Celery's delay exchanges. Known before `start`. */
   readonly canDelay?: boolean
+  /** True when priority 0 is delivered first, as on Redis. Otherwise the highest is. */
+  readonly isLowPriorityFirst?: boolean
+  /** True when `consume` honours `whenFiled`. Known before `start`. */
+  readonly canKeepOrder?: true
   /** Connects. Rejects with BROKER_UNAVAILABLE when the first connection fails for longer than the connect timeout. */
   start(): Promise<void>
   /** Flushes acks, closes. Idempotent; legal before `start`. */

@@ -38,4 +38,5 @@ export const migrationNames: readonly string[] = [
   '0035_task_call_groups',
   '0036_replacement_runs',
   '0037_outdated_versions',
+  '0038_task_lines',
 ]

@@ -18,6 +18,7 @@ export { scheduledTasks, scheduleFirings, schedules } from './schedules.ts'
 export { schemaMigrations } from './schema-migrations.ts'
 export { taskCalls, unrecordedTaskCalls } from './task-calls.ts'
 export { taskLimits } from './task-limits.ts'
+export { taskLineCalls, taskLineGates, taskLineQueues, taskLines, taskLineTicks } from './task-lines.ts'
 export {
   taskChordParts,
   taskChords,

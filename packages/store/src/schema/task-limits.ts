@@ -11,6 +11,9 @@ export const taskLimits = pgTable(
     grants: bigint('grants', { mode: 'number' }).notNull().default(0),
     /** Not a timestamp, because high rates need fractions of a millisecond. */
     nextTurnMs: doublePrecision('next_turn_ms').notNull().default(0),
+    /** The interval and the holder of the last turn, so that a new rate applies at once and an unused turn comes back. */
+    turnIntervalMs: doublePrecision('turn_interval_ms'),
+    turnHolder: text('turn_holder'),
     value: text('value'),
     version: text('version'),
     expiresAt: instant('expires_at').notNull(),
