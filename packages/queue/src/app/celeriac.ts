@@ -180,12 +180,14 @@ export class Celeriac {
   }
 
   /**
-   * Drops the messages that wait in queues (default: the default queue) and returns their number. On Redis that includes
-   * delayed calls. On RabbitMQ they remain.
+   * Drops the messages that wait in queues (default: the default queue) and returns their number. That includes calls
+   * that wait for a limit, and on Redis delayed calls. On RabbitMQ those remain.
    */
   async purge(queues: readonly string[] = [this.#connections.defaultQueue]): Promise<number> {
     const broker = await this.#connections.connectBroker()
-    const counts = await Promise.all(queues.map((queue) => broker.purge(queue)))
+    const counts = await Promise.all(
+      queues.map(async (queue) => (await broker.purge(queue)) + (await this.#limits.purge(queue))),
+    )
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
@@ -206,6 +208,7 @@ export class Celeriac {
   async stop(): Promise<void> {
     if (this.#workers.isUsed) await this.#workers.stop()
     await this.#connections.stop(() => this.control.stop())
+    await this.#limits.stop()
   }
 
   /** Gives what a worker needs to run the tasks. The worker starts and stops the backend. */
@@ -241,9 +244,9 @@ export class Celeriac {
   async #revoke(taskIds: readonly string[], options: RevokeOptions): Promise<void> {
     const { backend, startedBackend, clock, logger } = this.#connections
     await this.control.revoke(taskIds, options)
-    if (!isSharedBackend(backend)) return
     try {
-      await recordRevocations(await startedBackend.get(), taskIds, clock.now())
+      if (isSharedBackend(backend)) await recordRevocations(await startedBackend.get(), taskIds, clock.now())
+      if (this.#limits.isUsed) await this.#limits.withdraw(taskIds)
     } catch (err) {
       logger.warn({ err }, 'a revocation was not stored; only running workers know of it')
     }

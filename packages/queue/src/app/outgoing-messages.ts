@@ -8,6 +8,7 @@ import {
 } from '@celeriac/celery'
 import type { Instant, OutgoingMessage } from '@celeriac/core'
 import { createSentStamper } from '../limits/call-note.ts'
+import { hasLimits } from '../limits/task-limits.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
@@ -58,12 +59,12 @@ export function outgoingMessages(
     }
     const placed = throughExchange(isPlaced(merged) ? merged : { ...merged, queue: defaultQueue }, queues)
     const unsaid = { ...defined({ ignoreResult }), ...(sensitive === true ? hiddenArguments : {}) }
-    return { delivery: placed, unsaid, isDebounced: Boolean(declared.debounce) }
+    return { delivery: placed, unsaid, isLimited: hasLimits(declared) }
   }
   return (step, now) => {
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
-    const { delivery, unsaid, isDebounced } = task === null ? settle(step) : settledOf(task, step)
-    const call = isDebounced ? stampSent(step.call, now) : step.call
+    const { delivery, unsaid, isLimited } = task === null ? settle(step) : settledOf(task, step)
+    const call = isLimited ? stampSent(step.call, now) : step.call
     return outgoingCall({ kind: 'publish', call, delivery }, settings, now, unsaid)
   }
 }
@@ -72,7 +73,7 @@ export function outgoingMessages(
 interface Settled {
   readonly delivery: SignatureOptions
   readonly unsaid: UnsaidOfCall
-  readonly isDebounced: boolean
+  readonly isLimited: boolean
 }
 
 const isPlaced = ({ queue, exchange, routing_key: routingKey }: SignatureOptions): boolean =>

@@ -1,11 +1,15 @@
 import { isRedisUrl, parseRedisUrl } from '@celeriac/broker'
 import type { TaskCall } from '@celeriac/celery'
-import { AppError, type Clock, type TaskLimitStore } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { AppError, type Broker, type Clock, type TaskLimitStore, type TaskLineStore } from '@celeriac/core'
+import { silentLogger, type Logger } from '@celeriac/runtime'
+import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
 import { createLimitStore, type StoreAddress } from './store-address.ts'
+import { entryPrefixOf } from './stored-call.ts'
+import { RecordLimitStore } from './stores/record-limit-store.ts'
 import {
+  describeRules,
   hasLimits,
   intervalMsOf,
   resolveLimits,
@@ -15,7 +19,7 @@ import {
 
 /** The application's options that bear on limits, with its default backend filled in. */
 export interface AppLimitsOptions extends LimitStoreOptions {
-  readonly broker: string | object
+  readonly broker: string | Broker
   readonly backend: string | { readonly name: string }
   readonly prefix?: string
   readonly keyPrefix?: string
@@ -23,7 +27,7 @@ export interface AppLimitsOptions extends LimitStoreOptions {
 }
 
 export interface OpenedLimitStore {
-  readonly store: TaskLimitStore
+  readonly store: TaskLineStore
   /** False for a store that others share, which its owner stops. */
   readonly isOwned: boolean
 }
@@ -32,10 +36,19 @@ const defaultLeaseS = 30
 
 /** The limited tasks of an application, and the store that its workers enforce the limits in. @internal */
 export class AppLimits {
+  /** The values of all declared limits. */
+  rules: Readonly<Record<string, number>> = {}
+  hasOrdered = false
   readonly #options: () => AppLimitsOptions
   readonly #tasks = new Map<string, LimitedDeclaration>()
   /** Keyed by clock, because a test can give the application a new one and then expects no earlier state. */
   readonly #memoryStores = new WeakMap<object, MemoryLimitStore>()
+  /** The application's own connection, for the operations on whole queues. */
+  readonly #opened = new OnFirstUse(async () => {
+    const opened = await this.openStore(silentLogger())
+    await opened.store.start()
+    return opened
+  })
 
   constructor(options: () => AppLimitsOptions) {
     this.#options = options
@@ -59,7 +72,15 @@ export class AppLimits {
   }
 
   add(task: LimitedDeclaration): void {
-    if (hasLimits(task.declared)) this.#tasks.set(task.name, task)
+    if (!hasLimits(task.declared)) return
+    this.#tasks.set(task.name, task)
+    const rules = Object.entries({ ...this.rules, ...describeRules(task) })
+    this.rules = Object.fromEntries(rules.toSorted(([left], [right]) => (left < right ? -1 : 1)))
+    this.hasOrdered ||= task.declared.concurrency?.ordered === true
+  }
+
+  get isUsed(): boolean {
+    return this.#tasks.size > 0
   }
 
   has(task: string): boolean {
@@ -67,10 +88,10 @@ export class AppLimits {
   }
 
   /** @throws what the task's schema or one of its key functions throws */
-  resolve(call: TaskCall): CallLimits {
+  resolve(call: TaskCall, heldKey?: string): CallLimits {
     const task = this.#tasks.get(call.task)
     if (task === undefined) throw new TypeError('only a limited task has limits')
-    return resolveLimits(task, call, this.#options().prefix ?? '')
+    return resolveLimits(task, call, this.#options().prefix ?? '', heldKey)
   }
 
   /** The server of the store. It is null for a store in memory, or one that the application was given. */
@@ -87,19 +108,78 @@ export class AppLimits {
     const options = this.#options()
     const location = chooseStore(options)
     if (location === null) throw new AppError('CONFIG_INVALID', noStore)
-    if (typeof location !== 'string') return { store: location, isOwned: false }
+    if (typeof location !== 'string') {
+      if (hasLines(location)) return { store: location, isOwned: false }
+      logger.warn(
+        'the custom limit store has no lines, so all waiting calls share one record; use Redis or PostgreSQL for a backlog',
+      )
+      return { store: new RecordLimitStore(location), isOwned: false }
+    }
     const { clock } = options
     const store = this.#memoryStores.get(clock ?? this) ?? new MemoryLimitStore({ clock })
     this.#memoryStores.set(clock ?? this, store)
     return { store, isOwned: false }
   }
 
-  #findProblems({ declared }: LimitedDeclaration): readonly { path: string; message: string }[] {
-    const { unique, debounce, concurrency, rate, takesFailure } = declared
+  /** Tells whether the store may lose calls that this broker would have kept. */
+  needsCopies(broker: Broker): boolean {
+    const options = this.#options()
+    const location = chooseStore(options)
+    if (!broker.isDurable || location === null) return false
+    if (typeof location !== 'string') return !hasLines(location) || location.checkCopies !== undefined
+    if (isPostgresUrl(location)) return false
+    const { broker: url } = options
+    const isOnRedis = broker.canDelay === true && typeof url === 'string' && isRedisUrl(url)
+    return !(isOnRedis && isRedisUrl(location) && describeServer(url) === describeServer(location))
+  }
+
+  /** Counts the calls of a queue that wait in the store. */
+  countWaiting(queue: string): Promise<number> {
+    return this.#askStore((store) => store.countCalls(queue))
+  }
+
+  /** Deletes the calls of a queue that wait in the store, and returns their number. */
+  purge(queue: string): Promise<number> {
+    return this.#askStore((store) => store.purgeCalls(queue))
+  }
+
+  /** Has a worker look at these stored calls at once, so that revoked ones end without waiting for their turn. */
+  withdraw(taskIds: readonly string[]): Promise<number> {
+    return this.#askStore((store) => store.wakeCalls(taskIds.map(entryPrefixOf)))
+  }
+
+  async stop(): Promise<void> {
+    const opened = await this.#opened.take()?.catch(() => null)
+    if (opened?.isOwned === true) await opened.store.stop()
+  }
+
+  /** An application that only calls tasks need not declare them, so this does not depend on its own limits. */
+  async #askStore(ask: (store: TaskLineStore) => Promise<number>): Promise<number> {
+    return chooseStore(this.#options()) === null ? 0 : ask((await this.#opened.get()).store)
+  }
+
+  #findOrderProblem({ declared }: LimitedDeclaration): string | null {
+    const { unique, debounce, concurrency, acksLate, rateLimit } = declared
+    const { broker } = this.#options()
+    if (concurrency?.ordered !== true) return null
+    if (!(typeof broker === 'string' ? isRedisUrl(broker) : broker.canKeepOrder === true))
+      return 'only Redis as the broker keeps the order of calls across workers; use a chain on RabbitMQ'
+    if (concurrency.max !== 1) return 'calls that keep their order run one at a time; set max: 1'
+    if (unique || debounce) return 'unique and debounced calls cannot also keep their order'
+    if (acksLate === false) return 'a call with acksLate: false cannot keep its place when its worker dies'
+    return rateLimit == null ? null : 'rateLimit reorders calls; use rate instead'
+  }
+
+  #findProblems(task: LimitedDeclaration): readonly { path: string; message: string }[] {
+    const { unique, debounce, concurrency, rate, takesFailure } = task.declared
     const problems: { path: string; message: string }[] = []
     const report = (path: string, message: string): void => void problems.push({ path, message })
     if (chooseStore(this.#options()) === null) report('limitStore', noStore)
     if (unique && debounce) report('debounce', 'a task cannot be both unique and debounced')
+    if (debounce?.maxWait !== undefined && debounce.maxWait < debounce.wait)
+      report('debounce.maxWait', 'it must be at least as long as wait')
+    const orderProblem = this.#findOrderProblem(task)
+    if (orderProblem !== null) report('concurrency.ordered', orderProblem)
     if (takesFailure === true)
       report(
         'takesFailure',
@@ -109,6 +189,8 @@ export class AppLimits {
       if (concurrency?.name !== undefined && concurrency.name === other.concurrency?.name)
         if (concurrency.max !== other.concurrency.max)
           report('concurrency.max', `${name} shares this limit and declares ${other.concurrency.max}`)
+        else if ((concurrency.ordered === true) !== (other.concurrency.ordered === true))
+          report('concurrency.ordered', `${name} shares this limit, so both or neither must be ordered`)
       if (rate?.name !== undefined && rate.name === other.rate?.name)
         if (Math.abs(intervalMsOf(rate.limit) / intervalMsOf(other.rate.limit) - 1) > 1e-9)
           report('rate.limit', `${name} shares this limit and declares ${other.rate.limit}`)
@@ -119,6 +201,14 @@ export class AppLimits {
 
 const noStore =
   "limits need a store that all workers share: set the application's limitStore or backend to a redis:// or postgres:// URL"
+
+const hasLines = (store: TaskLimitStore): store is TaskLineStore =>
+  typeof (store as Partial<TaskLineStore>).exchangeCalls === 'function'
+
+function describeServer(url: string): string {
+  const { host, port, path, sentinel } = parseRedisUrl(url).server
+  return JSON.stringify([host, port, path, sentinel?.masterName, sentinel?.addresses])
+}
 
 function chooseStore({ limitStore, backend, broker }: AppLimitsOptions): string | TaskLimitStore | null {
   if (limitStore !== undefined) return limitStore

@@ -2,27 +2,41 @@ import type { TaskCall } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 
-/** A caller that knows a task to be debounced writes the time of each call here, because calls can arrive out of order. */
+/** A caller that knows a task to be limited writes the time of each call here, because calls can arrive late and out of order. */
 export const sentHeader = 'celeriac_debounce_sent'
 
 /** Holds a {@link CallNote} as JSON. */
 export const noteHeader = 'celeriac_limits'
 
+/** Workers of 0.3 read and write the first five fields too. Times are by the store's clock unless they say otherwise. */
 const noteSchema = z.object({
   /** A copy of the message under another id, such as a retry from the history, is a new call and ignores the note. */
   id: z.string(),
-  /** How often it has waited at the broker. */
+  /** How often it has waited at the broker for the store. */
   waits: z.int().nonnegative(),
-  /** When a worker first saw it, by the store's clock. Only unique and debounced calls have a position. */
+  /** When a worker first saw it, and when it was made. Only unique and debounced calls have a position. */
   position: z.object({ arrivedAt: z.number(), order: z.number(), isUnordered: z.boolean() }).nullable(),
   /** When a worker first saw it, by that worker's clock. It is set only if the store was unreachable then. */
   seenAt: z.number().optional(),
-  /** The deadline that the key's owner had missed when this call last looked. */
   missed: z.number().nullable(),
+  /** A copy of a stored call, such as its retry, takes that call's place in the store. */
+  entry: z.object({ id: z.string().regex(/^[\w-]{1,64}$/), generation: z.int32().nonnegative() }).optional(),
+  /** The unique or debounced key that it has arrived under. */
+  key: z
+    .string()
+    .regex(/^[\w:-]{1,64}$/)
+    .optional(),
+  /** The debounced calls that it is merged with, and when its wait is over. */
+  burst: z.object({ id: z.string().regex(/^[\w-]{1,64}$/), dueAt: z.number() }).optional(),
 })
 
-/** The note holds the state of a limited call. It travels with the message while the call waits or is retried. */
-export type CallNote = z.output<typeof noteSchema>
+/** The note holds the state of a limited call. It is stored with the call, and travels with its retries. */
+export type CallNote = z.output<typeof noteSchema> & {
+  /** Only in the store: the call holds its key for a retry, which should have come by this time of the worker's clock. */
+  readonly awayUntil?: Instant | undefined
+  /** Only in the store: it waits for a marker to pass through its queue. */
+  readonly probe?: { readonly token: string; readonly checks: number } | undefined
+}
 
 /** A task that replaces another has its id, but is a new call. */
 const identify = ({ id, replacedTaskNesting }: TaskCall): string => `${id}/${replacedTaskNesting}`

@@ -1,7 +1,7 @@
 import { decodeJson, encodeJson, type TaskFailure, type TaskValue } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import type { HandlerOutcome } from '../worker/plain/handler-outcome.ts'
-import { emptyState, keepMsOf, type KeyState, type Outcome } from './key-state.ts'
+import { emptyState, keptMs, type KeyState, type Outcome } from './key-state.ts'
 import type { StoreLink } from './store-link.ts'
 import type { MergeLimit } from './task-limits.ts'
 
@@ -68,7 +68,7 @@ export class KeyRecords {
         key,
         expected: version,
         value: JSON.stringify(state),
-        keepMs: keepMsOf(limit, state, now),
+        keepMs: Math.max(keptMs, (state.keepUntil ?? 0) - now),
       }
       if (await this.#link.call((store) => store.swapRecord(swap))) return result
     }

@@ -1,29 +1,16 @@
 /**
- * The rules of unique and debounced calls, without I/O. Each key has one record in the store:
- * - `owner` is the call that runs next, or now. The others follow it: they wait at the broker and look again.
- * - `last` is the latest run that ended with a result. It answers the calls that it ran on behalf of.
- * A call leaves the broker only when it has run or was answered, so a lost record or a lost owner costs an extra run and
- * never a call. The owner only decides who goes first. The key's lease keeps two runs apart, and a call decides once more
- * when it holds that lease.
+ * The rules of unique and debounced calls, without I/O. The store keeps the calls that may share a run in a group, and lets
+ * one of them lead. Whether a call is answered is decided here, from the key's record, so a lost record or a race costs an
+ * extra run and never a call. The key's lease keeps two runs apart.
  */
 import type { CallNote } from './call-note.ts'
 import type { MergeLimit } from './task-limits.ts'
 
 /** Times are milliseconds by the store's clock. `order` is the caller's time if it is known, or else the arrival. */
-interface Position {
-  readonly id: string
-  readonly arrivedAt: number
-  readonly order: number
-}
-
-interface Owner extends Position {
-  readonly dueAt: number
-  /** An owner that is not heard of by then may be lost, for example in a purged queue. */
-  readonly deadline: number
-  readonly hasStarted: boolean
-}
+type Position = NonNullable<CallNote['position']>
 
 export interface Run extends Position {
+  readonly id: string
   readonly startedAt: number
 }
 
@@ -35,19 +22,46 @@ export interface Outcome {
   readonly isPrivate?: boolean
 }
 
+interface EndedRun extends Run, Outcome {
+  readonly endedAt: number
+  /** A call whose caller's time is at most this was made before the end. */
+  readonly coversSentAt?: number
+  /** A call whose caller's time is before this is within the `for` of a unique call. */
+  readonly holdsSentAt?: number
+}
+
+interface Burst {
+  readonly id: string
+  readonly firstAt: number
+  readonly lastAt: number
+  readonly dueAt: number
+  readonly lastTaskId: string
+}
+
+/** Workers of 0.3 share this record, and keep the fields that they do not know. */
 export interface KeyState {
   /** Grows with every write, so that events within one tick of the store's clock keep their order. */
   readonly writtenAt: number
-  readonly owner: Owner | null
-  readonly last: (Run & Outcome & { readonly endedAt: number }) | null
-  /** Calls may be waiting at the broker for `last`. */
-  readonly isFollowed: boolean
+  /** Only workers of 0.3 set it. */
+  readonly owner: null
+  /** The latest run that ended with a result. */
+  readonly last: EndedRun | null
+  /** The burst that further debounced calls can join. */
+  readonly open?: Burst | undefined
+  /** The order of the latest debounced call that has started. */
+  readonly startedOrder?: number
+  readonly keepUntil?: number
 }
 
 export interface Visit {
   readonly note: CallNote
+  readonly taskId: string
+  readonly parentId: string | null
+  /** Names a burst that this call opens. */
+  readonly entryId: string
   readonly sentAt: number | null
   readonly isRedelivered: boolean
+  readonly isRetry: boolean
   /** The call holds the key's lease and is about to run. */
   readonly isStarting: boolean
 }
@@ -55,129 +69,166 @@ export interface Visit {
 export type Verdict =
   | { readonly kind: 'run'; readonly run: Run }
   | { readonly kind: 'answer'; readonly outcome: Outcome }
-  /** The owner waits until it is due. A follower waits at least that long. */
-  | { readonly kind: 'wait' | 'follow'; readonly waitMs: number }
+  | { readonly kind: 'wait'; readonly waitMs: number }
+  /** It may wait for its other limits. With `mayHaveRivals`, a later call of its burst may still be in the queue. */
+  | { readonly kind: 'line'; readonly mayHaveRivals: boolean }
 
 export interface Decision {
   /** The same object as before if nothing has to be written. */
   readonly state: KeyState
   readonly note: CallNote
   readonly verdict: Verdict
+  /** The last call of a burst that this call has closed. */
+  readonly closedTaskId?: string | undefined
 }
 
-export const emptyState: KeyState = { writtenAt: 0, owner: null, last: null, isFollowed: false }
+export const emptyState: KeyState = { writtenAt: 0, owner: null, last: null }
 
 const tickMs = 0.01
-/** This exceeds the longest time that a task waits in a worker. */
+const orderStepMs = 0.001
+export const keptMs = 300_000
+/** Late calls can arrive out of order, so each waits this long for others. */
+const settleMs = 1_000
+/** A retry waits this long for a later burst that is due, in case that burst was revoked. */
 const graceMs = 90_000
-const keptMs = { alone: 300_000, followed: 3_600_000 }
 
-const isAfter = (left: Position, right: Position): boolean =>
-  left.order === right.order ? left.arrivedAt > right.arrivedAt : left.order > right.order
-
-const isSameCall = (left: Position | null, right: Position): boolean =>
-  left?.id === right.id && left.arrivedAt === right.arrivedAt
-
-/** Decides what becomes of a call that a worker has received, or is about to start. */
-export function decide(limit: MergeLimit, before: KeyState, visit: Visit, storeNow: number): Decision {
-  const now = Math.max(storeNow, before.writtenAt)
-  const isFirstVisit = visit.note.position === null
-  const position = visit.note.position ?? findPosition(limit, before, visit, now)
-  const call = { id: visit.note.id, arrivedAt: position.arrivedAt, order: position.order }
-  const note = { ...visit.note, position, missed: null }
-  const write = (changes: Partial<KeyState>): KeyState => ({ ...before, ...changes, writtenAt: now + tickMs })
-  const { owner, last } = before
-  const isOwner = isSameCall(owner, call)
-
-  if (last !== null && answers(limit, last, call, visit))
-    return {
-      state: isOwner ? write({ owner: null }) : before,
-      note,
-      verdict: { kind: 'answer', outcome: last },
-    }
-
-  const isDebounced = limit.kind === 'debounce'
-  const supersedes =
-    isDebounced && owner !== null && isAfter(call, owner) && (!position.isUnordered || owner.hasStarted)
-  // A missed deadline may only mean a long queue. The owner is lost if this call has been through that queue since.
-  const takesOver = owner === null || visit.note.missed === owner.deadline
-  if (owner !== null && !isOwner && !supersedes && !takesOver)
-    return {
-      state: before.isFollowed && !(isDebounced && isFirstVisit) ? before : write({ isFollowed: true }),
-      note: { ...note, missed: owner.deadline <= now ? owner.deadline : null },
-      verdict: { kind: 'follow', waitMs: Math.max(0, owner.dueAt - now) },
-    }
-
-  const keepsDueTime = owner !== null && (isOwner || (supersedes && !isFirstVisit))
-  const dueAt = keepsDueTime ? owner.dueAt : storeNow + (isDebounced ? limit.periodMs : 0)
-  const waitMs = isDebounced ? dueAt - storeNow : 0
-  const hasStarted = visit.isStarting && waitMs <= 0
-  const state = write({
-    owner: { ...call, dueAt, deadline: Math.max(dueAt, now) + graceMs, hasStarted },
-    isFollowed: before.isFollowed || (owner !== null && !isOwner),
-  })
-  const run = { ...call, startedAt: state.writtenAt }
-  return { state, note, verdict: waitMs > 0 ? { kind: 'wait', waitMs } : { kind: 'run', run } }
+function write(before: KeyState, changes: Partial<KeyState>, now: number, keepUntil: number): KeyState {
+  const writtenAt = Math.max(now, before.writtenAt) + tickMs
+  return { ...before, ...changes, writtenAt, keepUntil: Math.max(before.keepUntil ?? 0, keepUntil + keptMs) }
 }
 
-function findPosition(
-  { kind }: MergeLimit,
-  { owner, last }: KeyState,
-  { note, sentAt, isRedelivered }: Visit,
-  now: number,
-): NonNullable<CallNote['position']> {
-  if (owner?.id === note.id && (isRedelivered || kind === 'unique'))
-    return { arrivedAt: owner.arrivedAt, order: owner.order, isUnordered: false }
+/** Decides what becomes of a call that a worker has received, reviews, or is about to start. */
+export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: number): Decision {
+  const arrivedAt = Math.max(now, before.writtenAt)
+  const position = visit.note.position ?? findPosition(limit, before, visit, arrivedAt)
+  const note = { ...visit.note, position, key: limit.key }
+  const { last } = before
+  if (last !== null && answers(limit, last, position, visit))
+    return { state: before, note, verdict: { kind: 'answer', outcome: last } }
+  if (limit.kind === 'debounce') return decideDebounced(limit, before, { ...visit, note }, position, now)
+  const run = { ...position, id: note.id, startedAt: arrivedAt }
+  const verdict: Verdict = visit.isStarting ? { kind: 'run', run } : { kind: 'line', mayHaveRivals: false }
+  return { state: before, note, verdict }
+}
+
+function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arrivedAt: number): Position {
+  const order = visit.sentAt ?? arrivedAt
+  const isUnordered = visit.sentAt === null && (kind === 'unique' || visit.isRedelivered)
+  if (kind === 'unique') return { arrivedAt, order, isUnordered }
   // A call that arrives after a run has started needs a run of its own, however early its caller says it was made.
-  const order = Math.max(sentAt ?? now, last?.order ?? 0, owner?.hasStarted === true ? owner.order : 0)
+  const least = Math.max(before.startedOrder ?? 0, before.last?.order ?? 0) + orderStepMs
   // A redelivered call may be older than those that arrived meanwhile, so it must not supersede them on a guess.
-  return { arrivedAt: now, order, isUnordered: isRedelivered && sentAt === null }
+  return { arrivedAt, order: isUnordered ? least : Math.max(order, least), isUnordered }
 }
 
-function answers(
+function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: Visit): boolean {
+  const { arrivedAt, order, isUnordered } = position
+  if (visit.isRedelivered && last.id === visit.note.id) return true
+  if (limit.kind === 'debounce') return !isUnordered && arrivedAt < last.startedAt && order <= last.order
+  // A handler that calls its own key, for example for the next page, means another run.
+  if (visit.parentId !== null && last.id.slice(0, last.id.lastIndexOf('/')) === visit.parentId) return false
+  if (arrivedAt < last.endedAt || (!isUnordered && order <= (last.coversSentAt ?? 0))) return true
+  if (!last.isSuccess) return false
+  if (last.holdsSentAt === undefined) return arrivedAt < last.arrivedAt + limit.periodMs
+  return (
+    limit.periodMs > 0 &&
+    (isUnordered ? arrivedAt < last.arrivedAt + limit.periodMs : order < last.holdsSentAt)
+  )
+}
+
+function decideDebounced(
   limit: MergeLimit,
-  last: NonNullable<KeyState['last']>,
-  call: Position,
-  visit: Visit,
-): boolean {
-  if (visit.isRedelivered && last.id === call.id) return true
-  if (limit.kind === 'debounce') return call.arrivedAt < last.startedAt && !isAfter(call, last)
-  return call.arrivedAt < last.endedAt || (last.isSuccess && call.arrivedAt < last.arrivedAt + limit.periodMs)
-}
-
-/** Records the result of a run. */
-export function endRun(before: KeyState, run: Run, outcome: Outcome, storeNow: number): KeyState {
-  const endedAt = Math.max(storeNow, before.writtenAt) + tickMs
-  const owner = isSameCall(before.owner, run) ? null : before.owner
-  return { ...before, writtenAt: endedAt, owner, last: { ...run, ...outcome, endedAt } }
-}
-
-/** Keeps the key for a call that comes back after a delay, unless a later debounced call has superseded it. */
-export function expectReturn(
-  { kind }: MergeLimit,
   before: KeyState,
-  { id, arrivedAt, order }: Position,
-  delayMs: number,
-  storeNow: number,
-): KeyState {
-  const call = { id, arrivedAt, order }
-  if (kind === 'debounce' && before.owner !== null && isAfter(before.owner, call)) return before
-  const now = Math.max(storeNow, before.writtenAt)
-  const dueAt = Math.min(storeNow, before.owner?.dueAt ?? storeNow)
-  const owner = { ...call, dueAt, deadline: now + delayMs + graceMs, hasStarted: false }
-  return { ...before, writtenAt: now + tickMs, owner }
-}
-
-/** Frees the key of a call that ends without a result. One of its followers then runs in its place. */
-export const giveUp = (before: KeyState, id: string): KeyState =>
-  before.owner?.id === id ? { ...before, owner: null } : before
-
-/** How long the store has to keep the record. */
-export function keepMsOf(
-  { kind, periodMs }: MergeLimit,
-  { owner, last, isFollowed }: KeyState,
+  visit: Visit,
+  position: Position,
   now: number,
-): number {
-  const heldUntil = kind === 'unique' && last?.isSuccess === true ? last.arrivedAt + periodMs : 0
-  return Math.max(now, heldUntil, owner?.deadline ?? 0) - now + (isFollowed ? keptMs.followed : keptMs.alone)
+): Decision {
+  const { note } = visit
+  const { burst } = note
+  if (burst === undefined) return joinBurst(limit, before, visit, position, now)
+  const { open } = before
+  const isOpen = open?.id === burst.id
+  if (visit.isStarting) {
+    const startedOrder = Math.max(before.startedOrder ?? 0, position.order)
+    const state = write(before, { startedOrder, open: isOpen ? undefined : open }, now, now)
+    return {
+      state,
+      note,
+      verdict: { kind: 'run', run: { ...position, id: note.id, startedAt: state.writtenAt } },
+    }
+  }
+  if (now < burst.dueAt) return { state: before, note, verdict: { kind: 'wait', waitMs: burst.dueAt - now } }
+  if (visit.isRetry && open !== undefined && open.lastAt > position.order && now < open.dueAt + graceMs)
+    return { state: before, note, verdict: { kind: 'wait', waitMs: Math.max(settleMs, open.dueAt - now) } }
+  const mayHaveRivals = isOpen && visit.sentAt !== null
+  // The burst must stay open for as long as its call looks ahead.
+  const isFading = mayHaveRivals && (before.keepUntil ?? 0) < now + keptMs / 2
+  return {
+    state: isFading ? write(before, {}, now, now) : before,
+    note,
+    verdict: { kind: 'line', mayHaveRivals },
+  }
 }
+
+/** Bursts are formed by the times at which the calls were made, so a backlog neither splits nor joins them. */
+function joinBurst(
+  limit: MergeLimit,
+  before: KeyState,
+  visit: Visit,
+  position: Position,
+  now: number,
+): Decision {
+  const { periodMs, longestMs } = limit
+  const { order, isUnordered } = position
+  const { open } = before
+  const joins =
+    !isUnordered && open !== undefined && order < Math.min(open.lastAt + periodMs, open.firstAt + longestMs)
+  const firstAt = joins ? open.firstAt : order
+  // The caller's clock may be ahead, which must not prolong the wait.
+  const madeAt = isUnordered ? now : Math.min(order, now)
+  const waitMs = isUnordered ? periodMs : Math.min(periodMs, firstAt + longestMs - order)
+  const isLate = now - madeAt >= settleMs
+  const dueAt = Math.max(madeAt + waitMs, isLate ? now + Math.min(settleMs, periodMs) : now)
+  const id = joins ? open.id : visit.entryId
+  const isLast = !isUnordered && (!joins || order >= open.lastAt)
+  const changes = {
+    ...(isLast && { open: { id, firstAt, lastAt: order, dueAt, lastTaskId: visit.taskId } }),
+    // Calls that claim to be older than the last run keep their order of arrival.
+    ...(!isUnordered && order > (visit.sentAt ?? order) && { startedOrder: order }),
+  }
+  return {
+    state: write(before, changes, now, dueAt),
+    note: { ...visit.note, burst: { id, dueAt } },
+    verdict: { kind: 'wait', waitMs: dueAt - now },
+    closedTaskId: isLast && !joins && open !== undefined && open.dueAt <= now ? open.lastTaskId : undefined,
+  }
+}
+
+/**
+ * Records the result of a run. `backlogMs` estimates when the calls that are now in the queue will have arrived. Without a
+ * backlog, the run's own lateness is taken for an error of its caller's clock, so that an idle queue never depends on clocks.
+ */
+export function endRun(
+  limit: MergeLimit,
+  before: KeyState,
+  ended: Run & Outcome,
+  backlogMs: number,
+  now: number,
+): KeyState {
+  const { arrivedAt, order, isSuccess } = ended
+  const endedAt = Math.max(now, before.writtenAt) + tickMs
+  if (limit.kind === 'debounce') return write(before, { last: { ...ended, endedAt } }, now, now)
+  const skewMs = backlogMs > 0 ? 0 : Math.max(0, arrivedAt - order)
+  // Callers' times are rounded down to a millisecond.
+  const times = {
+    endedAt,
+    coversSentAt: now - 1 - skewMs,
+    holdsSentAt: Math.min(order, arrivedAt) + limit.periodMs,
+  }
+  const heldUntil = isSuccess ? arrivedAt + limit.periodMs : 0
+  return write(before, { last: { ...ended, ...times } }, now, Math.max(now, heldUntil) + backlogMs)
+}
+
+/** Keeps the record for a retry, which a later run may answer. */
+export const expectRetry = (before: KeyState, delayMs: number, now: number): KeyState =>
+  write(before, {}, now, now + delayMs)

@@ -4,6 +4,7 @@ import type { LeaseRequest, TaskLimitStore } from '@celeriac/core'
 import type { LeaseThreadData, Renewal, ToLeaseThread } from './lease-thread.ts'
 
 interface KeptLease {
+  readonly name: string
   readonly request: LeaseRequest
   /** The worker's clock minus this thread's. The message took time, so it errs early. */
   offsetMs: number
@@ -38,9 +39,9 @@ async function renew(lease: KeptLease): Promise<void> {
   try {
     const store = await openStore()
     const askedAt = performance.now()
-    if (!leases.has(lease.request.holder) || !(await store.acquireLease(lease.request)).isGranted) return
+    if (!leases.has(lease.name) || !(await store.acquireLease(lease.request)).isGranted) return
     lease.renewedAt = askedAt
-    const renewal: Renewal = { holder: lease.request.holder, askedAt: askedAt + lease.offsetMs }
+    const renewal: Renewal = { name: lease.name, askedAt: askedAt + lease.offsetMs }
     port.postMessage(renewal)
   } catch {
     // The next tick tries again, and the worker reports it if the lease runs out.
@@ -55,18 +56,20 @@ async function releaseAgain({ request, renewal }: KeptLease): Promise<void> {
   await (await openStore()).releaseLease(request)
 }
 
-port.on('message', (message: ToLeaseThread) => {
+function receive(message: ToLeaseThread): void {
   if (message.kind === 'drop') {
-    const lease = leases.get(message.holder)
-    leases.delete(message.holder)
+    const lease = leases.get(message.name)
+    leases.delete(message.name)
     if (lease?.renewal) releaseAgain(lease).catch(() => undefined)
     return
   }
-  const { request, at } = message
+  const { name, request, at } = message
   const times = { renewedAt: performance.now(), offsetMs: at - performance.now() }
-  const lease = leases.get(request.holder) ?? { request, renewal: null, isRenewing: false }
-  leases.set(request.holder, Object.assign(lease, times))
-})
+  const lease = leases.get(name) ?? { name, request, renewal: null, isRenewing: false }
+  leases.set(name, Object.assign(lease, times))
+}
+
+port.on('message', (messages: readonly ToLeaseThread[]) => messages.forEach(receive))
 
 setInterval(() => {
   for (const lease of leases.values())

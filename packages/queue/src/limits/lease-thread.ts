@@ -13,13 +13,15 @@ export interface LeaseThreadData {
 
 /** `at` is by the worker's clock. */
 export type ToLeaseThread =
-  | { readonly kind: 'keep'; readonly request: LeaseRequest; readonly at: Instant }
-  | { readonly kind: 'drop'; readonly holder: string }
+  | { readonly kind: 'keep'; readonly name: string; readonly request: LeaseRequest; readonly at: Instant }
+  | { readonly kind: 'drop'; readonly name: string }
 
 export interface Renewal {
-  readonly holder: string
+  readonly name: string
   readonly askedAt: Instant
 }
+
+const nameOf = ({ key, holder }: LeaseRequest): string => `${holder} ${key}`
 
 /**
  * Renews a worker's leases while a handler blocks its event loop. The thread starts with the first lease, and connects
@@ -29,6 +31,7 @@ export class LeaseThread {
   readonly #settings: Omit<LeaseThreadData, 'port'>
   readonly #logger: Logger
   readonly #listeners = new Map<string, (askedAt: Instant) => void>()
+  readonly #unsent: ToLeaseThread[] = []
   #port: MessagePort | null = null
   #thread: Worker | null = null
   #isStopped = false
@@ -41,12 +44,19 @@ export class LeaseThread {
   /** Reports that the worker has just renewed the lease, or tried to. The thread takes over if no further report follows. */
   keep(request: LeaseRequest, at: Instant, onRenewed: (askedAt: Instant) => void): void {
     if (this.#port === null && !this.#isStopped) this.#start()
-    this.#listeners.set(request.holder, onRenewed)
-    this.#send({ kind: 'keep', request, at })
+    const name = nameOf(request)
+    this.#listeners.set(name, onRenewed)
+    this.#send({ kind: 'keep', name, request, at })
   }
 
-  drop(holder: string): void {
-    if (this.#listeners.delete(holder)) this.#send({ kind: 'drop', holder })
+  drop(request: LeaseRequest): void {
+    const name = nameOf(request)
+    if (this.#listeners.delete(name)) this.#send({ kind: 'drop', name })
+  }
+
+  /** Sends what has been reported. It must be called before a handler starts, because that may block. */
+  readonly flush = (): void => {
+    if (this.#unsent.length > 0) this.#port?.postMessage(this.#unsent.splice(0))
   }
 
   /** Delivers the thread's renewals now. After a block, timers run before messages would arrive. */
@@ -54,7 +64,7 @@ export class LeaseThread {
     while (this.#port !== null) {
       const renewal = receiveMessageOnPort(this.#port)?.message as Renewal | undefined
       if (renewal === undefined) return
-      this.#listeners.get(renewal.holder)?.(renewal.askedAt)
+      this.#listeners.get(renewal.name)?.(renewal.askedAt)
     }
   }
 
@@ -66,7 +76,7 @@ export class LeaseThread {
   }
 
   #send(message: ToLeaseThread): void {
-    this.#port?.postMessage(message)
+    if (this.#port !== null && this.#unsent.push(message) === 1) setImmediate(this.flush)
   }
 
   #start(): void {

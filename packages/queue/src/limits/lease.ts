@@ -1,5 +1,4 @@
-import { randomUUID } from 'node:crypto'
-import type { Clock, Instant, LeaseAnswer, LeaseRequest } from '@celeriac/core'
+import type { Clock, Instant, LeaseRequest } from '@celeriac/core'
 import type { LeaseThread } from './lease-thread.ts'
 import type { StoreLink } from './store-link.ts'
 import type { LeaseLimit } from './task-limits.ts'
@@ -9,6 +8,16 @@ export interface LeaseDeps {
   readonly clock: Clock
   readonly leaseMs: number
   readonly thread: LeaseThread | null
+  /** All leases that the worker is renewing. */
+  readonly leases: Set<Lease>
+  /** The worker does not stop before this work has ended. */
+  track(work: Promise<unknown>): void
+}
+
+export interface Grant {
+  readonly holder: string
+  /** When the worker sent the request that the store granted. */
+  readonly askedAt: Instant
 }
 
 export interface LeaseListener {
@@ -24,32 +33,26 @@ export interface LeaseListener {
  */
 const timing = { renew: 1 / 4, retry: 1 / 12, timeout: 1 / 6, giveUp: 7 / 12 }
 
-/** One place under a limit, renewed from `acquire` until `release`. Times count from the request, so they err early. */
+/** One place under a limit, renewed from its grant until `end`. Times count from the request, so they err early. */
 export class Lease {
   readonly limit: LeaseLimit
   readonly #request: LeaseRequest
   readonly #deps: LeaseDeps
   readonly #listener: LeaseListener
-  #confirmedAt: Instant | null = null
+  #confirmedAt: Instant
   #renewal: Promise<void> | null = null
   #cancelTimer?: () => void
   #isEnded = false
 
-  constructor(limit: LeaseLimit, deps: LeaseDeps, listener: LeaseListener) {
+  constructor(limit: LeaseLimit, { holder, askedAt }: Grant, deps: LeaseDeps, listener: LeaseListener) {
+    const { clock, leaseMs } = deps
     this.limit = limit
-    this.#request = { key: limit.key, max: limit.max, holder: randomUUID(), leaseMs: deps.leaseMs }
+    this.#request = { key: limit.key, max: limit.max, holder, leaseMs }
     this.#deps = deps
     this.#listener = listener
-  }
-
-  async acquire(): Promise<LeaseAnswer> {
-    const { link, clock, leaseMs } = this.#deps
-    const askedAt = clock.now()
-    const answer = await link.call((store) => store.acquireLease(this.#request))
-    if (!answer.isGranted) return answer
-    this.#confirm(askedAt)
+    this.#confirmedAt = askedAt
+    deps.leases.add(this)
     this.#renewAfter(askedAt + leaseMs * timing.renew - clock.now())
-    return answer
   }
 
   /** Whether enough of the lease is left to start a handler. */
@@ -57,31 +60,32 @@ export class Lease {
     return this.#measureAgeMs() < this.#deps.leaseMs * timing.giveUp
   }
 
-  /** Never rejects: a lease that cannot be released runs out. */
-  async release(): Promise<void> {
+  /** Stops the renewals, and calls `release` when none is under way: one that overtook the release would take the lease again. */
+  end(release: () => void): void {
     if (this.#isEnded) return
     if (this.#measureAgeMs() >= this.#deps.leaseMs) this.#listener.onExpired()
     this.stopRenewing()
-    // A renewal that overtook the release would take the lease again.
-    await this.#renewal
-    await this.#deps.link.call((store) => store.releaseLease(this.#request)).catch(() => undefined)
+    if (this.#renewal === null) release()
+    else this.#deps.track(this.#renewal.then(release))
   }
 
   stopRenewing(): void {
     this.#isEnded = true
     this.#cancelTimer?.()
-    this.#deps.thread?.drop(this.#request.holder)
+    this.#deps.leases.delete(this)
+    this.#deps.thread?.drop(this.#request)
   }
 
   readonly #confirm = (askedAt: Instant): void => {
-    const previous = this.#confirmedAt ?? askedAt
+    const previous = this.#confirmedAt
     if (askedAt - previous >= this.#deps.leaseMs) this.#listener.onExpired()
     this.#confirmedAt = Math.max(previous, askedAt)
   }
 
   #measureAgeMs(): number {
-    this.#deps.thread?.collect()
-    return this.#confirmedAt === null ? 0 : this.#deps.clock.now() - this.#confirmedAt
+    const { clock, thread, leaseMs } = this.#deps
+    if (clock.now() - this.#confirmedAt >= leaseMs * timing.renew) thread?.collect()
+    return clock.now() - this.#confirmedAt
   }
 
   #renewAfter(delayMs: number): void {

@@ -21,11 +21,19 @@ export interface TaskLimitOptions<Args = never> {
     readonly key?: (args: Args) => LimitKey
     /** A burst ends after this long without a call. */
     readonly wait: number
+    /** A burst also ends this long after its first call. @default a steady stream never ends its burst */
+    readonly maxWait?: number
   } | null
   /** At most `max` calls with one key run at a time. */
-  readonly concurrency?: (SharedLimit<Args> & { readonly max: number }) | null
+  readonly concurrency?: (SharedLimit<Args> & ConcurrencyOptions) | null
   /** Calls with one key start evenly spaced. `limit` is `10/s`, `100/m`, `5/h`, or a number per second. */
   readonly rate?: (SharedLimit<Args> & { readonly limit: string | number }) | null
+}
+
+interface ConcurrencyOptions {
+  readonly max: number
+  /** Calls with one key run in the order of their queue, also after a retry or a crash. Needs `max: 1` and Redis as the broker. */
+  readonly ordered?: boolean
 }
 
 interface SharedLimit<Args> {
@@ -49,6 +57,7 @@ export const isPostgresUrl = (url: string): boolean => /^postgres(?:ql)?:\/\//.t
 
 const yearS = 366 * 86_400
 const key = z.custom((value) => typeof value === 'function', 'a function is expected').optional()
+const period = z.number().positive().max(yearS)
 const name = z.string().min(1).optional()
 
 function isRate(limit: string | number): boolean {
@@ -65,8 +74,10 @@ const limit = z
 
 export const taskLimitSchemas = {
   unique: z.strictObject({ key, for: z.number().min(0).max(yearS) }).nullish(),
-  debounce: z.strictObject({ key, wait: z.number().positive().max(yearS) }).nullish(),
-  concurrency: z.strictObject({ key, name, max: z.int32().positive() }).nullish(),
+  debounce: z.strictObject({ key, wait: period, maxWait: period.optional() }).nullish(),
+  concurrency: z
+    .strictObject({ key, name, max: z.int32().positive(), ordered: z.boolean().optional() })
+    .nullish(),
   rate: z.strictObject({ key, name, limit }).nullish(),
 }
 

@@ -1,6 +1,6 @@
 import { headersSentAgain } from '@celeriac/broker'
 import { WorkerLostError, type TaskObject } from '@celeriac/celery'
-import { isAppError, type JsonObject, type LeaseAnswer } from '@celeriac/core'
+import { isAppError, type LineClaim, type Instant, type JsonObject } from '@celeriac/core'
 import { backoffMs, type Logger } from '@celeriac/runtime'
 import { retryBackoff, type Patience } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
@@ -9,10 +9,13 @@ import { finalFailure } from '../worker/plain/settlement.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
 import { encodeOutcome, type KeyRecords } from './key-records.ts'
-import { endRun, expectReturn, giveUp, type KeyState, type Outcome, type Run } from './key-state.ts'
+import { endRun, expectRetry, type KeyState, type Outcome, type Run } from './key-state.ts'
 import { Lease, type LeaseDeps, type LeaseListener } from './lease.ts'
 import type { LimitedCall } from './limited-call.ts'
+import type { LineFeed } from './line-feed.ts'
 import type { TaskLimitMetrics } from './metrics.ts'
+import type { QueueMarkers } from './queue-markers.ts'
+import { isRateKey, parseLine } from './stores/line-text.ts'
 import type { LeaseLimit, MergeLimit } from './task-limits.ts'
 
 export interface RunDeps extends LeaseDeps {
@@ -20,16 +23,28 @@ export interface RunDeps extends LeaseDeps {
   readonly patience: Patience
   readonly metrics: TaskLimitMetrics
   readonly records: KeyRecords
-  /** All leases that the worker is renewing. */
-  readonly leases: Set<Lease>
+  readonly markers: QueueMarkers
   /** Frees the task's slot. */
   free(task: PlainTask): void
   hasSecrets(task: PlainTask): boolean
-  onReleased(key: string): void
-  track(work: Promise<unknown>): void
+}
+
+/** The leases and the turn that the store has granted to a call. */
+export interface Turn {
+  readonly feed: LineFeed
+  readonly claim: LineClaim
+  readonly askedAt: Instant
+}
+
+/** Gives back all of a turn that no handler has used. */
+export function releaseTurn({ feed, claim }: Turn): void {
+  for (const { key } of parseLine(claim.line)) feed.release(key, claim.holder)
 }
 
 type Retry = Extract<JobEnd, { kind: 'retry' }>
+
+/** A retry is overdue after this time beyond its delay. */
+const retryGraceMs = 90_000
 
 const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
 
@@ -38,30 +53,29 @@ export class LimitedRun implements LeaseListener {
   /** Set for a unique or debounced call once it may run. */
   position: Run | null = null
   readonly #call: LimitedCall
+  readonly #turn: Turn
   readonly #deps: RunDeps
   readonly #leases = new Set<Lease>()
   #job: RunningJob | null = null
+  #isAbandoned = false
   #isLost = false
   #isExpired = false
 
-  constructor(call: LimitedCall, deps: RunDeps) {
+  constructor(call: LimitedCall, turn: Turn, deps: RunDeps) {
+    const grant = { holder: turn.claim.holder, askedAt: turn.askedAt }
     this.#call = call
+    this.#turn = turn
     this.#deps = deps
+    for (const limit of call.limits.leases) this.#leases.add(new Lease(limit, grant, deps, this))
   }
 
-  async acquire(limit: LeaseLimit): Promise<LeaseAnswer> {
-    const lease = new Lease(limit, this.#deps, this)
-    // Without an answer the store may have granted it, so it stays among those to release.
-    this.#leases.add(lease)
-    const answer = await lease.acquire()
-    if (answer.isGranted) this.#deps.leases.add(lease)
-    else this.#leases.delete(lease)
-    return answer
-  }
-
-  /** Releases the leases if no handler was started. A handler's own end releases them otherwise. */
+  /** Gives back the turn if no handler was started. A handler's own end releases the leases otherwise. */
   abandon(): void {
-    if (this.#job === null) this.#release(() => true)
+    if (this.#job !== null || this.#isAbandoned) return
+    this.#isAbandoned = true
+    this.#release(() => true)
+    const { feed, claim } = this.#turn
+    for (const { key } of parseLine(claim.line)) if (isRateKey(key)) feed.release(key, claim.holder)
   }
 
   guard(pool: TaskPool, limitS: number | null): TaskPool {
@@ -94,6 +108,8 @@ export class LimitedRun implements LeaseListener {
   #run(pool: TaskPool, job: Job, limitS: number | null): RunningJob {
     if (this.#isLost || [...this.#leases].some(({ isFresh }) => !isFresh))
       return { pid: process.pid, end: handedBack, abort: () => {}, kill: () => {} }
+    if (this.#call.stored !== undefined) this.#call.stored.hasStarted = true
+    this.#deps.thread?.flush()
     const running = (this.#job = pool.run(job))
     return {
       get pid() {
@@ -121,37 +137,43 @@ export class LimitedRun implements LeaseListener {
         failure: failureOf(new WorkerLostError(['the lease of its limit was not renewed'])),
       }
     releaseLater(({ kind }) => kind === 'concurrency')
-    if (limits.merge === null || this.position === null) return end
-    this.#deps.free(task)
-    await this.#record(limits.merge, this.position, end, limitS)
-    releaseLater(() => true)
+    const ended = limits.merge && outcomeOf(end, task, limitS)
+    // A task that has rejected itself comes back as a copy, like a retry.
+    const isRejected = end.kind === 'rejected' && finalFailure(end, task, limitS) === null
+    const delayMs = end.kind === 'retry' ? retryDelayMs(end, this.#deps.clock.now()) : isRejected ? 0 : null
+    if (limits.merge !== null && this.position !== null) {
+      this.#deps.free(task)
+      await this.#record(limits.merge, this.position, ended, delayMs)
+      releaseLater(() => true)
+    }
+    const call = this.#call
+    if (call.stored === undefined || call.group === '') return end
+    if (ended !== null) call.stored.ending = { outcome: 'answered' }
+    if (delayMs === null) return end
+    // The call stays the leader of its group until its copy takes its place.
+    call.note = { ...call.note, awayUntil: this.#deps.clock.now() + delayMs + retryGraceMs, probe: undefined }
+    call.stored.ending = { outcome: 'returned', place: call.findPlace(delayMs + retryGraceMs) }
     return end.kind === 'retry' ? this.#withNote(end) : end
   }
 
   #release(isMeant: (limit: LeaseLimit) => boolean): void {
+    const { feed, claim } = this.#turn
     for (const lease of this.#leases) {
       if (!isMeant(lease.limit)) continue
       this.#leases.delete(lease)
-      this.#deps.leases.delete(lease)
-      this.#deps.track(lease.release().then(() => this.#deps.onReleased(lease.limit.key)))
+      lease.end(() => feed.release(lease.limit.key, claim.holder))
     }
   }
 
   /** Waits for the store however long it is unreachable, because the call's duplicates would run otherwise. */
-  async #record(limit: MergeLimit, run: Run, end: JobEnd, limitS: number | null): Promise<void> {
-    const { records, patience, clock, logger } = this.#deps
+  async #record(limit: MergeLimit, run: Run, ended: Outcome | null, retryMs: number | null): Promise<void> {
+    const { records, markers, patience, logger } = this.#deps
     const { task } = this.#call
-    const ended = outcomeOf(end, task, limitS)
-    const outcome = ended && { ...ended, isPrivate: this.#deps.hasSecrets(task) }
-    const isTerminated = end.kind === 'killed' && end.reason === 'terminated'
-    const endsWithoutResult = isTerminated || end.kind === 'replaced' || end.kind === 'ignored'
-    // A task that goes back to its queue stays the owner.
-    if (outcome === null && end.kind !== 'retry' && !endsWithoutResult) return
-    const change = (state: KeyState, now: number): KeyState => {
-      if (outcome !== null) return endRun(state, run, outcome, now)
-      if (end.kind === 'retry') return expectReturn(limit, state, run, retryDelayMs(end, clock.now()), now)
-      return giveUp(state, run.id)
-    }
+    if (ended === null && (retryMs === null || limit.kind === 'unique')) return
+    const outcome = ended && { ...run, ...ended, isPrivate: this.#deps.hasSecrets(task) }
+    const backlogMs = limit.kind === 'unique' ? await markers.estimateBacklogMs(task.queue) : 0
+    const change = (state: KeyState, now: number): KeyState =>
+      outcome === null ? expectRetry(state, retryMs ?? 0, now) : endRun(limit, state, outcome, backlogMs, now)
     for (let tries = 0; !patience.isAbandoned; tries++) {
       try {
         return void (await records.update(limit, (state, now) => ({ state: change(state, now) })))
@@ -166,11 +188,11 @@ export class LimitedRun implements LeaseListener {
     }
   }
 
-  /** A retry keeps the position of its call, so that it is not taken for a later one. */
+  /** A retry keeps the note of its call, also if the handler gives it other headers. */
   #withNote(end: Retry): Retry {
-    const { task, note } = this.#call
-    const given = (end.options.headers ?? task.call.headers) as JsonObject
-    const headers = { ...headersSentAgain(given), [noteHeader]: JSON.stringify({ ...note, waits: 0 }) }
+    const own = this.#call.task.call.headers
+    const given = (end.options.headers ?? own) as JsonObject
+    const headers = { ...headersSentAgain(given), [noteHeader]: own[noteHeader] }
     return { ...end, options: { ...end.options, headers: headers as TaskObject } }
   }
 }

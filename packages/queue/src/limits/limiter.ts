@@ -1,186 +1,327 @@
-import type { TaskCall } from '@celeriac/celery'
-import { isAppError } from '@celeriac/core'
-import { sleep, type Logger } from '@celeriac/runtime'
-import type { Patience } from '../worker/delivery/patience.ts'
+import { WorkerLostError } from '@celeriac/celery'
+import type { LineClaim, Delivery, Instant } from '@celeriac/core'
+import { silentLogger, sleep } from '@celeriac/runtime'
 import { failureOf, type HandlerOutcome } from '../worker/plain/handler-outcome.ts'
-import type { PlainTask, TaskLimitState } from '../worker/plain/plain-task.ts'
+import type { HeldTasks } from '../worker/plain/held-tasks.ts'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
+import { CallIntake } from './call-intake.ts'
 import { readNote } from './call-note.ts'
-import { decodeOutcome, KeyRecords } from './key-records.ts'
-import { decide, expectReturn, giveUp, type KeyState, type Verdict } from './key-state.ts'
+import { KeyRecords } from './key-records.ts'
 import { LeaseThread } from './lease-thread.ts'
 import { LimitedCall } from './limited-call.ts'
-import { LimitedRun, type RunDeps } from './limited-run.ts'
+import { LimitedRun, releaseTurn, type RunDeps, type Turn } from './limited-run.ts'
+import { LineFeed, type FeedHost, type Filing } from './line-feed.ts'
+import type { TaskLimitMetrics } from './metrics.ts'
+import { markerHeader, QueueMarkers } from './queue-markers.ts'
+import { SafetyCopies, type CopiesHost } from './safety-copies.ts'
 import { StoreLink } from './store-link.ts'
-import type { MergeLimit, RateLimit } from './task-limits.ts'
-import type { WaitingLine } from './waiting-line.ts'
-import { WaitingRoom, type RoomHost } from './waiting-room.ts'
+import { entryPrefixOf, StoredCall } from './stored-call.ts'
+import { isRateKey, parseLine } from './stores/line-text.ts'
 
-export interface LimiterHost extends RoomHost {
-  readonly logger: Logger
-  readonly patience: Patience
+/** The worker, as its limits need it. */
+export interface LimiterHost extends CopiesHost, Pick<FeedHost, 'isTaking' | 'pump' | 'returnSlots'> {
+  readonly held: HeldTasks
+  readonly metrics: TaskLimitMetrics
+  queues(): readonly string[]
+  isStopping(): boolean
+  /** Reads and checks a delivery as if it came from the broker. */
+  receive(delivery: Delivery): void
+  /** Executes a task in one of the slots that the feeds hold. */
+  start(task: PlainTask): void
   /** Frees the task's slot. */
   free(task: PlainTask): void
+  /** Returns a task that has not started to where it came from. */
+  giveBack(task: PlainTask): void
   hasSecrets(task: PlainTask): boolean
   /** Ends a task that has not run, as if its handler had had this outcome. */
   answer(task: PlainTask, outcome: HandlerOutcome): void
 }
 
-/** Carries out a task's wait. It is a function, because the task may have been revoked or given back meanwhile. */
-type Wait = () => void
-
-/** A task keeps its slot for a turn that is this near, so that the time of asking does not lower the rate. */
-const nearTurnMs = 5
-/** A turn that is used later than this would crowd the next ones, so the task asks for another. */
+/** A turn that is used later than this would crowd the next ones, so the call waits for another. */
 const staleTurnMs = 250
+/** A worker without limits looks for calls that were stored before a deploy removed them. */
+const leftoverCheckMs = { first: 10_000, later: 60_000 }
 
 /**
  * Enforces the limits of a worker's tasks.
- *   admit ─▶ unique or debounce ─▶ behind the waiters of its keys ─▶ slot ─▶ start: leases ─▶ key again ─▶ turn ─▶ run
- * Leases and turns are taken last, with a slot in hand, so that nothing delays the handler after its turn and no waiting
- * task holds a lease. A task that is denied gives up its slot and its other leases.
+ *   broker ─▶ unique or debounce ─▶ stored in its line ─▶ claimed with a slot, its leases and its turn ─▶ run ─▶ ended
+ * A call that can start when it arrives is not stored, and stays at the broker until it has run.
  */
 export class Limiter {
   readonly #limits: AppLimits
   readonly #host: LimiterHost
-  readonly #room: WaitingRoom
   readonly #deps: RunDeps
+  readonly #intake: CallIntake
+  readonly #copies: SafetyCopies | null
+  /** The feed that has last got a slot comes last. */
+  readonly #feeds = new Map<string, LineFeed>()
+  /** The turn of the claim that the worker is reading. */
+  #turn: Turn | null = null
+  #staleMs = staleTurnMs
+  #cancelLeftoverCheck?: () => void
 
   constructor(limits: AppLimits, host: LimiterHost) {
-    const link = new StoreLink(() => limits.openStore(host.logger), host.clock, host.logger)
     const { address, leaseMs } = limits
+    const link = new StoreLink(
+      () => limits.openStore(host.logger),
+      host.clock,
+      host.logger,
+      () => this.poll(),
+    )
     this.#limits = limits
     this.#host = host
-    this.#room = new WaitingRoom(host, {
-      onDue: (call) => host.track(this.#admit(call)),
-      onSentAway: (call, delayMs) => this.#keepKey(call, delayMs),
-    })
+    this.#copies = limits.needsCopies(host.broker) ? new SafetyCopies(host, link, leaseMs) : null
     this.#deps = {
       ...host,
       link,
       leaseMs,
       thread: address && new LeaseThread({ address, leaseMs }, host.logger),
       records: new KeyRecords(link),
+      markers: new QueueMarkers(host, link),
       leases: new Set(),
-      onReleased: (key) => this.#room.findLine(key)?.wake(),
     }
+    this.#intake = new CallIntake(host, this.#deps, (queue) => this.#feedOf(queue))
   }
 
-  get extraPrefetch(): number {
-    return this.#room.extraPrefetch
+  /** The calls of the worker's queues that wait in the store. */
+  get waiting(): number {
+    return [...this.#feeds.values()].reduce((sum, { waiting }) => sum + waiting, 0)
+  }
+
+  /** An upper bound of the stored calls that wait only for a slot. */
+  get startable(): number {
+    return [...this.#feeds.values()].reduce((sum, feed) => sum + (feed.wantsSlot ? feed.waiting : 0), 0)
+  }
+
+  get isBusy(): boolean {
+    return [...this.#feeds.values()].some(({ isBusy }) => isBusy)
+  }
+
+  /** Begins to take the queue's stored calls. Rejects with BROKER_UNAVAILABLE. */
+  async addQueue(queue: string): Promise<void> {
+    if (this.#limits.isUsed) return this.#serve(queue)
+    if (this.#limits.address !== null)
+      this.#cancelLeftoverCheck ??= this.#checkLeftoversAfter(leftoverCheckMs.first)
+  }
+
+  poll(): void {
+    for (const feed of this.#feeds.values()) feed.request()
+  }
+
+  /** For `ConsumeOptions.whenFiled`. It is absent unless a task keeps its order. */
+  orderIntake(queue: string): (() => Promise<void> | undefined) | undefined {
+    return this.#limits.hasOrdered ? () => this.#feeds.get(queue)?.whenFiled() : undefined
+  }
+
+  /** Lends a slot to a feed that wants one, and returns its queue. */
+  takeSlot(hasRoom: (queue: string) => boolean): string | null {
+    for (const [queue, feed] of this.#feeds) {
+      if (!feed.wantsSlot || !hasRoom(queue)) continue
+      if (this.#feeds.size > 1 && this.#feeds.delete(queue)) this.#feeds.set(queue, feed)
+      feed.takeSlot()
+      return queue
+    }
+    return null
+  }
+
+  /** Sees every delivery from the broker. Returns true if it is a marker, which the worker must not read. */
+  intercept(delivery: Delivery): boolean {
+    const { markers } = this.#deps
+    const marker = delivery.headers?.[markerHeader]
+    markers.arrivals += 1
+    if (typeof marker !== 'string') return false
+    const onRead = (isMarker: boolean): void => void (isMarker || this.#host.receive(delivery))
+    const sendLater = async (): Promise<void> => {
+      if ((await this.#host.delays.send(delivery, 10_000)) === 'confirmed') return delivery.ack()
+      await this.#host.patience.pause(1_000)
+      delivery.requeue()
+    }
+    this.#host.track(markers.receive(delivery, marker).then(onRead, sendLater))
+    return true
   }
 
   /** Takes over a task that is due, and returns false if it has no limits. */
   tryAdmit(task: PlainTask): boolean {
-    if (!this.#limits.has(task.name)) return false
-    task.state = 'scheduled'
+    const stored = StoredCall.of(task.deliveries[0])
+    if (!this.#limits.has(task.name)) {
+      if (stored?.note.awayUntil === undefined) return false
+      // It only held the place of its retry.
+      this.#host.held.release(task)
+      task.acknowledge('ack')
+      return true
+    }
+    let call: LimitedCall
     try {
-      const call = new LimitedCall(task, this.#limits.resolve(task.call))
-      task.limited = this.#createState(call)
-      this.#host.track(this.#admit(call))
+      const note = stored?.note ?? readNote(task.call)
+      const limits = this.#limits.resolve(task.call, note.key)
+      call = new LimitedCall(task, limits, note, stored, this.#host.broker.isLowPriorityFirst === true)
+      if (
+        stored !== undefined &&
+        stored.claim.returns > 0 &&
+        task.task.options.acksLate === false &&
+        call.group !== ''
+      )
+        throw new WorkerLostError(['its worker was lost'])
     } catch (error) {
       this.#host.answer(task, { kind: 'failed', failure: failureOf(error) })
+      return true
     }
+    const turn = this.#turn
+    // A deploy may have changed the limits since the call was stored.
+    const hasTurn =
+      turn !== null &&
+      turn.claim.holder === stored?.claim.holder &&
+      turn.claim.line === call.limits.line &&
+      turn.claim.group === call.group
+    if (hasTurn) this.#begin(call, turn)
+    else this.#intake.place(call)
     return true
   }
 
-  /** Frees the key of a call that is revoked or has expired. */
-  forget(call: TaskCall): void {
-    if (!this.#limits.has(call.task)) return
-    try {
-      this.#updateLater(this.#limits.resolve(call).merge, (state) => giveUp(state, readNote(call).id))
-    } catch {
-      // A call with invalid arguments has no key.
+  /** Has these stored calls reviewed at once, so that revoked ones do not wait for their turn or hold their key. */
+  withdraw(taskIds: Iterable<string>): void {
+    if (this.#feeds.size === 0) return
+    const { link } = this.#deps
+    const prefixes = [...taskIds].map(entryPrefixOf)
+    const wake = async (): Promise<void> => {
+      for (let from = 0; from < prefixes.length && (await link.check()); from += 1_000)
+        if ((await link.call((store) => store.wakeCalls(prefixes.slice(from, from + 1_000)))) > 0) this.poll()
     }
+    // A call that is not woken is still refused when its turn comes.
+    this.#host.track(wake().catch(() => undefined))
+  }
+
+  async stopTaking(): Promise<void> {
+    this.#cancelLeftoverCheck?.()
+    this.poll()
+    await this.#copies?.stop()
   }
 
   /** A handler that is still running keeps its leases until they run out. */
   async close(): Promise<void> {
+    this.#cancelLeftoverCheck?.()
     for (const lease of this.#deps.leases) lease.stopRenewing()
-    this.#room.close()
+    for (const feed of this.#feeds.values()) feed.close()
     await Promise.all([this.#deps.thread?.stop(), this.#deps.link.close()])
   }
 
-  #createState(call: LimitedCall): TaskLimitState {
-    let attempt: LimitedRun
-    return {
-      get waits() {
-        return call.waits
-      },
-      start: (run) => this.#start(call, (attempt = new LimitedRun(call, this.#deps)), run),
+  async #serve(queue: string): Promise<void> {
+    await this.#copies?.watch(queue)
+    this.#feedOf(queue).request()
+  }
+
+  #checkLeftoversAfter(delayMs: number): () => void {
+    const host = this.#host
+    const check = async (): Promise<void> => {
+      const { store } = await this.#limits.openStore(silentLogger())
+      try {
+        await store.start()
+        for (const queue of host.queues())
+          if (!this.#feeds.has(queue) && (await store.countCalls(queue)) > 0) await this.#serve(queue)
+      } finally {
+        await store.stop()
+      }
+    }
+    return host.clock.after(delayMs, () => {
+      this.#cancelLeftoverCheck = this.#checkLeftoversAfter(leftoverCheckMs.later)
+      check().catch((err: unknown) =>
+        host.logger.debug({ err }, 'the limit store was not checked for waiting calls'),
+      )
+    })
+  }
+
+  #feedOf(queue: string): LineFeed {
+    const known = this.#feeds.get(queue)
+    if (known !== undefined) return known
+    const [host, intake] = [this.#host, this.#intake]
+    const feed = new LineFeed(queue, {
+      ...host,
+      link: this.#deps.link,
+      leaseMs: this.#deps.leaseMs,
+      rules: () => this.#limits.rules,
+      hasCopies: () => this.#copies !== null,
+      onSent: ({ call }) => host.held.release(call.task),
+      onStored: (filing, storedAt) => intake.onStored(filing, storedAt, this.#copies),
+      onNotStored: (filing, isUncertain) => intake.onNotStored(filing, isUncertain),
+      onClaim: (claim, askedAt, filing) => this.#onClaim(feed, claim, askedAt, filing),
+      onWaiting: () => host.metrics.waiting.set(this.waiting),
+    })
+    this.#feeds.set(queue, feed)
+    return feed
+  }
+
+  #onClaim(feed: LineFeed, claim: LineClaim, askedAt: Instant, filing: Filing | undefined): void {
+    const host = this.#host
+    const { queue } = feed
+    const turn = (this.#turn = { feed, claim, askedAt })
+    if (claim.message !== null) {
+      const { delivery } = new StoredCall(
+        { ...claim, message: claim.message },
+        askedAt,
+        {
+          queue,
+          end: (end, isReview) => feed.end(end, isReview),
+          reject: (rejected) => this.#deps.markers.reject(rejected),
+        },
+        this.#deps,
+      )
+      if (host.isTaking(queue)) host.receive(delivery)
+      else delivery.requeue()
+    } else if (filing !== undefined) {
+      host.held.add(filing.call.task)
+      this.#begin(filing.call, turn)
+    }
+    if (this.#turn !== null) releaseTurn(turn)
+    this.#turn = null
+  }
+
+  #begin(call: LimitedCall, turn: Turn): void {
+    const attempt = new LimitedRun(call, turn, this.#deps)
+    this.#turn = null
+    call.task.limited = {
+      waits: call.stored === undefined ? call.note.waits : 1,
+      start: (run) => this.#start(call, turn, attempt, run).finally(() => attempt.abandon()),
       guard: (pool, limitS) => attempt.guard(pool, limitS),
     }
+    this.#host.start(call.task)
   }
 
-  async #start(call: LimitedCall, attempt: LimitedRun, run: () => void | Promise<void>): Promise<void> {
-    const { task } = call
-    const wait = await this.#acquire(call, attempt).catch((error: unknown) => this.#waitAfter(error, call))
-    try {
-      if (wait === null && task.state === 'active' && !this.#host.isStopping()) {
-        this.#room.leave(call)
-        return await run()
-      }
-    } finally {
+  async #start(
+    call: LimitedCall,
+    turn: Turn,
+    attempt: LimitedRun,
+    run: () => void | Promise<void>,
+  ): Promise<void> {
+    const { task, limits, stored } = call
+    const host = this.#host
+    const leave = (step: () => void): void => {
       attempt.abandon()
+      host.free(task)
+      if (task.state === 'active') step()
     }
-    this.#host.free(task)
-    if (task.state !== 'active') return
-    if (wait === null) this.#room.giveBack(task)
-    else wait()
-  }
-
-  async #admit(call: LimitedCall): Promise<void> {
-    const wait = await this.#check(call).catch((error: unknown) => this.#waitAfter(error, call))
-    if (call.task.state !== 'scheduled') return
-    if (wait === null) this.#host.reserve(call.task)
-    else wait()
-  }
-
-  async #check(call: LimitedCall): Promise<Wait | null> {
-    const { merge } = call.limits
-    if (!(await this.#deps.link.check())) return () => this.#waitForStore(call)
-    if (merge !== null) {
-      const verdict = await this.#decide(call, merge, false)
-      if (verdict.kind !== 'run') return () => this.#obey(call, merge, verdict)
-    }
-    return this.#waitBehindOthers(call)
-  }
-
-  async #acquire(call: LimitedCall, attempt: LimitedRun): Promise<Wait | null> {
-    const { merge, leases, rate } = call.limits
-    if (!this.#deps.link.isUp) return () => this.#waitForStore(call)
-    const behind = call.line === null ? this.#waitBehindOthers(call) : null
-    if (behind !== null) return behind
-    for (const limit of leases) {
-      const { isGranted, grants } = await attempt.acquire(limit)
-      const line = isGranted ? this.#room.findLine(limit.key) : this.#room.openLine(limit)
-      line?.noteGrants(grants)
-      if (!isGranted && line !== undefined) return this.#waitIn(call, line)
-    }
-    if (merge !== null) {
-      const verdict = await this.#decide(call, merge, true)
-      if (verdict.kind !== 'run') return () => this.#obey(call, merge, verdict)
+    if (limits.merge !== null) {
+      const { merge } = limits
+      const verdict = await this.#intake.decide(call, merge, true).catch(() => null)
+      if (verdict?.kind === 'answer') return leave(() => this.#intake.answer(call, merge, verdict.outcome))
+      if (verdict?.kind !== 'run') return leave(() => host.giveBack(task))
       attempt.position = verdict.run
     }
-    return rate === null ? null : this.#takeTurn(call, rate)
+    // All claims of an answer begin before any handler does, so that their leases are renewed even if it blocks.
+    await (turn.claim.startInMs > 0 ? this.#pause(task, Math.ceil(turn.claim.startInMs)) : undefined)
+    if (task.state !== 'active' || !host.isTaking(task.queue)) return leave(() => host.giveBack(task))
+    if (this.#isStale(turn))
+      return leave(() => (stored === undefined ? this.#intake.place(call) : host.giveBack(task)))
+    return stored === undefined || call.group === '' ? run() : stored.holdDuring(run)
   }
 
-  async #takeTurn(call: LimitedCall, rate: RateLimit): Promise<Wait | null> {
-    const { task } = call
-    const { clock, link } = this.#deps
-    // A store that is always slow must not stop the task for ever, so the tolerance grows.
-    for (let toleranceMs = staleTurnMs; task.state === 'active'; toleranceMs *= 2) {
-      const askedAt = clock.now()
-      const waitMs = await link.call((store) => store.takeTurn({ ...rate, withinMs: nearTurnMs }))
-      if (waitMs > nearTurnMs) {
-        const line = this.#room.openLine(rate)
-        line.noteNextTurn(waitMs)
-        return this.#waitIn(call, line)
-      }
-      if (waitMs > 0) await this.#pause(task, Math.ceil(waitMs))
-      if (clock.now() - askedAt - waitMs <= toleranceMs) break
-    }
-    return null
+  /** A store that is always slow must not stop the calls for ever, so the tolerance grows. */
+  #isStale({ claim, askedAt }: Turn): boolean {
+    const lateMs = this.#host.clock.now() - askedAt - claim.startInMs
+    const isStale = lateMs > this.#staleMs && parseLine(claim.line).some(({ key }) => isRateKey(key))
+    if (isStale) this.#staleMs *= 2
+    else if (lateMs <= staleTurnMs) this.#staleMs = staleTurnMs
+    return isStale
   }
 
   /** The task counts as waiting meanwhile, so it can be revoked or given back. */
@@ -188,73 +329,5 @@ export class Limiter {
     task.state = 'scheduled'
     await sleep(delayMs, this.#host.clock)
     if (task.isWaiting) task.state = 'active'
-  }
-
-  #waitBehindOthers(call: LimitedCall): Wait | null {
-    const { leases, rate } = call.limits
-    for (const { key } of rate === null ? leases : [...leases, rate]) {
-      const line = this.#room.findLine(key)
-      if (line !== undefined) return this.#waitIn(call, line)
-    }
-    return null
-  }
-
-  #waitIn(call: LimitedCall, line: WaitingLine<LimitedCall>): Wait {
-    return () => this.#room.waitInLine(call, line)
-  }
-
-  async #decide(call: LimitedCall, limit: MergeLimit, isStarting: boolean): Promise<Verdict> {
-    const visit = call.describeVisit(isStarting)
-    const { note, verdict } = await this.#deps.records.update(limit, (state, now) =>
-      decide(limit, state, visit, now),
-    )
-    call.note = note
-    return verdict
-  }
-
-  #obey(call: LimitedCall, { kind }: MergeLimit, verdict: Exclude<Verdict, { kind: 'run' }>): void {
-    if (verdict.kind === 'answer') {
-      const outcome = decodeOutcome(verdict.outcome)
-      call.task.hasPrivateOutcome = verdict.outcome.isPrivate === true
-      this.#host.metrics.duplicates.inc({ task: call.task.name, limit: kind })
-      return this.#host.answer(call.task, outcome)
-    }
-    if (verdict.kind === 'wait') return this.#room.waitFor(call, verdict.waitMs, kind)
-    // A second after the owner is due, a short task has ended.
-    const afterOwnerMs = verdict.waitMs > 0 ? verdict.waitMs + 1_000 : 0
-    this.#room.waitAtBroker(call, Math.max(afterOwnerMs, this.#room.chooseBackoffMs(call)), kind)
-  }
-
-  /** The link reports the store's own errors. */
-  #waitAfter(err: unknown, call: LimitedCall): Wait {
-    const fields = { err, task: call.task.name, task_id: call.task.id }
-    if (!isAppError(err)) this.#host.logger.error(fields, "a task's limits could not be checked; it waits")
-    return () => this.#waitForStore(call)
-  }
-
-  #waitForStore(call: LimitedCall): void {
-    const { note, task, limits } = call
-    // Calls come back from this wait in any order, so a debounced one takes its time along.
-    if (limits.merge?.kind === 'debounce' && note.position === null && task.returns === 0)
-      call.note = { seenAt: this.#host.clock.now(), ...note }
-    this.#room.waitAtBroker(call, this.#room.chooseBackoffMs(call), 'store_unreachable')
-  }
-
-  /** Keeps followers from taking over while the owner waits at the broker for another limit. */
-  #keepKey({ limits: { merge }, note: { id, position } }: LimitedCall, delayMs: number): void {
-    if (merge !== null && position !== null)
-      this.#updateLater(merge, (state, now) =>
-        state.owner?.id === id ? expectReturn(merge, state, { id, ...position }, delayMs, now) : state,
-      )
-  }
-
-  /** For changes that may be lost, because the owner's deadline makes up for them. */
-  #updateLater(limit: MergeLimit | null, change: (state: KeyState, now: number) => KeyState): void {
-    if (limit === null) return
-    const { link, records } = this.#deps
-    const update = async (): Promise<void> => {
-      if (await link.check()) await records.update(limit, (state, now) => ({ state: change(state, now) }))
-    }
-    this.#host.track(update().catch(() => undefined))
   }
 }

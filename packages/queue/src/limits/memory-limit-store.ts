@@ -1,19 +1,7 @@
-import type {
-  Clock,
-  LeaseAnswer,
-  LeaseRequest,
-  LimitRecord,
-  RecordSwap,
-  TaskLimitStore,
-  TurnRequest,
-} from '@celeriac/core'
+import type { Clock, LimitRecord, RecordSwap } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
-
-interface Leases {
-  readonly ends: Map<string, number>
-  grants: number
-  expiresAt: number
-}
+import { createLimitState, removeExpired } from './stores/memory-state.ts'
+import { PlainLimitStore, type StateChange } from './stores/plain-limit-store.ts'
 
 interface StoredRecord {
   readonly value: string
@@ -22,47 +10,21 @@ interface StoredRecord {
 }
 
 /** Task limits within one process, for tests. Its state outlives `stop`, so workers can share it. */
-export class MemoryLimitStore implements TaskLimitStore {
+export class MemoryLimitStore extends PlainLimitStore {
   readonly #clock: Clock
-  readonly #leases = new Map<string, Leases>()
-  /** A turn's key expires when its next turn is due. */
-  readonly #turns = new Map<string, { readonly expiresAt: number }>()
+  readonly #state = createLimitState()
   readonly #records = new Map<string, StoredRecord>()
+  readonly #listeners = new Set<() => void>()
   #writes = 0
 
   constructor({ clock = systemClock }: { readonly clock?: Clock | undefined } = {}) {
+    super()
     this.#clock = clock
   }
 
   async start(): Promise<void> {}
 
   async stop(): Promise<void> {}
-
-  async acquireLease({ key, holder, max, leaseMs }: LeaseRequest): Promise<LeaseAnswer> {
-    const now = this.#clock.now()
-    const leases = this.#leases.get(key) ?? { ends: new Map<string, number>(), grants: 0, expiresAt: 0 }
-    const { ends } = leases
-    for (const [each, end] of ends) if (end <= now) ends.delete(each)
-    if (!ends.has(holder)) {
-      if (ends.size >= max) return { isGranted: false, grants: leases.grants }
-      leases.grants += 1
-    }
-    ends.set(holder, now + leaseMs)
-    leases.expiresAt = Math.max(leases.expiresAt, now + leaseMs)
-    this.#leases.set(key, leases)
-    return { isGranted: true, grants: leases.grants }
-  }
-
-  async releaseLease({ key, holder }: Pick<LeaseRequest, 'key' | 'holder'>): Promise<void> {
-    this.#leases.get(key)?.ends.delete(holder)
-  }
-
-  async takeTurn({ key, intervalMs, withinMs }: TurnRequest): Promise<number> {
-    const now = this.#clock.now()
-    const waitMs = Math.max(0, (this.#turns.get(key)?.expiresAt ?? now) - now)
-    if (waitMs <= withinMs) this.#turns.set(key, { expiresAt: now + waitMs + intervalMs })
-    return waitMs
-  }
 
   async readRecord(key: string): Promise<LimitRecord> {
     const { value = null, version = null } = this.#findRecord(key) ?? {}
@@ -76,12 +38,22 @@ export class MemoryLimitStore implements TaskLimitStore {
   }
 
   async removeExpired(limit: number): Promise<number> {
-    const now = this.#clock.now()
-    let removed = 0
-    for (const entries of [this.#leases, this.#turns, this.#records])
-      for (const [key, { expiresAt }] of entries)
-        if (removed < limit && expiresAt <= now && entries.delete(key)) removed += 1
-    return removed
+    const { leases, turns, ended } = this.#state
+    return removeExpired([leases, turns, ended, this.#records], limit, this.#clock.now())
+  }
+
+  async watchCalls(listener: () => void): Promise<() => void> {
+    this.#listeners.add(listener)
+    return () => void this.#listeners.delete(listener)
+  }
+
+  protected async change<Result>(
+    change: StateChange<Result>,
+    isNews?: (result: Result) => boolean,
+  ): Promise<Result> {
+    const result = change(this.#state, this.#clock.now())
+    if (isNews?.(result) === true) for (const listener of this.#listeners) listener()
+    return result
   }
 
   #findRecord(key: string): StoredRecord | undefined {

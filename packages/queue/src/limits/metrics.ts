@@ -8,13 +8,13 @@ export const taskLimitMetricTable = {
   waits: {
     type: 'counter',
     name: 'task_limit_waits_total',
-    help: 'Times that a limited task began to wait, in the worker or at the broker.',
-    labels: { task: 'open', reason: waitReasons, place: ['worker', 'broker'] },
+    help: 'Limited calls that were set aside: in the limit store, or at the broker while the store was unreachable.',
+    labels: { task: 'open', reason: waitReasons, place: ['store', 'broker'] },
   },
   waiting: {
     type: 'gauge',
     name: 'task_limit_waiting',
-    help: 'Limited tasks that currently wait in this worker.',
+    help: "Calls of this worker's queues that wait in the limit store. All workers of a queue report the same calls.",
   },
   duplicates: {
     type: 'counter',

@@ -12,19 +12,20 @@ import {
   type LeaseRequest,
   type LimitRecord,
   type RecordSwap,
-  type TaskLimitStore,
+  type TaskLineStore,
+  type CallPlace,
+  type LineClaim,
+  type CopyCheck,
+  type CopyState,
+  type LineAnswer,
+  type LineExchange,
   type TurnRequest,
 } from '@celeriac/core'
-
-/** Lua would print a time with 14 digits, which drops its microseconds. */
-const prelude = `
-local time = redis.call('TIME')
-local now = time[1] * 1000 + time[2] / 1000
-local function text(ms) return string.format('%.3f', ms) end
-`
+import { clockPrelude } from './stores/redis-line-prelude.ts'
+import { lineScripts } from './stores/redis-line-scripts.ts'
 
 /** KEYS: a sorted set of holders by the end of their lease, and a counter. ARGV: holder, max, lease. */
-const acquireLease = `${prelude}
+const acquireLease = `${clockPrelude}
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', text(now))
 local grants = tonumber(redis.call('GET', KEYS[2])) or 0
 if not redis.call('ZSCORE', KEYS[1], ARGV[1]) then
@@ -38,25 +39,26 @@ redis.call('SET', KEYS[2], grants, 'PX', keep)
 return {1, grants}`
 
 /** KEYS: the time of the next turn. ARGV: interval, within. */
-const takeTurn = `${prelude}
+const takeTurn = `${clockPrelude}
 local wait = math.max(0, (tonumber(redis.call('GET', KEYS[1])) or now) - now)
 if wait <= tonumber(ARGV[2]) then
   redis.call('SET', KEYS[1], text(now + wait + ARGV[1]), 'PX', math.ceil(wait + ARGV[1]) + 1000)
 end
 return text(wait)`
 
-const readRecord = `${prelude}
+const readRecord = `${clockPrelude}
 local record = redis.call('HMGET', KEYS[1], 'value', 'version')
 return {record[1], record[2], text(now)}`
 
 /** KEYS: a hash. ARGV: expected version or '', new version, value, time to live. */
-const swapRecord = `
+const swapRecord = `${clockPrelude}
 if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end
 redis.call('HSET', KEYS[1], 'version', ARGV[2], 'value', ARGV[3])
 redis.call('PEXPIRE', KEYS[1], ARGV[4])
 return 1`
 
 const scripts = {
+  ...lineScripts,
   acquireLease: { lua: acquireLease, numberOfKeys: 2 },
   takeTurn: { lua: takeTurn, numberOfKeys: 1 },
   readRecord: { lua: readRecord, numberOfKeys: 1 },
@@ -70,10 +72,23 @@ interface Commands {
   readonly takeTurn: Script<string>
   readonly readRecord: Script<readonly [value: string | null, version: string | null, now: string]>
   readonly swapRecord: Script<0 | 1>
+  readonly exchangeCalls: Script<readonly [answer: string, ...messages: (string | null)[]]>
+  readonly wakeCalls: Script<number>
+  readonly purgeCalls: Script<readonly [count: number, lastId: string | null]>
+  readonly countCalls: Script<number>
+  readonly checkCopies: Script<readonly CopyState[]>
 }
 
-/** Task limits in Redis. Every key has a time to live, so Redis cleans up by itself. */
-export class RedisLimitStore implements TaskLimitStore {
+type ScriptAnswer = Omit<LineAnswer, 'now' | 'claims'> & {
+  readonly now: string
+  readonly claims?: readonly Omit<LineClaim, 'message'>[]
+}
+
+/** Writes the rank as text, and leaves out the message, which travels outside the JSON. */
+const forScript = (place: CallPlace): object => ({ ...place, rank: String(place.rank), message: undefined })
+
+/** Task limits in Redis. Leases, turns and records have a time to live, so Redis cleans up by itself. */
+export class RedisLimitStore implements TaskLineStore {
   readonly #server: RedisServer
   readonly #prefix: string
   #client: RedisClient<Commands> | null = null
@@ -125,6 +140,51 @@ export class RedisLimitStore implements TaskLimitStore {
 
   async removeExpired(): Promise<number> {
     return 0
+  }
+
+  async exchangeCalls({ rules, ends, entries, ...rest }: LineExchange): Promise<LineAnswer> {
+    const request = JSON.stringify({
+      ...rest,
+      ends: ends.map((end) => (end.place === undefined ? end : { ...end, place: forScript(end.place) })),
+      entries: entries.map(forScript),
+    })
+    const [text, ...messages] = await this.#call((client) =>
+      client.exchangeCalls(
+        this.#prefix,
+        request,
+        JSON.stringify(rules),
+        ...entries.map(({ message }) => message),
+      ),
+    )
+    const { now, claims = [], ...answer } = JSON.parse(text) as ScriptAnswer
+    const withMessages = claims.map((claim, index) =>
+      Object.assign(claim, { message: messages[index] ?? null }),
+    )
+    return { ...answer, now: Number(now), claims: withMessages }
+  }
+
+  wakeCalls(prefixes: readonly string[]): Promise<number> {
+    return this.#call((client) => client.wakeCalls(this.#prefix, ...prefixes))
+  }
+
+  async purgeCalls(queue: string): Promise<number> {
+    let total = 0
+    for (let after: string | null = ''; after !== null;) {
+      const from: string = after
+      const [count, lastId] = await this.#call((client) => client.purgeCalls(this.#prefix, queue, from))
+      total += count
+      after = lastId
+    }
+    return total
+  }
+
+  countCalls(queue: string): Promise<number> {
+    return this.#call((client) => client.countCalls(this.#prefix, queue))
+  }
+
+  checkCopies(checks: readonly CopyCheck[]): Promise<readonly CopyState[]> {
+    const pairs = checks.flatMap(({ id, storedAt }) => [id, storedAt])
+    return this.#call((client) => client.checkCopies(this.#prefix, ...pairs))
   }
 
   async #call<Reply>(send: (client: RedisClient<Commands>) => Promise<Reply>): Promise<Reply> {

@@ -1,5 +1,5 @@
 import { isRedisUrl, parseRedisUrl } from '@celeriac/broker'
-import type { TaskLimitStore } from '@celeriac/core'
+import type { TaskLineStore } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { RedisLimitStore } from './redis-limit-store.ts'
 
@@ -13,7 +13,7 @@ export interface StoreAddress {
 export async function createLimitStore(
   { url, keyPrefix }: StoreAddress,
   logger?: Logger,
-): Promise<TaskLimitStore> {
+): Promise<TaskLineStore> {
   if (isRedisUrl(url)) {
     const { server, transport } = parseRedisUrl(url)
     return new RedisLimitStore(server, keyPrefix ?? transport.keyPrefix)

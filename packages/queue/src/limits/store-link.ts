@@ -1,4 +1,4 @@
-import { AppError, type Clock, type Instant, type TaskLimitStore } from '@celeriac/core'
+import { AppError, type Clock, type Instant, type TaskLineStore } from '@celeriac/core'
 import { within, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import type { OpenedLimitStore } from './app-limits.ts'
@@ -17,23 +17,30 @@ export class StoreLink {
   readonly #opened: OnFirstUse<OpenedLimitStore>
   #state: 'new' | 'up' | 'down' | 'closed' = 'new'
   #probe: Promise<boolean> | null = null
+  #stopWatching: (() => void) | undefined
   #failedAt: Instant = 0
   #warnedAt = Number.NEGATIVE_INFINITY
   #isReported = false
   #cleanedAt = Number.NEGATIVE_INFINITY
 
-  constructor(open: () => Promise<OpenedLimitStore>, clock: Clock, logger: Logger) {
+  constructor(open: () => Promise<OpenedLimitStore>, clock: Clock, logger: Logger, onChange: () => void) {
     this.#clock = clock
     this.#logger = logger
     this.#opened = new OnFirstUse(async () => {
       const opened = await open()
       await opened.store.start()
+      this.#stopWatching = await opened.store.watchCalls?.(onChange)
       return opened
     })
   }
 
   get isUp(): boolean {
     return this.#state === 'up'
+  }
+
+  /** The store reports its changes, so nobody needs to poll it. */
+  get isWatched(): boolean {
+    return this.#stopWatching !== undefined
   }
 
   /** Tells whether the store is reachable. During an outage, one caller a second tries it, and the others do not wait. */
@@ -46,13 +53,15 @@ export class StoreLink {
 
   /** @throws whatever the store throws; AppError STORE_UNAVAILABLE if it does not answer in time */
   async call<Result>(
-    work: (store: TaskLimitStore) => Promise<Result>,
+    work: (store: TaskLineStore) => Promise<Result>,
     timeoutMs = replyTimeoutMs,
   ): Promise<Result> {
     try {
       const { store } = await this.#open()
       const boxed = work(store).then((result) => ({ result }))
-      const answer = await within(timeoutMs, boxed, this.#clock)
+      // After a handler has blocked the event loop, the timer fires before the answer that arrived meanwhile is read.
+      const answer =
+        (await within(timeoutMs, boxed, this.#clock)) ?? (await within(timeoutMs / 10, boxed, this.#clock))
       if (answer === undefined)
         throw new AppError('STORE_UNAVAILABLE', 'the limit store did not answer in time')
       this.#onAnswer(store)
@@ -66,6 +75,7 @@ export class StoreLink {
   async close(): Promise<void> {
     this.#state = 'closed'
     const opened = await this.#opened.take()?.catch(() => null)
+    this.#stopWatching?.()
     if (opened?.isOwned === true) await opened.store.stop()
   }
 
@@ -80,7 +90,7 @@ export class StoreLink {
     return this.isUp
   }
 
-  #onAnswer(store: TaskLimitStore): void {
+  #onAnswer(store: TaskLineStore): void {
     if (this.#state === 'closed') return
     this.#state = 'up'
     if (this.#isReported) this.#logger.info('the limit store is reachable again')
@@ -98,7 +108,7 @@ export class StoreLink {
     this.#logger.warn({ err }, 'the limit store is unreachable; limited tasks wait, and other tasks go on')
   }
 
-  async #removeExpired(store: TaskLimitStore): Promise<void> {
+  async #removeExpired(store: TaskLineStore): Promise<void> {
     this.#cleanedAt = this.#clock.now()
     try {
       while (this.isUp && (await store.removeExpired(cleanUp.batch)) >= cleanUp.batch);

@@ -2,11 +2,16 @@ import { createHash } from 'node:crypto'
 import { encodeJson, type TaskCall, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
 import type { LimitKey, TaskLimitOptions } from './limit-options.ts'
+import { formatLine, type LinePart } from './stores/line-text.ts'
 
 /** The parts of a task's declaration that its limits need. */
 export interface LimitedDeclaration {
   readonly name: string
-  readonly declared: TaskLimitOptions & { readonly takesFailure?: boolean }
+  readonly declared: TaskLimitOptions & {
+    readonly takesFailure?: boolean
+    readonly acksLate?: boolean
+    readonly rateLimit?: unknown
+  }
   /** Binds the arguments to their parameters. */
   check(args: readonly TaskValue[], kwargs: TaskObject): unknown
   /** Parses the arguments as for the handler. */
@@ -19,18 +24,14 @@ export interface MergeLimit {
   readonly key: string
   /** `for` or `wait` */
   readonly periodMs: number
+  /** The longest that a burst of debounced calls lasts. */
+  readonly longestMs: number
 }
 
 export interface LeaseLimit {
-  readonly kind: 'concurrency' | MergeLimit['kind']
+  readonly kind: 'concurrency' | MergeLimit['kind'] | 'claim'
   readonly key: string
   readonly max: number
-}
-
-export interface RateLimit {
-  readonly kind: 'rate'
-  readonly key: string
-  readonly intervalMs: number
 }
 
 /** The limits of one call, with their keys in the store. */
@@ -38,19 +39,57 @@ export interface CallLimits {
   readonly merge: MergeLimit | null
   /** Unique and debounced calls also take a lease, so that two calls of one key never run at once. */
   readonly leases: readonly LeaseLimit[]
-  readonly rate: RateLimit | null
+  /** Names its leases and its rate. Calls with the same line wait for the same things. */
+  readonly line: string
+  /** The key whose calls keep their order. */
+  readonly orderKey: string | null
+  /** The first of its limits, for metrics. */
+  readonly kind: 'concurrency' | 'rate' | MergeLimit['kind']
 }
+
+/** A rule stands for a limit's value in a line, so that waiting calls follow a new value. */
+const mergeRule = 'one'
+
+const ruleNames = new WeakMap<LimitedDeclaration, { readonly concurrency: string; readonly rate: string }>()
+
+function nameRules(task: LimitedDeclaration): { readonly concurrency: string; readonly rate: string } {
+  const name = (kind: 'concurrency' | 'rate'): string =>
+    hash(JSON.stringify([kind, scopeOf(task, task.declared[kind]?.name)])).slice(0, 8)
+  const names = ruleNames.get(task) ?? { concurrency: name('concurrency'), rate: name('rate') }
+  ruleNames.set(task, names)
+  return names
+}
+
+/** The values of a task's rules. */
+export function describeRules(task: LimitedDeclaration): Readonly<Record<string, number>> {
+  const { concurrency, rate } = task.declared
+  const names = nameRules(task)
+  return {
+    [mergeRule]: 1,
+    ...(concurrency && { [names.concurrency]: concurrency.max }),
+    ...(rate && { [names.rate]: intervalMsOf(rate.limit) }),
+  }
+}
+
+const hash = (text: string): string => createHash('sha256').update(text).digest('base64url')
+
+const scopeOf = (task: LimitedDeclaration, name: string | undefined): readonly string[] =>
+  name === undefined ? ['task', task.name] : ['shared', name]
 
 export const hasLimits = ({ unique, debounce, concurrency, rate }: TaskLimitOptions): boolean =>
   Boolean(unique ?? debounce ?? concurrency ?? rate)
 
 export const intervalMsOf = (limit: string | number): number => 1_000 / (tasksPerSecond(limit) ?? 0)
 
-/** Keys are hashed, because arguments can be secret or long. @throws what the schema or a key function throws */
+/**
+ * Keys are hashed, because arguments can be secret or long. A call keeps its `heldKey` when it is retried with other arguments.
+ * @throws what the schema or a key function throws
+ */
 export function resolveLimits(
   task: LimitedDeclaration,
   { args, kwargs }: Pick<TaskCall, 'args' | 'kwargs'>,
   prefix: string,
+  heldKey?: string,
 ): CallLimits {
   const { unique, debounce, concurrency, rate } = task.declared
   const parsed = task.read(args, kwargs) as never
@@ -60,29 +99,47 @@ export function resolveLimits(
     fallback: () => unknown = () => null,
   ): string => {
     const value = key === undefined ? fallback() : checkKey(key(parsed), kind, task.name)
-    const scope = name === undefined ? ['task', task.name] : ['shared', name]
-    const text = encodeJson([prefix, scope, value], { nonFinite: 'write' })
-    return `${kind}:${createHash('sha256').update(text).digest('base64url').slice(0, 32)}`
+    const text = encodeJson([prefix, scopeOf(task, name), value], { nonFinite: 'write' })
+    return `${kind}:${hash(text).slice(0, 32)}`
   }
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
   const allArguments = (): unknown => sortKeys(task.check(args, kwargs))
 
+  const findMergeKey = (kind: MergeLimit['kind'], option: Parameters<typeof hashKey>[1]): string =>
+    heldKey?.startsWith(`${kind}:`) === true ? heldKey : hashKey(kind, option, allArguments)
+
   let merge: MergeLimit | null = null
   if (unique)
-    merge = { kind: 'unique', key: hashKey('unique', unique, allArguments), periodMs: unique.for * 1_000 }
+    merge = {
+      kind: 'unique',
+      key: findMergeKey('unique', unique),
+      periodMs: unique.for * 1_000,
+      longestMs: Infinity,
+    }
   if (debounce)
     merge = {
       kind: 'debounce',
-      key: hashKey('debounce', debounce, allArguments),
+      key: findMergeKey('debounce', debounce),
       periodMs: debounce.wait * 1_000,
+      longestMs: (debounce.maxWait ?? Infinity) * 1_000,
     }
+  const rules = nameRules(task)
   const leases: LeaseLimit[] = merge === null ? [] : [{ kind: merge.kind, key: `${merge.key}:run`, max: 1 }]
-  if (concurrency)
-    leases.push({ kind: 'concurrency', key: hashKey('concurrency', concurrency), max: concurrency.max })
+  const parts: LinePart[] = leases.map(({ key }) => ({ rule: mergeRule, key }))
+  let orderKey: string | null = null
+  if (concurrency) {
+    const key = hashKey('concurrency', concurrency)
+    leases.push({ kind: 'concurrency', key, max: concurrency.max })
+    parts.push({ rule: rules.concurrency, key })
+    if (concurrency.ordered === true) orderKey = key
+  }
+  if (rate) parts.push({ rule: rules.rate, key: hashKey('rate', rate) })
   return {
     merge,
     leases,
-    rate: rate ? { kind: 'rate', key: hashKey('rate', rate), intervalMs: intervalMsOf(rate.limit) } : null,
+    line: formatLine(parts),
+    orderKey,
+    kind: merge?.kind ?? (concurrency ? 'concurrency' : 'rate'),
   }
 }
 

@@ -89,7 +89,7 @@ export class Driver {
     for (let moves = 0; ; moves++) {
       await this.#settle(goal, first)
       const calls = this.#select(goal)
-      const isIdle = calls.length === 0 && worker.held.all().length === 0
+      const isIdle = calls.length === 0 && worker.held.all().length === 0 && !worker.limiter?.waiting
       if (goal.isReached?.() === true || (isIdle && until === Infinity)) break
       const later = calls.map(({ dueAt }) => dueAt).filter((dueAt) => dueAt > clock.now())
       const next = later.reduce((min, dueAt) => Math.min(min, dueAt), clock.nextDueAt)
@@ -101,7 +101,7 @@ export class Driver {
   }
 
   async #settle(goal: Goal, first: number): Promise<void> {
-    const { broker, log, maxAttempts, timeoutMs } = this.#deps
+    const { broker, log, worker, maxAttempts, timeoutMs } = this.#deps
     let progress = { count: log.progress, at: realNow(), turns: 0 }
     for (let quiet = 0; quiet < quietTurns;) {
       if (this.#isStopped) throw invalid('the test queue has stopped')
@@ -113,7 +113,10 @@ export class Driver {
       if (log.progress !== progress.count) progress = { count: log.progress, at: realNow(), turns: 0 }
       if (goal.waitsForHandlers === false && ++progress.turns > busyTurns) return
       const working = goal.waitsForHandlers === false ? [] : this.#findWorking()
-      const [isQuiet, isWaiting] = [this.#activity === before, working.length > 0]
+      const [isQuiet, isWaiting] = [
+        this.#activity === before && worker.limiter?.isBusy !== true,
+        working.length > 0,
+      ]
       if (isWaiting && realNow() - progress.at > timeoutMs) throw stillRunning(working, timeoutMs)
       quiet = isQuiet && !isWaiting ? quiet + 1 : 0
       if (isQuiet && isWaiting) await new Promise((resolve) => realTimeout(resolve, 1))

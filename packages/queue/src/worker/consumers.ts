@@ -86,6 +86,7 @@ export class Consumers {
 
   /** Returns the ids of the tasks that were running and are terminated. */
   revoke(ids: ReadonlySet<string>, terminate: boolean): readonly string[] {
+    this.plain?.limiter?.withdraw(ids)
     return this.withSlots.flatMap((each) => each.revoke(({ id }) => ids.has(id), terminate))
   }
 

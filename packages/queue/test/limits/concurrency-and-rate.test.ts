@@ -40,7 +40,7 @@ describe('a concurrency limit', () => {
     expect(starts.at(-1) - starts[0]).toBeLessThan(11_000)
   })
 
-  it('keeps few waiting tasks, lets other keys pass, and does not spin the broker', async () => {
+  it('sets each waiting task aside once, and lets other keys pass', async () => {
     const { app, startWorker, pass, work } = await limitedApp()
     const task = app.task('job', keyed, ([key]) => work(key === 'busy' ? 3_600_000 : 0), {
       concurrency: { key: byKey, max: 1 },
@@ -51,8 +51,9 @@ describe('a concurrency limit', () => {
     await expect.poll(() => pass(1).then(() => other.status()), { interval: 1 }).toBe('SUCCESS')
     await pass(180_000, 500)
     expect(worker.counts().active).toBe(1)
-    expect(await count('task_limit_waiting')).toBeLessThanOrEqual(2)
-    expect(await count('task_limit_waits_total', 'broker')).toBeLessThan(3 * 500 + 180 * 35)
+    expect(worker.plain.held.all()).toHaveLength(1)
+    expect(await count('task_limit_waiting')).toBe(499)
+    expect(await count('task_limit_waits_total')).toBeLessThanOrEqual(501)
   })
 
   it('renews the lease of a long task, and keeps its redelivered copy out', async () => {
@@ -62,6 +63,7 @@ describe('a concurrency limit', () => {
       concurrency: { max: 1 },
     })
     const first = await startWorker()
+    await pass(100)
     await task.delay()
     await pass(100)
     const second = await startWorker()
@@ -175,26 +177,31 @@ describe('a rate limit', () => {
     expect([await results[0].result(), await results[1].result()]).toEqual([true, true])
   })
 
-  it('waits at the broker for a distant turn', async () => {
+  it('waits in the store for a distant turn', async () => {
     const { app, startWorker, pass } = await limitedApp()
     const task = app.task('job', z.tuple([]), () => null, { rate: { limit: '1/m' } })
-    const { count } = await startWorker()
+    const { worker, count } = await startWorker()
+    await pass(100)
     const results = await app.applyMany(times(3, () => task.si()))
     await pass(30_000, 1_000)
-    expect(await count('task_limit_waiting')).toBe(0)
+    expect([worker.plain.held.all(), await count('task_limit_waiting')]).toEqual([[], 2])
     await pass(92_000, 500)
     expect(await statuses(results)).toEqual(allSucceeded)
-    expect(await count('task_limit_waits_total', 'broker')).toBe(2)
+    expect(await count('task_limit_waits_total')).toBe(2)
   })
 })
 
 describe('an unreachable limit store', () => {
   it('is never asked about tasks without limits', async () => {
-    const { app, startWorker, store } = await limitedApp()
+    const { app, startWorker, pass, store } = await limitedApp()
     app.task('limited', z.tuple([]), () => null, { rate: { limit: 1 } })
     const plain = app.task('plain', z.tuple([]), () => 'ran')
     await startWorker()
+    // A starting worker looks for stored calls.
+    await pass(100)
+    store.calls = 0
     expect(await (await plain.delay()).get()).toBe('ran')
+    await pass(100)
     expect(store.calls).toBe(0)
   })
 

@@ -1,4 +1,4 @@
-import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/core'
+import { messageOf, type Broker, type ConsumeOptions, type Consumer, type Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 
 /**
@@ -15,6 +15,7 @@ export interface PacedConsumerOptions {
   readonly onDelivery: (delivery: Delivery) => void
   /** The broker delivers again, here or elsewhere, what the consumer got and has not acked. */
   readonly onLost: () => void
+  readonly whenFiled?: ConsumeOptions['whenFiled']
   readonly logger: Logger
 }
 
@@ -84,13 +85,14 @@ export class PacedConsumer {
   }
 
   async #subscribe(room: NonNullable<Room>): Promise<void> {
-    const { broker, queue, onDelivery, onLost } = this.#options
+    const { broker, queue, onDelivery, onLost, whenFiled } = this.#options
     this.#isSubscribing = true
     this.#taken = 0
     try {
       const consumer = await broker.consume({
         queue,
         prefetch: room.prefetch,
+        ...(whenFiled && { whenFiled }),
         onDelivery: (delivery) => {
           this.#taken += 1
           onDelivery(delivery)

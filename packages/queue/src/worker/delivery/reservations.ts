@@ -16,6 +16,8 @@ export class Reservations<Task extends ReceivedTask, End> {
   /** Withdrawn tasks stay in it and are skipped. A Set would walk over all it has forgotten before it finds its first. */
   #line: (Task | undefined)[] = []
   #nextInLine = 0
+  /** Tasks that were passed over because their queue had no room. */
+  readonly #passed = new Map<string, Task[]>()
 
   constructor(rememberedEnds: number) {
     this.ends = new RecentMap(rememberedEnds)
@@ -51,17 +53,23 @@ export class Reservations<Task extends ReceivedTask, End> {
     this.#line.push(task)
   }
 
-  /** Takes the first task out of the line and makes it active. */
-  next(): Task | null {
+  /** Takes the first task whose queue has room out of the line, and makes it active. */
+  next(hasRoom?: (queue: string) => boolean): Task | null {
+    if (this.#passed.size > 0)
+      for (const [queue, passed] of this.#passed) {
+        if (hasRoom?.(queue) === false) continue
+        for (let first = passed.shift(); first !== undefined; first = passed.shift())
+          if (first.state === 'reserved') return this.#activate(first)
+        this.#passed.delete(queue)
+      }
     while (this.#nextInLine < this.#line.length) {
       const first = this.#line[this.#nextInLine]
       // Messages are large, so the line must not keep those alive that have left it.
       this.#line[this.#nextInLine++] = undefined
       if (this.#nextInLine >= lineCut) this.#restartLine(this.#line.slice(this.#nextInLine))
       if (first?.state !== 'reserved') continue
-      this.reserved -= 1
-      first.state = 'active'
-      return first
+      if (hasRoom?.(first.queue) !== false) return this.#activate(first)
+      if (this.#passed.get(first.queue)?.push(first) === undefined) this.#passed.set(first.queue, [first])
     }
     return null
   }
@@ -70,7 +78,10 @@ export class Reservations<Task extends ReceivedTask, End> {
   withdraw(task: Task): void {
     task.cancelTimer?.()
     // While all slots are busy nobody calls `next`, and withdrawn tasks would pile up in the line.
-    if (task.state === 'reserved' && --this.reserved === 0) this.#restartLine([])
+    if (task.state === 'reserved' && --this.reserved === 0) {
+      this.#restartLine([])
+      this.#passed.clear()
+    }
     task.state = 'leaving'
   }
 
@@ -81,6 +92,12 @@ export class Reservations<Task extends ReceivedTask, End> {
       const copies = this.#copies.get(task.key)
       if (copies?.delete(task) === true && copies.size === 0) this.#copies.delete(task.key)
     }
+  }
+
+  #activate(task: Task): Task {
+    this.reserved -= 1
+    task.state = 'active'
+    return task
   }
 
   #restartLine(line: (Task | undefined)[]): void {

@@ -21,6 +21,8 @@ export abstract class SlotConsumer<
   protected concurrency: number = this.options.concurrency
   /** The busy slots are these tasks. A count beside them could drift. */
   protected readonly executing = new ChurnMap<Task, Task>()
+  /** Slots that are kept for tasks which are yet to come. */
+  protected lent = 0
   #isPumping = false
 
   /** Runs a task that has got a slot. It leads to `free` and later to `ended`. */
@@ -86,15 +88,22 @@ export abstract class SlotConsumer<
     if (this.#isPumping) return
     this.#isPumping = true
     try {
-      while (this.executing.size < this.concurrency && this.isTaking) {
-        const task = this.held.next()
-        if (task === null) return
-        this.executing.set(task, task)
-        const work = this.execute(task)
-        if (work instanceof Promise) this.track(work)
-      }
+      while (this.executing.size + this.lent < this.concurrency && this.isTaking && this.fillSlot());
     } finally {
       this.#isPumping = false
     }
+  }
+
+  /** Returns false if nothing waits for a slot. */
+  protected fillSlot(hasRoom?: (queue: string) => boolean): boolean {
+    const task = this.held.next(hasRoom)
+    if (task !== null) this.occupy(task)
+    return task !== null
+  }
+
+  protected occupy(task: Task): void {
+    this.executing.set(task, task)
+    const work = this.execute(task)
+    if (work instanceof Promise) this.track(work)
   }
 }

@@ -1,5 +1,12 @@
 import { parkMalformed, type Topology } from '@celeriac/broker'
-import { isAppError, type AppError, type Broker, type Clock, type Delivery } from '@celeriac/core'
+import {
+  isAppError,
+  type AppError,
+  type Broker,
+  type Clock,
+  type ConsumeOptions,
+  type Delivery,
+} from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { PacedConsumer, type Room } from './paced-consumer.ts'
 
@@ -33,7 +40,7 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
 
   abstract start(): Promise<void>
   /** How many deliveries the broker may send from each queue. */
-  protected abstract room(): Room
+  protected abstract room(queue: string): Room
   /** Throws an AppError when the message is malformed. */
   protected abstract read(delivery: Delivery): Call
   protected abstract take(delivery: Delivery, call: Call): void
@@ -41,6 +48,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
   protected abstract onMalformed(delivery: Delivery, error: AppError): void | Promise<void>
   /** The subscription was lost, so the broker delivers again what it has not seen acknowledged. */
   protected onLost?(queue: string): void
+  /** Gives the queue's `whenFiled`, if its order must be kept across workers. */
+  protected orderIntake?(queue: string): ConsumeOptions['whenFiled']
 
   /** Whether every queue has its consumer at the broker. */
   get isConsuming(): boolean {
@@ -84,7 +93,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
       broker: this.options.broker,
       logger: this.loggerOf(queue),
       queue,
-      room: () => (this.isTaking && this.subscriptions.get(queue) === subscription ? this.room() : null),
+      room: () => (this.isTaking && this.subscriptions.get(queue) === subscription ? this.room(queue) : null),
+      whenFiled: this.orderIntake?.(queue),
       onDelivery: (delivery) => this.onDelivery(delivery),
       onLost: () => this.onLost?.(queue),
     })

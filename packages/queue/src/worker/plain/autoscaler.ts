@@ -5,6 +5,8 @@ import { every } from '@celeriac/runtime'
 export interface ScaledWorker {
   readonly slots: { readonly concurrency: number; readonly active: number }
   readonly held: { readonly reserved: number }
+  /** Limited calls that wait in their store only for a slot. */
+  readonly startable?: number
   resize(concurrency: number): Promise<void>
 }
 
@@ -49,7 +51,10 @@ export class Autoscaler {
   #scale(): void {
     const { concurrency, active } = this.#worker.slots
     const { min, max } = this.#range
-    const wanted = Math.min(max, Math.max(min, active + this.#worker.held.reserved))
+    const wanted = Math.min(
+      max,
+      Math.max(min, active + this.#worker.held.reserved + (this.#worker.startable ?? 0)),
+    )
     const now = this.#clock.now()
     this.#idleSince = wanted >= concurrency || concurrency > max ? null : (this.#idleSince ?? now)
     const isDue = this.#idleSince === null || now - this.#idleSince >= keepAliveMs

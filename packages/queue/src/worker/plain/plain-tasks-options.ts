@@ -18,6 +18,8 @@ export interface PlainTasksOptions {
   readonly quarantine?: QuarantineOptions
   /** Tasks at a time. @default the worker's concurrency */
   readonly concurrency?: number
+  /** The most tasks of each named queue at a time, within `concurrency`. @default any number */
+  readonly queueConcurrency?: Readonly<Record<string, number>>
   /** @default a fixed number of slots */
   readonly autoscale?: ScaleRange
   /** Deliveries held per slot and queue. @default 4 */

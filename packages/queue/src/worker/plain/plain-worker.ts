@@ -1,10 +1,11 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { AppError, Delivery, JsonObject } from '@celeriac/core'
+import type { AppError, ConsumeOptions, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
+import { StoredCall } from '../../limits/stored-call.ts'
 import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
@@ -23,6 +24,7 @@ import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
 import { Quarantine } from './quarantine.ts'
+import { QueueSlots } from './queue-slots.ts'
 import { RateLimits } from './rate-limit.ts'
 import type { TaskRegistry } from './registered-task.ts'
 import { ResultWriter } from './result-writer.ts'
@@ -42,7 +44,7 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  * Runs the plain tasks of one node, from any number of queues.
  * - A task that is expired, revoked or unknown is refused.
  * - A task that is not due, or beyond its rate limit, goes back to the broker. For less than a second it is scheduled here.
- * - A task with limits across the fleet waits for them in the `Limiter`, before and after it gets its slot.
+ * - A task with limits across the fleet goes to the `Limiter`, which borrows slots in turn with the other tasks.
  * - A task is known by its id and its number of retries, and runs once at a time. A repeated delivery is attached to it,
  *   or answered when the task has ended here or the result backend knows its end.
  */
@@ -58,6 +60,9 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   readonly #pools = new Map(
     [new InlinePool(), ...(this.options.pools ?? [])].map((pool) => [pool.isolation, pool]),
   )
+  readonly #queueSlots = new QueueSlots(this.options.queueConcurrency)
+  readonly #pausedQueues = new Set<string>()
+  #isLimitersTurn = false
   readonly #postponed = new PostponedTasks()
   readonly #quarantine =
     this.options.quarantine && new Quarantine(this.options.quarantine, this.options, this.options.app)
@@ -84,20 +89,36 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       if (outcome !== 'returned' && outcome !== 'rejected') this.held.remember(received)
     },
   }
-  readonly #limiter: Limiter | undefined =
+  readonly limiter: Limiter | undefined =
     this.options.app.limits &&
     new Limiter(this.options.app.limits, {
       ...this.options,
       held: this.held,
       delays: this.#deps.delays,
+      destinations: this.#deps.destinations,
+      delayQueueType: this.options.app.delayQueueType ?? 'quorum',
       metrics: this.options.limitMetrics,
-      prefetch: () => this.prefetch,
+      queues: () => this.queues,
       isStopping: () => this.isStopping,
-      reserve: (received) => this.reserve(received),
+      isTaking: (queue) => this.isTaking && this.subscriptions.has(queue) && !this.#pausedQueues.has(queue),
+      receive: (delivery) => super.onDelivery(delivery),
+      pump: () => this.pump(),
+      returnSlots: (queue, count) => {
+        this.lent -= count
+        this.#queueSlots.add(queue, -count)
+        this.pump()
+      },
+      start: (received) => {
+        received.state = 'active'
+        this.occupy(received)
+      },
       free: (received) => this.free(received),
+      giveBack: (received) => {
+        this.held.release(received)
+        for (const delivery of received.deliveries) this.giveBack(delivery)
+      },
       hasSecrets: (received) => hasSecrets(received, this.options.history),
       answer: (received, outcome) => this.#endUnrun(received, outcome),
-      adjustPrefetch: () => void this.adjusted(),
       track: (work) => this.track(work),
     })
 
@@ -108,6 +129,15 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   /** At most so many deliveries are held per queue. */
   get prefetch(): number {
     return this.concurrency * (this.options.prefetchMultiplier ?? 4)
+  }
+
+  get startable(): number {
+    return this.limiter?.startable ?? 0
+  }
+
+  /** A paused queue needs no consumer. */
+  override get isConsuming(): boolean {
+    return [...this.subscriptions].every(([queue, { isActive }]) => isActive || this.#pausedQueues.has(queue))
   }
 
   get pids(): readonly number[] {
@@ -134,13 +164,29 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     if (this.isStopping || this.subscriptions.has(queue)) return
     await this.#deps.destinations.prepareQueue(queue)
     await this.consume(queue)
+    await this.limiter?.addQueue(queue)
+  }
+
+  /** Starts no task of a paused queue, and gives back those that wait. It may be called before the queue is added. */
+  async setPaused(queue: string, isPaused: boolean): Promise<void> {
+    if (isPaused === this.#pausedQueues.has(queue)) return
+    if (isPaused) this.#pausedQueues.add(queue)
+    else this.#pausedQueues.delete(queue)
+    const adjusted = this.adjusted()
+    if (isPaused) this.giveBackWaiting((task) => task.queue === queue)
+    this.limiter?.poll()
+    await adjusted
+  }
+
+  override async stopTaking(): Promise<void> {
+    await Promise.all([super.stopTaking(), this.limiter?.stopTaking()])
   }
 
   /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
     await this.#quarantine?.stop()
-    await this.#limiter?.close()
+    await this.limiter?.close()
     const { app, worker, logger, borrowsServices } = this.options
     await app.hooks?.stop({ name: worker }, logger)
     if (borrowsServices === true) return
@@ -156,8 +202,43 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     await this.adjusted()
   }
 
-  protected room(): Room {
-    return { kind: 'steady', prefetch: this.prefetch + (this.#limiter?.extraPrefetch ?? 0) }
+  protected room(queue: string): Room {
+    if (this.#pausedQueues.has(queue)) return null
+    const slots = Math.min(this.concurrency, this.#queueSlots.limitOf(queue))
+    return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) }
+  }
+
+  protected override orderIntake(queue: string): ConsumeOptions['whenFiled'] {
+    return this.limiter?.orderIntake(queue)
+  }
+
+  protected override onDelivery(delivery: Delivery): void {
+    if (!this.isTaking || this.#pausedQueues.has(delivery.queue)) this.giveBack(delivery)
+    else if (this.limiter?.intercept(delivery) !== true) super.onDelivery(delivery)
+  }
+
+  /** Limited tasks and the others get free slots in turn, so that neither starves. */
+  protected override fillSlot(): boolean {
+    const { hasRoom } = this.#queueSlots
+    this.#isLimitersTurn = !this.#isLimitersTurn
+    if (!this.#isLimitersTurn && super.fillSlot(hasRoom)) return true
+    const queue = this.limiter?.takeSlot(hasRoom) ?? null
+    if (queue === null) return super.fillSlot(hasRoom)
+    this.#isLimitersTurn = true
+    this.lent += 1
+    this.#queueSlots.add(queue, 1)
+    return true
+  }
+
+  protected override occupy(received: PlainTask): void {
+    this.#queueSlots.add(received.queue, 1)
+    super.occupy(received)
+  }
+
+  protected override free(received: PlainTask): void {
+    if (this.#queueSlots.isUsed && this.executing.get(received) !== undefined)
+      this.#queueSlots.add(received.queue, -1)
+    super.free(received)
   }
 
   protected read(delivery: Delivery): TaskCall {
@@ -198,17 +279,19 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task, key)
+    // A stored call has been through all of the following before.
+    if (StoredCall.of(delivery) !== undefined) return this.#enqueue(received)
     const waitMs = call.eta === null ? 0 : Date.parse(call.eta) - clock.now()
     if (waitMs > 0) this.track(this.#postpone(received, waitMs, 'eta'))
     else this.#admit(received)
   }
 
   protected execute(received: PlainTask): void | Promise<void> {
+    if (received.limited !== null) return received.limited.start(() => this.#startUnlessRevoked(received))
     if (isExpired(received.call, this.options.clock)) {
       this.free(received)
       return this.refuse(received, 'expired')
     }
-    if (received.limited !== null) return received.limited.start(() => this.#startUnlessRevoked(received))
     const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
     return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
   }
@@ -233,7 +316,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   protected refuse(received: PlainTask, reason: RefusalReason): void {
-    this.#limiter?.forget(received.call)
     this.#endUnrun(received, { kind: 'refused', reason })
   }
 
@@ -274,7 +356,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   }
 
   #enqueue(received: PlainTask): void {
-    if (this.#limiter?.tryAdmit(received) !== true) this.reserve(received)
+    if (this.limiter?.tryAdmit(received) !== true) this.reserve(received)
   }
 
   async #postpone(received: PlainTask, waitMs: number, reason: 'eta' | 'rate_limit'): Promise<void> {

@@ -1,0 +1,159 @@
+import { rescuesHeader, returnsHeader } from '@celeriac/celery'
+import { isAppError, type CallPlace } from '@celeriac/core'
+import { backoffMs } from '@celeriac/runtime'
+import { notedReturns } from '../worker/delivery/redelivery.ts'
+import { noteHeader } from './call-note.ts'
+import { decodeOutcome } from './key-records.ts'
+import { decide, type Outcome, type Verdict } from './key-state.ts'
+import type { LimitedCall } from './limited-call.ts'
+import type { RunDeps } from './limited-run.ts'
+import type { LimiterHost } from './limiter.ts'
+import type { Filing, LineFeed } from './line-feed.ts'
+import type { SafetyCopies } from './safety-copies.ts'
+import { entryPrefixOf } from './stored-call.ts'
+import type { MergeLimit } from './task-limits.ts'
+
+const storeBackoff = { firstMs: 2_000, longestMs: 30_000 }
+/** The quarantine suspects a task from this many returns. */
+const suspiciousReturns = 3
+
+/** Finds the place of a call that has arrived or is reviewed, or its answer, and hands it over to the store. */
+export class CallIntake {
+  readonly #host: LimiterHost
+  readonly #deps: RunDeps
+  readonly #feedOf: (queue: string) => LineFeed
+
+  constructor(host: LimiterHost, deps: RunDeps, feedOf: (queue: string) => LineFeed) {
+    this.#host = host
+    this.#deps = deps
+    this.#feedOf = feedOf
+  }
+
+  /** An ordered call is filed before this returns, so that it keeps its order. */
+  place(call: LimitedCall): void {
+    call.task.state = 'scheduled'
+    if (call.limits.merge === null && call.note.awayUntil === undefined)
+      return this.#put(call, call.findPlace())
+    const onError = (err: unknown): (() => void) => {
+      const fields = { err, task: call.task.name, task_id: call.task.id }
+      // The link reports the store's own errors.
+      if (!isAppError(err)) this.#host.logger.error(fields, "a task's limits could not be checked; it waits")
+      return () => this.#waitForStore(call, false)
+    }
+    // The task may have been revoked or given back meanwhile.
+    const carryOut = (step: () => void): void => void (call.task.state === 'scheduled' && step())
+    this.#host.track(this.#plan(call).catch(onError).then(carryOut))
+  }
+
+  async decide(call: LimitedCall, limit: MergeLimit, isStarting: boolean): Promise<Verdict> {
+    const { records, link } = this.#deps
+    const visit = call.describeVisit(isStarting)
+    const { note, verdict, closedTaskId } = await records.update(limit, (state, now) =>
+      decide(limit, state, visit, now),
+    )
+    call.note = note
+    if (closedTaskId !== undefined) await link.call((store) => store.wakeCalls([entryPrefixOf(closedTaskId)]))
+    return verdict
+  }
+
+  answer({ task, stored }: LimitedCall, { kind }: MergeLimit, outcome: Outcome): void {
+    if (stored !== undefined) stored.ending = { outcome: 'answered' }
+    task.hasPrivateOutcome = outcome.isPrivate === true
+    this.#host.metrics.duplicates.inc({ task: task.name, limit: kind })
+    this.#host.answer(task, decodeOutcome(outcome))
+  }
+
+  /** The call leaves the broker only now, when the store has it, and after its copy if it needs one. */
+  onStored({ call }: Filing, storedAt: number, copies: SafetyCopies | null): void {
+    const { task, entryId: id, limits } = call
+    this.#host.metrics.waits.inc({ task: task.name, reason: limits.kind, place: 'store' })
+    if (copies === null) return task.acknowledge('ack')
+    const kept = copies.keep(task.deliveries[0], { id, storedAt })
+    this.#host.track(kept.then((isKept) => task.acknowledge(isKept ? 'ack' : 'requeue')))
+  }
+
+  /** Returns true for an ordered call, which stays in the worker because it would lose its place at the broker. */
+  onNotStored({ call }: Filing, isUncertain: boolean): boolean {
+    const { task, limits } = call
+    if (limits.orderKey === null) this.#waitForStore(call, isUncertain)
+    else if (!this.#host.isTaking(task.queue)) this.#host.giveBack(task)
+    else {
+      task.state = 'scheduled'
+      this.#host.held.add(task)
+      return true
+    }
+    return false
+  }
+
+  async #plan(call: LimitedCall): Promise<() => void> {
+    const { task, limits, stored } = call
+    const { link, markers, clock } = this.#deps
+    if (!(await link.check())) return () => this.#waitForStore(call, false)
+    const { awayUntil } = call.note
+    if (awayUntil !== undefined || limits.merge === null) {
+      // A retry that is overdue may only be in a long queue. It is lost if it has not come by the time that queue has passed.
+      const leftMs = (awayUntil ?? 0) - clock.now()
+      const delayMs = leftMs > 0 ? leftMs : await markers.waitForBacklog(call)
+      if (delayMs !== null) return () => this.#put(call, call.findPlace(delayMs))
+      return () => {
+        this.#host.held.release(task)
+        task.acknowledge('ack')
+      }
+    }
+    const { merge } = limits
+    const verdict = await this.decide(call, merge, false)
+    if (verdict.kind === 'answer') return () => this.answer(call, merge, verdict.outcome)
+    if (verdict.kind === 'wait') return () => this.#put(call, call.findPlace(verdict.waitMs))
+    if (verdict.kind !== 'line' || !verdict.mayHaveRivals) return () => this.#put(call, call.findPlace())
+    // Only the leader of a burst looks ahead, and a call learns that it leads by being reviewed.
+    const delayMs = stored === undefined ? 0 : await markers.waitForBacklog(call)
+    return () => this.#put(call, call.findPlace(delayMs ?? undefined))
+  }
+
+  #put(call: LimitedCall, place: CallPlace): void {
+    const { task, stored } = call
+    if (stored === undefined) {
+      if (this.#host.isStopping()) this.#host.giveBack(task)
+      else this.#feedOf(task.queue).file({ call, place })
+      return
+    }
+    this.#host.held.release(task)
+    stored.move(place)
+    // Repeats of its message may have been attached to it. They return to their queue.
+    task.acknowledge('requeue')
+  }
+
+  #waitForStore(call: LimitedCall, isUncertain: boolean): void {
+    const { note, task, limits, stored } = call
+    if (stored !== undefined) return this.#host.giveBack(task)
+    // Calls come back from this wait in any order, so a debounced one takes its time along.
+    if (limits.merge?.kind === 'debounce' && note.position === null && task.returns === 0)
+      call.note = { seenAt: this.#host.clock.now(), ...note }
+    // Released first: a copy that came back before its confirm would be taken for a repeat, and acknowledged with it.
+    this.#host.held.release(task)
+    this.#host.track(this.#sendCopy(call, task.returns + Number(isUncertain)))
+  }
+
+  async #sendCopy(call: LimitedCall, returns: number): Promise<void> {
+    const { task, note, entryId: id } = call
+    const { delays, metrics, patience } = this.#host
+    const [delivery] = task.deliveries
+    const delayMs = backoffMs(storeBackoff, note.waits) * (0.5 + Math.random() / 2)
+    // The copy is not marked as redelivered, so without these headers it would never reach the quarantine.
+    const isSuspect = task.returns >= suspiciousReturns && notedReturns(delivery, rescuesHeader) === 0
+    const entry = note.entry ?? { id, generation: 0 }
+    const report = await delays.send(delivery, delayMs, {
+      [noteHeader]: JSON.stringify({ ...note, entry, waits: note.waits + 1 }),
+      ...(returns > 0 && { [returnsHeader]: returns }),
+      ...(isSuspect && { [rescuesHeader]: 1 }),
+    })
+    if (report === 'confirmed')
+      metrics.waits.inc({ task: task.name, reason: 'store_unreachable', place: 'broker' })
+    if (report === 'unroutable' && !this.#host.isStopping()) {
+      await patience.pause(storeBackoff.firstMs)
+      this.#host.held.add(task)
+      return this.place(call)
+    }
+    task.acknowledge(report === 'confirmed' ? 'ack' : 'requeue')
+  }
+}

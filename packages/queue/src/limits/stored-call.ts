@@ -1,0 +1,140 @@
+import { createHash } from 'node:crypto'
+import { headersSentAgain, identityOf } from '@celeriac/broker'
+import type { CallPlace, LineClaim, ClaimEnd, Delivery } from '@celeriac/core'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import { noteHeader, readSentTime, type CallNote } from './call-note.ts'
+import { Lease, type LeaseDeps } from './lease.ts'
+
+/** All stored calls of a task id begin with this, so that a revocation finds them. */
+export const entryPrefixOf = (taskId: string): string =>
+  createHash('sha256').update(taskId).digest('base64url').slice(0, 12)
+
+/** A message that is delivered twice gets the same id. Another call with the same task id gets its own. */
+export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): string {
+  const hash = createHash('sha256').update(JSON.stringify([key, name, queue, call.eta, readSentTime(call)]))
+  return entryPrefixOf(call.id) + hash.update(deliveries[0].body).digest('base64url').slice(0, 12)
+}
+
+type Message = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'reject'>
+
+/** The parts of a delivery that outlast it. */
+export const messageOf = (delivery: Delivery): Message => ({
+  ...identityOf(delivery),
+  ...(delivery.priority !== undefined && { priority: delivery.priority }),
+  headers: headersSentAgain(delivery.headers),
+  exchange: delivery.exchange,
+  routingKey: delivery.routingKey,
+  redelivered: delivery.redelivered,
+  deliveryCount: delivery.deliveryCount,
+  body: delivery.body,
+})
+
+export function encodeMessage(delivery: Delivery): string {
+  const { buffer, byteOffset, byteLength } = delivery.body
+  return JSON.stringify({
+    ...messageOf(delivery),
+    body: Buffer.from(buffer, byteOffset, byteLength).toString('base64'),
+  })
+}
+
+export interface ClaimHost {
+  readonly queue: string
+  end(end: ClaimEnd, isReview: boolean): void
+  /** Lets the broker reject a copy, so that the queue's dead-letter exchange applies. Resolves with false if that failed. */
+  reject(delivery: Delivery): Promise<boolean>
+}
+
+const storedCalls = new WeakMap<Delivery, StoredCall>()
+const ignoresLoss = { onLost: (): void => {}, onExpired: (): void => {} }
+
+/** A call that this worker has claimed from the store. To the rest of the worker it is a delivery like any other. */
+export class StoredCall {
+  readonly claim: LineClaim
+  readonly note: CallNote
+  readonly delivery: Delivery
+  hasStarted = false
+  /** How an acknowledgement ends the claim. */
+  ending: Pick<ClaimEnd, 'outcome' | 'place'> = { outcome: 'ended' }
+  readonly #host: ClaimHost
+  readonly #deps: LeaseDeps
+  readonly #lease: Lease
+  #state: 'open' | 'held' | 'acknowledged' | 'settled' = 'open'
+
+  constructor(
+    claim: LineClaim & { readonly message: string },
+    askedAt: number,
+    host: ClaimHost,
+    deps: LeaseDeps,
+  ) {
+    const { id, holder, generation, returns } = claim
+    const message = JSON.parse(claim.message) as Omit<Message, 'body'> & { readonly body: string }
+    this.claim = claim
+    this.note = JSON.parse(claim.note) as CallNote
+    this.#host = host
+    this.#deps = deps
+    this.#lease = new Lease(
+      { kind: 'claim', key: `claim:${holder}`, max: 1 },
+      { holder, askedAt },
+      deps,
+      ignoresLoss,
+    )
+    // Any copy of this delivery may arrive before the claim ends, and must then not be taken for a repeat.
+    const travelling = {
+      ...this.note,
+      entry: { id, generation: generation + 1 },
+      awayUntil: undefined,
+      probe: undefined,
+    }
+    this.delivery = {
+      ...message,
+      headers: { ...message.headers, [noteHeader]: JSON.stringify(travelling) },
+      body: Buffer.from(message.body, 'base64'),
+      queue: host.queue,
+      redelivered: message.redelivered || returns > 0,
+      deliveryCount: message.deliveryCount + returns,
+      ack: () => this.#acknowledge(),
+      requeue: () => this.#settle({ outcome: this.hasStarted ? 'interrupted' : 'returned' }),
+      reject: () => this.#reject(),
+    }
+    storedCalls.set(this.delivery, this)
+  }
+
+  static of(delivery: Delivery): StoredCall | undefined {
+    return storedCalls.get(delivery)
+  }
+
+  /** Lets the call wait in another place. */
+  move(place: CallPlace): void {
+    this.#settle({ outcome: 'returned', place })
+  }
+
+  /** Keeps an early acknowledgement back until the work has ended, because the call's group must wait that long. */
+  async holdDuring(work: () => void | Promise<void>): Promise<void> {
+    if (this.#state === 'open') this.#state = 'held'
+    try {
+      await work()
+    } finally {
+      if (this.#state === 'acknowledged') this.#settle(this.ending)
+      else if (this.#state === 'held') this.#state = 'open'
+    }
+  }
+
+  #acknowledge(): void {
+    if (this.#state === 'held') this.#state = 'acknowledged'
+    else if (this.#state === 'open') this.#settle(this.ending)
+  }
+
+  #reject(): void {
+    if (this.#state === 'settled') return
+    const settle = (isSent: boolean): void => this.#settle(isSent ? this.ending : { outcome: 'interrupted' })
+    this.#deps.track(this.#host.reject(this.delivery).then(settle))
+  }
+
+  #settle(how: Pick<ClaimEnd, 'outcome' | 'place'>): void {
+    if (this.#state === 'settled') return
+    this.#state = 'settled'
+    this.#lease.stopRenewing()
+    const { id, holder, line } = this.claim
+    this.#host.end({ id, holder, ...how }, line === '')
+  }
+}

@@ -1,0 +1,20 @@
+/** The facts about lines that the stores in memory and in Redis share with the worker. */
+
+export interface LinePart {
+  readonly rule: string
+  readonly key: string
+}
+
+export const formatLine = (parts: readonly LinePart[]): string =>
+  parts.map(({ rule, key }) => `${rule}=${key}`).join(' ')
+
+export const parseLine = (line: string): readonly LinePart[] =>
+  (line === '' ? [] : line.split(' ')).map((part) => {
+    const [rule = '', key = ''] = part.split('=')
+    return { rule, key }
+  })
+
+export const isRateKey = (key: string): boolean => key.startsWith('rate:')
+
+/** A call's end is remembered until its copy has come back, and a little longer in case it comes twice. */
+export const endKeptMs = { unchecked: 30 * 86_400_000, checked: 3 * 3_600_000 }

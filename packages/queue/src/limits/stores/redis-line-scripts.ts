@@ -1,0 +1,280 @@
+import { lineTiming } from '@celeriac/core'
+import { endKeptMs } from './line-text.ts'
+import { callsPrelude } from './redis-line-prelude.ts'
+
+/**
+ * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, and the entries' messages. Ranks
+ * are text, because cjson writes only 14 digits. A rate's key holds its next turn, and `KEY:turn` its interval and holder.
+ * Returns the answer as JSON without the messages, and then the message of each claim.
+ */
+const exchangeCalls = String.raw`${callsPrelude}
+local request, rulesText = cjson.decode(ARGV[1]), ARGV[2]
+local queue, rules, leaseMs = request.queue, cjson.decode(rulesText), request.leaseMs
+local ready, due = keyOf(queue, 'ready'), keyOf(queue, 'due')
+local reviews, claimed = keyOf(queue, 'reviews'), keyOf(queue, 'claimed')
+local claims, reply, bytes, fresh, unlisted = {}, { '' }, 0, {}, {}
+local function isRate(key) return key:sub(1, 5) == 'rate:' end
+
+local function wakeGate(name, key)
+  if call('EXISTS', keyOf(name, 'gate:' .. key)) == 0 then return call('ZREM', prefix .. 'waiters:' .. key, name) end
+  local at = tonumber(call('ZSCORE', keyOf(name, 'due'), key))
+  if not at or at > now then call('ZADD', keyOf(name, 'due'), text(now - 0.001), key) end
+end
+
+local function readTurn(key)
+  local interval, holder = (call('GET', prefix .. key .. ':turn') or ''):match('^(%S+) (.*)$')
+  return tonumber(interval), holder
+end
+
+local function findNextTurn(key, interval)
+  local at = tonumber(call('GET', prefix .. key))
+  return at and math.max(now, at + interval - (readTurn(key) or interval)) or now
+end
+
+local function moveTo(c, to)
+  if to.group ~= c.group then leaveGroup(c, false) end
+  c.line, c.group, c.rank, c.note, c.dueAt = to.line, to.group, to.rank, to.note, text(now + to.delayMs - 0.001)
+end
+
+local function endClaim(c, outcome, to)
+  if outcome == 'ended' or outcome == 'answered' then return remove(c, outcome == 'answered') end
+  lift(c)
+  if outcome == 'interrupted' then c.returns = c.returns + 1 end
+  if to then moveTo(c, to) end
+  place(c)
+end
+
+for _, each in ipairs(request.releases) do
+  local key = each.key
+  if not isRate(key) then call('ZREM', prefix .. key, each.holder)
+  elseif select(2, readTurn(key)) == each.holder then call('DEL', prefix .. key, prefix .. key .. ':turn') end
+  for _, name in ipairs(call('ZRANGE', prefix .. 'waiters:' .. key, 0, -1)) do wakeGate(name, key) end
+end
+
+for _, each in ipairs(request.ends) do
+  local c = find(each.id)
+  if c and c.holder == each.holder then endClaim(c, each.outcome, each.place) end
+end
+
+for _, id in ipairs(call('ZRANGEBYSCORE', claimed, '-inf', text(now), 'LIMIT', 0, ${lineTiming.steps})) do
+  local c = find(id)
+  local leaseEnd = c and c.holder and call('ZSCORE', prefix .. 'claim:' .. c.holder, c.holder)
+  if not c or not c.holder then call('ZREM', claimed, id)
+  elseif leaseEnd and tonumber(leaseEnd) > now then call('ZADD', claimed, leaseEnd, id)
+  else endClaim(c, c.isReview and 'returned' or 'interrupted') end
+end
+
+if #request.entries > 0 then call('SADD', prefix .. 'queues', queue) end
+for at, entry in ipairs(request.entries) do
+  local id, c = entry.id, find(entry.id)
+  if not c or c.generation < entry.generation or not (newMessages[id] or call('HEXISTS', messagesKey, id) == 1) then
+    if c then
+      lift(c)
+      call('ZREM', keyOf(c.queue, 'ids'), id)
+    else
+      c = { id = id, member = string.format('%012x', tick()) .. id, group = entry.group }
+      fresh[id] = entry.group == ''
+    end
+    moveTo(c, entry)
+    c.queue, c.generation, c.priority, c.hasCopy, c.returns = queue, entry.generation, entry.priority, entry.hasCopy, 0
+    loaded[id], changed[id], newMessages[id], unlisted[id] = c, true, ARGV[at + 2], true
+    place(c)
+  end
+end
+
+if call('EXISTS', due) == 1 or request.slots > 0 then
+  local known = call('HMGET', keyOf(queue, 'rules'), 'text', 'changedAt')
+  if known[1] ~= rulesText and now - (tonumber(known[2]) or 0) < ${lineTiming.rulesMs} then
+    call('HSET', keyOf(queue, 'rules'), 'text', '')
+  elseif known[1] ~= rulesText then
+    call('HSET', keyOf(queue, 'rules'), 'text', rulesText, 'changedAt', text(now))
+    call('ZUNIONSTORE', due, 1, due, 'WEIGHTS', 0)
+  end
+end
+
+local function nextHolder() return request.token .. '.' .. #claims end
+
+local function claim(c, line, startInMs)
+  local id, holder, message = c.id, nextHolder(), false
+  if line ~= '' and fresh[id] then
+    loaded[id], newMessages[id] = false, nil
+  else
+    message = newMessages[id] or call('HGET', messagesKey, id)
+    if not message then return remove(c, false, true) end
+    bytes = bytes + #message
+    c.holder, c.isReview, changed[id] = holder, line == '', true
+    call('ZADD', claimed, text(now + leaseMs), id)
+  end
+  claims[#claims + 1] = {
+    id = id, holder = holder, line = line, group = c.group, note = c.note, generation = c.generation,
+    returns = c.returns, startInMs = startInMs,
+  }
+  reply[#reply + 1] = message
+end
+
+local function findYield(key)
+  local waiters = call('ZRANGEBYSCORE', prefix .. 'waiters:' .. key, '-inf', text(now - ${lineTiming.sliceMs}))
+  for _, name in ipairs(waiters) do
+    if name == queue then break end
+    local at = tonumber(call('ZSCORE', keyOf(name, 'due'), key))
+    if at and call('EXISTS', keyOf(name, 'gate:' .. key)) == 1 then
+      wakeGate(name, key)
+      if at + ${lineTiming.yieldMs} > now then return math.min(at, now) + ${lineTiming.yieldMs} end
+    end
+  end
+  return 0
+end
+
+local function findStop(line)
+  for rule, key in line:gmatch('(%S+)=(%S+)') do
+    local limit, untilAt = rules[rule], 0
+    if limit then
+      if isRate(key) then untilAt = findNextTurn(key, limit) - ${lineTiming.nearTurnMs}
+      elseif call('ZCOUNT', prefix .. key, '(' .. text(now), '+inf') >= limit then
+        untilAt = now + math.min(leaseMs / 4, ${lineTiming.recheckMs})
+      end
+      if untilAt <= now then untilAt = findYield(key) end
+      if untilAt > now then return key, untilAt end
+    end
+  end
+end
+
+local function start(c, line)
+  local holder, startAt = nextHolder(), now
+  for rule, key in line:gmatch('(%S+)=(%S+)') do
+    local limit, name = rules[rule], prefix .. key
+    call('ZREM', prefix .. 'waiters:' .. key, queue)
+    if limit and isRate(key) then
+      startAt = findNextTurn(key, limit)
+      local keep = string.format('%.0f', startAt - now + limit + 1001)
+      call('SET', name, text(startAt + limit), 'PX', keep)
+      call('SET', name .. ':turn', string.format('%.17g ', limit) .. holder, 'PX', keep)
+    elseif limit then
+      call('ZREMRANGEBYSCORE', name, '-inf', text(now))
+      call('ZADD', name, text(now + leaseMs), holder)
+      call('PEXPIRE', name, math.max(call('PTTL', name), math.ceil(leaseMs) + 1))
+    end
+  end
+  c.isPinned = true
+  claim(c, line, startAt - now)
+end
+
+local steps = ${lineTiming.steps}
+while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
+  for _, key in ipairs(call('ZRANGEBYSCORE', due, '-inf', text(now), 'LIMIT', 0, steps)) do
+    call('ZREM', due, key)
+    local line = call('ZPOPMIN', keyOf(queue, 'gate:' .. key))
+    if line[1] then call('ZADD', ready, line[2], line[1]) end
+    steps = steps - 0.5
+  end
+  steps = math.floor(steps) - 1
+  local popped = call('ZPOPMIN', ready)
+  local line, stop, untilAt = popped[1]
+  if not line then break end
+  local lineKey = keyOf(queue, 'line:' .. line)
+  local heads = call('ZRANGE', lineKey, 0, 1, 'WITHSCORES')
+  if heads[1] then stop, untilAt = findStop(line) end
+  if stop then
+    call('ZADD', keyOf(queue, 'gate:' .. stop), popped[2], line)
+    call('ZADD', due, text(untilAt), stop)
+    call('ZADD', prefix .. 'waiters:' .. stop, 'NX', text(now), queue)
+  elseif heads[1] then
+    call('ZREM', lineKey, heads[1])
+    if heads[3] then call('ZADD', ready, turnScore(tonumber(heads[4])), line) end
+    local c = findMember(heads[1])
+    if c and c.member == heads[1] and not c.holder then start(c, line) end
+  end
+  for key in line:gmatch('=(%S+)') do
+    if key ~= stop then wakeGate(queue, key) end
+  end
+end
+
+for _, member in ipairs(call('ZRANGEBYSCORE', reviews, '-inf', text(now), 'LIMIT', 0, request.reviews)) do
+  if bytes >= ${lineTiming.bytes} then break end
+  call('ZREM', reviews, member)
+  local c = findMember(member)
+  if c and c.member == member and not c.holder then claim(c, '', 0) end
+end
+
+for id in pairs(unlisted) do
+  if loaded[id] then call('ZADD', keyOf(queue, 'ids'), 0, id) end
+end
+save()
+
+local function untilFirst(...)
+  local earliest = math.huge
+  for _, key in ipairs({ ... }) do earliest = math.min(earliest, select(2, first(key)) or earliest) end
+  return earliest == math.huge and cjson.null or math.max(0, earliest - now)
+end
+reply[1] = cjson.encode({
+  now = text(now), claims = #claims > 0 and claims or nil, waiting = countWaiting(queue),
+  readyInMs = call('EXISTS', ready) == 1 and 0 or untilFirst(due), reviewInMs = untilFirst(reviews, claimed),
+})
+return reply`
+
+/** ARGV: prefixes of ids. */
+const wakeCalls = `${callsPrelude}
+local count = 0
+for _, queue in ipairs(call('SMEMBERS', prefix .. 'queues')) do
+  for _, start in ipairs(ARGV) do
+    for _, id in ipairs(call('ZRANGEBYLEX', keyOf(queue, 'ids'), '[' .. start, '(' .. start .. string.char(127))) do
+      local c = find(id)
+      if c and not c.holder then
+        review(c)
+        count = count + 1
+      end
+    end
+  end
+end
+return count`
+
+/** Purges a batch, so that Redis serves others in between. ARGV: the queue and the last id. Returns a count and a last id. */
+const purgeCalls = `${callsPrelude}
+local ids, count = call('ZRANGEBYLEX', keyOf(ARGV[1], 'ids'), '(' .. ARGV[2], '+', 'LIMIT', 0, ${lineTiming.steps}), 0
+for _, id in ipairs(ids) do
+  local c = find(id)
+  if not c then call('ZREM', keyOf(ARGV[1], 'ids'), id)
+  elseif not c.holder then
+    remove(c, false)
+    count = count + 1
+  end
+end
+save()
+return { count, ids[#ids] or false }`
+
+const countCalls = `${callsPrelude}
+return countWaiting(ARGV[1])`
+
+/** ARGV: pairs of an id and the time when its call was stored. */
+const checkCopies = `${callsPrelude}
+local function repair(c)
+  call('SADD', prefix .. 'queues', c.queue)
+  call('ZADD', keyOf(c.queue, 'ids'), 0, c.id)
+  if c.holder then return call('ZADD', keyOf(c.queue, 'claimed'), 'NX', text(now), c.id) end
+  if call('ZSCORE', keyOf(c.queue, 'reviews'), c.member) then return end
+  lift(c)
+  place(c)
+end
+
+local states = {}
+for at = 1, #ARGV, 2 do
+  local c, ended, state = find(ARGV[at]), prefix .. 'ended:' .. ARGV[at], 'lost'
+  if c and call('HEXISTS', messagesKey, c.id) == 1 then
+    repair(c)
+    state = 'stored'
+  elseif c then remove(c, false, true)
+  elseif (tonumber(call('GET', ended)) or 0) >= tonumber(ARGV[at + 1]) then
+    call('PEXPIRE', ended, ${endKeptMs.checked})
+    state = 'ended'
+  end
+  states[#states + 1] = state
+end
+save()
+return states`
+
+export const lineScripts = Object.fromEntries(
+  Object.entries({ exchangeCalls, wakeCalls, purgeCalls, countCalls, checkCopies }).map(([name, lua]) => [
+    name,
+    { lua, numberOfKeys: 1 },
+  ]),
+)
