@@ -6,7 +6,7 @@ import type { WorkerHistory } from '../../history/worker-history.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { hasRevocationRecord, isSharedBackend } from '../../result/revocation-records.ts'
+import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
@@ -49,7 +49,8 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  *   or answered when the task has ended here or the result backend knows its end.
  */
 export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOptions> {
-  readonly held = new HeldTasks(this.options.worker)
+  readonly held = new HeldTasks(this.options.worker, this.options.revoked)
+  readonly revocations = new StoredRevocations(this.options)
   readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
@@ -152,6 +153,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
 
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
+    await this.revocations.start()
     this.options.app.outbox?.start()
     await this.options.app.hooks?.start({ name: this.options.worker })
     await this.resize(this.concurrency)
@@ -187,6 +189,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
     await this.#quarantine?.stop()
     await this.limiter?.close()
+    await this.revocations.stop()
     const { app, worker, logger, borrowsServices } = this.options
     await app.hooks?.stop({ name: worker }, logger)
     if (borrowsServices === true) return
@@ -274,7 +277,8 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
 
   #accept(delivery: Delivery, call: TaskCall, key: string): void {
     const { revoked, clock } = this.options
-    if (revoked.has(call.id) || this.stamps.has(call)) return this.#refuseCall(delivery, call, 'revoked')
+    if (revoked.findCovering(call.id, [delivery]) || this.stamps.has(call))
+      return this.#refuseCall(delivery, call, 'revoked')
     if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
@@ -292,17 +296,14 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       this.free(received)
       return this.refuse(received, 'expired')
     }
-    const isDelayed = received.call.eta !== null && isSharedBackend(this.options.app.backend)
-    return isDelayed ? this.#startUnlessRevoked(received) : this.#start(received)
+    return this.revocations.needsLookUp(received) ? this.#startUnlessRevoked(received) : this.#start(received)
   }
 
   /** A task that has waited at the broker may have outwaited every worker that heard of its revocation. */
   async #startUnlessRevoked(received: PlainTask): Promise<void> {
-    const { app, revoked } = this.options
-    const { id, call, limited } = received
-    const hasWaited = (call.eta !== null || (limited?.waits ?? 0) > 0) && isSharedBackend(app.backend)
-    const isRevoked =
-      (hasWaited && (await hasRevocationRecord(app.backend, id))) || revoked.has(id) || this.stamps.has(call)
+    const { id, call, deliveries } = received
+    if (this.revocations.needsLookUp(received)) await this.revocations.lookUp(received)
+    const isRevoked = this.options.revoked.findCovering(id, deliveries) !== undefined || this.stamps.has(call)
     if (!isRevoked) return this.#start(received)
     this.free(received)
     this.refuse(received, 'revoked')
