@@ -1,0 +1,51 @@
+// A worker process of server-subject.ts. It runs one worker after another, each with a new application, until it is killed.
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { buildTopology, createRedisBroker } from '@celeriac/broker'
+import { createLogger } from '@celeriac/runtime'
+import { createModelApp } from './model-app.mjs'
+
+const report = (message) => process.connected && process.send(message)
+const destination = { write: (line) => report({ event: 'log', line }) }
+const logger = createLogger({ service: 'worker', level: 'warn', destination })
+let current
+
+async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
+  // A URL has no setting for the 30 seconds after which Redis returns the deliveries of a dead worker.
+  const broker =
+    brokerLeaseMs &&
+    createRedisBroker({
+      url: options.broker,
+      topology: buildTopology({}),
+      name,
+      logger,
+      leaseMs: brokerLeaseMs,
+    })
+  await broker?.start()
+  const own = { ...options, logger, ...(broker && { broker }) }
+  current = { broker, ...createModelApp({ options: own, tasks, worker: name, report }) }
+  current.worker = await current.app.worker({
+    name,
+    concurrency: slots,
+    prefetchMultiplier: 2,
+    drainTimeout: 600,
+  })
+}
+
+async function end(how) {
+  await current.worker[how]()
+  await current.app.stop()
+  await current.broker?.stop()
+}
+
+process.on('message', (order) => {
+  if (order.token !== undefined) return current.command(order)
+  void (order.do === 'start' ? start(order) : end(order.do)).then(() => report({ event: 'done' }))
+})
+process.once('disconnect', () => process.exit(1))
+
+const delays = monitorEventLoopDelay({ resolution: 50 })
+delays.enable()
+setInterval(() => {
+  if (delays.max > 5e8) report({ event: 'stalled', ms: Math.round(delays.max / 1e6) })
+  delays.reset()
+}, 100)

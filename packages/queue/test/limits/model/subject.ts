@@ -1,0 +1,41 @@
+import type { Celeriac } from '@celeriac/queue'
+import type { Abilities, Scenario } from './scenario.ts'
+
+/** A message of a handler or a worker process. See model-app.mjs and model-worker.mjs. */
+export type Report = { readonly event: string } & Record<string, any>
+
+/** The system that plays one scenario. */
+export interface Session {
+  readonly app: Celeriac
+  /** The test has this long, on the subject's clock, for something that the model says must happen. */
+  readonly patienceMs: number
+  readonly isPunctual: boolean
+  now(): number
+  /** Lets the workers work for this long. */
+  pass(ms: number): Promise<void>
+  call(call: object): Promise<unknown>
+  /** Reports an `answer` when the call has ended. */
+  watch(id: string, taskId: string): void
+  command(worker: string, order: object): void
+  /** The number of calls that wait in lines. */
+  countLimited(): Promise<number>
+  /** Resolves when the workers have handled the control commands so far. */
+  hearFrom(workers: readonly string[]): Promise<void>
+  start(worker: string): Promise<void>
+  end(worker: string, how: 'stop' | 'abort' | 'kill'): Promise<void>
+  wipe(): Promise<void>
+  close(): Promise<void>
+}
+
+export interface Subject {
+  readonly name: string
+  abilities(seed: number): Abilities
+  open(scenario: Scenario, report: (report: Report) => void): Promise<Session>
+}
+
+export const answerOf = (id: string, status: string, result: any): Report => ({
+  event: 'answer',
+  id,
+  token: status === 'REVOKED' ? null : status === 'SUCCESS' ? result : String(result?.message),
+  isFailure: status === 'FAILURE',
+})
