@@ -40,6 +40,7 @@ export class Player {
         if (step.isHasty !== true) await this.#settle()
       }
       await this.#drain()
+      for (const worker of [...model.workers]) await this.#endWorker(worker, 'stop')
       model.finish()
     } catch (error) {
       if (model.faults.length === 0) model.faults.push(`error: ${(error as Error).stack}`)
@@ -182,7 +183,7 @@ export class Player {
     let isDone = false
     const watched = work.finally(() => (isDone = true))
     watched.catch(() => undefined)
-    await Promise.race([watched, Promise.resolve().then(() => undefined)])
+    await this.#session.pass(0)
     await this.#until(() => (isDone ? [] : [what]))
     await watched
   }

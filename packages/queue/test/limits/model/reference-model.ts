@@ -151,7 +151,7 @@ export class ReferenceModel {
     const free = concurrency ? concurrency.max - line.countOpen(this.#peers(call, 'concurrency')) : Infinity
     if (!rate && ahead.length >= Math.max(1, free)) yield fault
     // A rate gives turns at any time, so one may have been on its way when the other call was filed.
-    if (rate && this.#scenario.maxWorkers === 1)
+    if (rate && (this.#scenario.maxWorkers === 1 || concurrency?.max === 1))
       if (ahead.filter((other) => ++other.overtaken > (this.#isPunctual ? 0 : 2)).length > 0) yield fault
   }
 

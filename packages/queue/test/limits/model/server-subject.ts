@@ -1,6 +1,3 @@
-import { fork, type ChildProcess } from 'node:child_process'
-import { once } from 'node:events'
-import path from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { TaskError, TaskRevokedError } from '@celeriac/queue'
 import { createTestDatabase, useTestRabbit, useTestRedis } from '@celeriac/testkit'
@@ -9,9 +6,10 @@ import { OwnRedis } from '../../../../../test/support/own-redis.ts'
 import { createModelApp } from './model-app.mjs'
 import type { Scenario } from './scenario.ts'
 import { answerOf, type Report, type Session, type Subject } from './subject.ts'
+import type { WorkerProcesses } from './worker-processes.ts'
 
 export const serverKinds = ['Redis', 'RabbitMQ with Redis', 'RabbitMQ with PostgreSQL'] as const
-type ServerKind = (typeof serverKinds)[number]
+export type ServerKind = (typeof serverKinds)[number]
 type Defer = (cleanUp: () => Promise<unknown>) => void
 
 const patienceMs = Number(process.env['MODEL_PATIENCE'] ?? 60) * 1_000
@@ -50,43 +48,9 @@ async function openServers(kind: ServerKind, defer: Defer) {
   return { options: { ...broker, backend: url, keyPrefix, limitStore }, queue, limitStore }
 }
 
-/** Worker processes. A process that was not killed runs the next worker, which saves its start. */
-function createFleet(report: (report: Report) => void, defer: Defer) {
-  const [idle, busy] = [[] as ChildProcess[], new Map<string, ChildProcess>()]
-  const kill = async (child: ChildProcess): Promise<void> => {
-    if (child.exitCode !== null || child.signalCode !== null) return
-    const closed = once(child, 'close')
-    child.removeAllListeners('exit').kill('SIGKILL')
-    await closed
-  }
-  const spawn = (): ChildProcess => {
-    const child = fork(path.join(import.meta.dirname, 'model-worker.mjs'), { execArgv: [] })
-    child.on('message', (message: Report) =>
-      message.event === 'done' ? child.emit('done') : report(message),
-    )
-    child.on('error', () => undefined).once('exit', (code) => report({ event: 'crashed', code }))
-    defer(() => kill(child))
-    return child
-  }
-  const ask = (child: ChildProcess, order: object): Promise<void> =>
-    new Promise((resolve) => child.once('done', resolve).send(order))
-  return {
-    command: (worker: string, order: object) => void busy.get(worker)?.send(order),
-    start(worker: string, settings: object): Promise<void> {
-      busy.set(worker, idle.pop() ?? spawn())
-      return ask(busy.get(worker), { do: 'start', worker, ...settings })
-    },
-    async end(worker: string, how: string): Promise<void> {
-      const child = busy.get(worker)
-      if (how === 'kill') await kill(child)
-      else await ask(child, { do: how }).then(() => idle.push(child))
-      busy.delete(worker)
-    },
-  }
-}
-
 async function openSession(
   kind: ServerKind,
+  processes: WorkerProcesses,
   scenario: Scenario,
   report: (report: Report) => void,
   defer: Defer,
@@ -100,7 +64,8 @@ async function openSession(
   const { app, call } = createModelApp({ options, tasks, worker: 'caller', report })
   defer(() => app.stop())
   await app.start()
-  const fleet = createFleet(report, defer)
+  const fleet = processes.openFleet(report)
+  defer(fleet.close)
   return {
     app,
     patienceMs,
@@ -138,7 +103,7 @@ async function openSession(
   } satisfies Omit<Session, 'close'>
 }
 
-export const onServers = (kind: ServerKind): Subject => ({
+export const onServers = (kind: ServerKind, processes: WorkerProcesses): Subject => ({
   name: kind,
   abilities: () => ({
     broker: kind === 'Redis' ? 'Redis' : 'RabbitMQ',
@@ -151,7 +116,10 @@ export const onServers = (kind: ServerKind): Subject => ({
       for (const cleanUp of cleanUps.splice(0).toReversed()) await cleanUp()
     }
     try {
-      return { ...(await openSession(kind, scenario, report, (cleanUp) => cleanUps.push(cleanUp))), close }
+      return {
+        ...(await openSession(kind, processes, scenario, report, (cleanUp) => cleanUps.push(cleanUp))),
+        close,
+      }
     } catch (error) {
       await close()
       throw error
