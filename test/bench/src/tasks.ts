@@ -5,8 +5,9 @@
  *   --rounds 5          rounds; in each every subject has its turn, figures are medians
  *   --tasks 30000       no-op tasks per round of the fast subjects; Celery's workers get a fifth
  *   --calls 1000        round trips per round, after four rounds that do not count; the first of those is `cold_p99`
- *   --only on_redis,…   parts (throughput, latency, on_redis, history), subjects (celeriac, celery_prefork, celery_solo,
- *                       raw, bullmq), or both
+ *   --hot-calls 100000  calls of the hot key in the part `limits`, which also measures a tenth of them
+ *   --only on_redis,…   parts (throughput, latency, on_redis, limits, history), subjects (celeriac, celery_prefork,
+ *                       celery_solo, raw, bullmq), or both
  *   --backends rpc,redis   result backends of the round trips
  *   --durable-celery    Celery confirms its calls and persists `rpc://` results, as Celeriac does
  *   --skip history,…    parts
@@ -20,8 +21,17 @@ import { parseArgs } from 'node:util'
 import { namesIn } from './names-in.ts'
 import { measureHistory } from './tasks/history.ts'
 import { startRoundTrips, type BackendName, type RoundTrips } from './tasks/latency.ts'
+import { measureLimits } from './tasks/limits.ts'
 import { measureOnRedis, redisSubjectNames, type RedisThroughput } from './tasks/on-redis.ts'
-import { judge, median, quantile, tableOf, type Measurement, type SubjectName } from './tasks/report.ts'
+import {
+  judge,
+  median,
+  quantile,
+  tableOf,
+  type Bar,
+  type Measurement,
+  type SubjectName,
+} from './tasks/report.ts'
 import { subjectNames } from './tasks/subjects.ts'
 import { measureThroughput, type Throughput } from './tasks/throughput.ts'
 
@@ -30,6 +40,7 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '5' },
     tasks: { type: 'string', default: '30000' },
     calls: { type: 'string', default: '1000' },
+    'hot-calls': { type: 'string', default: '100000' },
     only: { type: 'string' },
     backends: { type: 'string', default: 'rpc,redis' },
     skip: { type: 'string', default: '' },
@@ -46,7 +57,7 @@ const calls = Number(values.calls)
 const turnsPerRound = 4
 /** As in the predict benchmark: a service in production has compiled its code. */
 const warmUpRounds = 4
-const partNames = ['throughput', 'latency', 'on_redis', 'history'] as const
+const partNames = ['throughput', 'latency', 'on_redis', 'limits', 'history'] as const
 const allSubjects = [...subjectNames, 'bullmq'] as const
 const only = values.only === undefined ? [] : namesIn(values.only, [...partNames, ...allSubjects], '--only')
 /** Where `--only` names none of a kind, all of that kind run. */
@@ -70,6 +81,7 @@ const commands = {
 const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? '', node: process.version }
 const lines: string[] = []
 const measurements: Measurement[] = []
+const limitBars: Bar[] = []
 
 const say = (text: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${text}`)
 const round = (value: number, digits: number): number => Number(value.toFixed(digits))
@@ -125,6 +137,13 @@ async function runOnRedis(): Promise<void> {
   record('on_redis_drain', 'tasks/s', rows('drain'))
   record('on_redis_flow', 'tasks/s', rows('flow'))
   record('on_redis_cpu', 'µs', rows('cpuUs'))
+}
+
+async function runLimits(): Promise<void> {
+  const hotCalls = Number(values['hot-calls'])
+  const found = await measureLimits({ redisUrl, commands, rounds, tasks, hotCalls, say })
+  for (const [name, figures] of found.lines) printLine(name, figures)
+  limitBars.push(...found.judged)
 }
 
 async function runHistory(): Promise<void> {
@@ -191,11 +210,12 @@ try {
   if (parts.includes('throughput')) await runThroughput()
   if (parts.includes('latency')) for (const backend of backends) await runLatency(backend)
   if (parts.includes('on_redis')) await runOnRedis()
+  if (parts.includes('limits') && subjects.includes('celeriac')) await runLimits()
   if (parts.includes('history') && subjects.includes('celeriac')) await runHistory()
 } finally {
   rmSync(dataDir, { recursive: true, force: true })
 }
-console.error(`\n${tableOf(measurements, judge(measurements))}`)
+console.error(`\n${tableOf(measurements, [...judge(measurements), ...limitBars])}`)
 if (values.save) {
   const day = new Date().toISOString().slice(0, 10)
   const file = join(import.meta.dirname, '..', 'results', `${day}.jsonl`)

@@ -4,10 +4,9 @@
  */
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
 import { Queue } from 'bullmq'
 import { Redis } from 'ioredis'
-import { markSchema, type Mark } from './marks.ts'
+import { readMarks } from './marks.ts'
 import { PeerProcess } from './peer-process.ts'
 import { redisApp } from './redis-app.ts'
 import type { Commands } from './subjects.ts'
@@ -31,21 +30,40 @@ interface Subject {
 
 const concurrency = '64'
 
-function openCeleriac(redisUrl: string, prefix: string, { nodeOptions, dataDir }: Commands): Subject {
+export function startRedisWorker(
+  module: string,
+  broker: string,
+  { nodeOptions, dataDir }: Commands,
+  port = 0,
+): PeerProcess {
+  const cli = join(import.meta.dirname, '../../../../apps/cli/bin/celeriac.mjs')
+  const tasks = ['--import', join(import.meta.dirname, module), '-Q', 'celery', '-c', concurrency]
+  const settings = ['--http-port', String(port), '--data-dir', dataDir]
+  return new PeerProcess(
+    'celeriac',
+    [process.execPath, ...nodeOptions, cli, 'worker', ...tasks, ...settings],
+    {
+      BENCH_REDIS_BROKER: broker,
+      CELERIAC_LOG_LEVEL: 'warn',
+    },
+  )
+}
+
+export async function deleteKeys(redis: Redis, prefix: string): Promise<void> {
+  for await (const keys of redis.scanStream({ match: `${prefix}:*`, count: 1_000 }) as AsyncIterable<
+    string[]
+  >)
+    if (keys.length > 0) await redis.unlink(keys)
+}
+
+function openCeleriac(redisUrl: string, prefix: string, commands: Commands): Subject {
   const url = new URL(redisUrl)
   url.searchParams.set('global_keyprefix', `${prefix}:`)
   const { application, noop, mark } = redisApp(url.href)
-  const cli = join(import.meta.dirname, '../../../../apps/cli/bin/celeriac.mjs')
-  const tasks = ['--import', join(import.meta.dirname, 'redis-app.js'), '-Q', 'celery', '-c', concurrency]
-  const settings = ['--http-port', '0', '--data-dir', dataDir]
   return {
     publish: (count) => application.applyMany(Array.from({ length: count }, () => noop.s())),
     publishMark: () => mark.delay(),
-    startWorker: () =>
-      new PeerProcess('celeriac', [process.execPath, ...nodeOptions, cli, 'worker', ...tasks, ...settings], {
-        BENCH_REDIS_BROKER: url.href,
-        CELERIAC_LOG_LEVEL: 'warn',
-      }),
+    startWorker: () => startRedisWorker('redis-app.js', url.href, commands),
     countLeft: async (redis) =>
       (await redis.llen(`${prefix}:celery`)) + (await redis.hlen(`${prefix}:unacked`)),
     close: () => application.stop(),
@@ -87,10 +105,7 @@ export async function measureOnRedis(
     return found
   } finally {
     await subject.close()
-    for await (const keys of redis.scanStream({ match: `${prefix}:*`, count: 1_000 }) as AsyncIterable<
-      string[]
-    >)
-      if (keys.length > 0) await redis.unlink(keys)
+    await deleteKeys(redis, prefix)
     await redis.quit()
   }
 }
@@ -104,13 +119,7 @@ async function measure(subject: Subject, tasks: number): Promise<RedisThroughput
   await publish(warmUp)
   await publish(tasks)
   const worker = subject.startWorker()
-  const { stdout } = worker.child
-  if (stdout === null) throw new TypeError('a worker has a standard output')
-  const lines = createInterface({ input: stdout })[Symbol.asyncIterator]()
-  const nextMark = async (): Promise<Mark> => {
-    const line = String((await worker.during(lines.next())).value)
-    return line.startsWith('{"atMs"') ? markSchema.parse(JSON.parse(line)) : nextMark()
-  }
+  const nextMark = readMarks(worker)
   try {
     const [first, last] = [await nextMark(), await nextMark()]
     await publish(warmUp)
