@@ -183,6 +183,8 @@ export interface Broker {
   readonly isDurable: boolean
   /** True when `publish` honours `delayMs`. Other brokers delay through Celery's delay exchanges. Known before `start`. */
   readonly canDelay?: boolean
+  /** True when priority 0 is delivered first, as on Redis. Otherwise the highest is. */
+  readonly isLowPriorityFirst?: boolean
   /** True when `consume` honours `whenFiled`. Known before `start`. */
   readonly canKeepOrder?: true
   /** Connects. Rejects with BROKER_UNAVAILABLE when the first connection fails for longer than the connect timeout. */

@@ -63,7 +63,12 @@ export class Celeriac {
         logger,
         serializer: controlSerializer(options),
       },
-      (ids, send) => this.#connections.revocations.revoke(ids, send),
+      async (ids, send) => {
+        const sent = await this.#connections.revocations.revoke(ids, send)
+        // Running workers do this themselves, and a call that is not woken is still refused when its turn comes.
+        if (this.#limits.isUsed) await this.#limits.withdraw(ids).catch(() => 0)
+        return sent
+      },
     )
   }
 
@@ -183,12 +188,14 @@ export class Celeriac {
   }
 
   /**
-   * Drops the messages that wait in queues (default: the default queue) and returns their number. On Redis that includes
-   * delayed calls. On RabbitMQ they remain.
+   * Drops the messages that wait in queues (default: the default queue) and returns their number. That includes calls
+   * that wait for a limit, and on Redis delayed calls. On RabbitMQ those remain.
    */
   async purge(queues: readonly string[] = [this.#connections.defaultQueue]): Promise<number> {
     const broker = await this.#connections.connectBroker()
-    const counts = await Promise.all(queues.map((queue) => broker.purge(queue)))
+    const counts = await Promise.all(
+      queues.map(async (queue) => (await broker.purge(queue)) + (await this.#limits.purge(queue))),
+    )
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
@@ -220,6 +227,7 @@ export class Celeriac {
   async stop(): Promise<void> {
     if (this.#workers.isUsed) await this.#workers.stop()
     await this.#connections.stop(() => this.control.stop())
+    await this.#limits.stop()
   }
 
   /** Gives what a worker needs to run the tasks. The worker starts and stops the backend. */
