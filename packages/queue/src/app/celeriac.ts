@@ -59,7 +59,8 @@ export class Celeriac {
       {
         broker: () => this.#connections.connectBroker(),
         prefix: options.prefix ?? '',
-        clock,
+        // Requests expire by the workers' clock, which the test kit replaces. Their timeouts stay real.
+        clock: { now: () => this.#connections.clock.now(), after: (ms, run) => clock.after(ms, run) },
         logger,
         serializer: controlSerializer(options),
       },
