@@ -177,8 +177,8 @@ export const purgedQueueSchema = named(
 )
 
 export const queueQuerySchema = z.strictObject({
-  queue: textSchema(255),
-  broker: brokerRoleSchema.default('engine'),
+  queue: textSchema(255).describe('The name of the queue.'),
+  broker: brokerRoleSchema.default('engine').describe('The broker of the queue.'),
 })
 export const queueBodySchema = named('QueueBody', z.strictObject(queueQuerySchema.shape))
 export const queuePauseSchema = named(
