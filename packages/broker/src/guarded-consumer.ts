@@ -12,7 +12,8 @@ export function guardedConsumer(options: ConsumeOptions, logger: Logger | undefi
         try {
           return whenFiled()?.catch(onFailed)
         } catch (err) {
-          return void onFailed(err)
+          onFailed(err)
+          return undefined
         }
       },
     }),
