@@ -31,10 +31,18 @@ export async function declareAll(session: Session, declaration: Declaration): Pr
       queues: queues.flatMap((queue) => (queue === refused ? rest : [queue])),
     })
   }
-  // Fetching restarts the expiry of a queue. Declaring does not, for a quorum queue or without waiting for the answer.
-  for (const { name, expiresMs, isAutoDelete = false } of queues)
-    if (expiresMs !== undefined && !isAutoDelete)
-      await askQueue(session, name, (channel) => channel.get(name))
+  // A quorum queue with a single active consumer refuses to be fetched from.
+  for (const { name, expiresMs, isAutoDelete = false, isSingleActiveConsumer = false } of queues)
+    if (expiresMs !== undefined && !isAutoDelete && !isSingleActiveConsumer)
+      await askQueue(session, name, (channel) => restartExpiry(channel, name))
+}
+
+/**
+ * Fetching restarts the expiry of a queue. Declaring does not, for a quorum queue or without waiting for the answer. A queue
+ * with a consumer does not expire, and is left alone: each fetch counts towards the delivery limit of its first message.
+ */
+async function restartExpiry(channel: Channel, queue: string): Promise<void> {
+  if ((await channel.checkQueue(queue)).consumerCount === 0) await channel.get(queue)
 }
 
 /**
