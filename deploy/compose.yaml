@@ -24,6 +24,8 @@ x-scheduler: &scheduler
 
 x-celeriac-environment: &celeriac-environment
   CELERIAC_AMQP_URL: amqp://celeriac:${RABBITMQ_PASSWORD:?set it in deploy/.env}@rabbitmq:5672
+  # A busy machine can miss heartbeats of one second. With 5, a frozen service holds its work for up to 15 seconds.
+  CELERIAC_AMQP_HEARTBEAT_S: ${CELERIAC_AMQP_HEARTBEAT_S:-5}
   CELERIAC_ARTIFACT_URL: file:///var/lib/celeriac/artifacts
   CELERIAC_LOG_LEVEL: ${CELERIAC_LOG_LEVEL:-info}
 

@@ -32,7 +32,9 @@ securityContext:
 # envFrom, volumes and volumeMounts are appended. Other lists are replaced.
 common:
   # NAME: value, or NAME: { valueFrom: … }.
-  env: {}
+  env:
+    # A throttled pod can miss heartbeats of one second. With 5, a frozen pod or lost node holds its work for up to 15 seconds.
+    CELERIAC_AMQP_HEARTBEAT_S: 5
   envFrom: []
   # NAME: { name, key } mounts that key of a Secret and sets NAME_FILE.
   secretFiles: {}
