@@ -31,6 +31,8 @@ const startsWithStar = (field: string): boolean => /^[*?]/.test(field)
  */
 export function cronCalendar(expression: string): CronCalendar {
   const text = expression.trim()
+  const [second = '', ...rest] = text.split(/\s+/)
+  if (rest.length === 5) return withSeconds(cronCalendar(rest.join(' ')), second)
   const plain = nicknames.get(text.toLowerCase()) ?? text
   const [minute = '', hour = '', dayOfMonth = '', month = '', weekday = ''] = plain.split(/\s+/)
   // croner takes a Sunday that ends a range for the seventh day, so that this one would be the whole week.
@@ -44,6 +46,26 @@ export function cronCalendar(expression: string): CronCalendar {
   )
   const days = read(['0 0', dayOfMonth, month, dayOfWeek].join(' '))
   return { next: nextOf(days, times), isHourWild: startsWithStar(hour) }
+}
+
+/** Seconds are added to the due minutes, so that no list holds every second of a day. */
+function withSeconds(minutes: CronCalendar, field: string): CronCalendar {
+  try {
+    // Seconds have the syntax and the range of minutes.
+    cronCalendar(`${field} * * * *`)
+  } catch (cause) {
+    throw new Error('the first of six fields is the second: write 0 to 59, a range, a list or a step', {
+      cause,
+    })
+  }
+  const offsets = valuesOf(field, 59).map((seconds) => seconds * 1_000)
+  const next = (wall: WallTime): WallTime | null => {
+    const current = Math.floor(wall / minuteMs) * minuteMs
+    const offset = offsets.find((each) => current + each >= wall)
+    const minute = minutes.next(offset === undefined ? current + minuteMs : current)
+    return minute === null ? null : minute + ((minute === current ? offset : offsets[0]) ?? 0)
+  }
+  return { ...minutes, next }
 }
 
 /** croner takes some ten microseconds for each step, so it is asked for days only. */

@@ -6,8 +6,11 @@ const fieldNames = ['minute', 'hour', 'day of month', 'month', 'day of week']
 /** What is wrong with the expression, or null. */
 export function cronProblem(expression: string): string | null {
   const text = expression.trim()
-  if (!text.startsWith('@') && text.split(/\s+/).length !== fieldNames.length)
-    return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' means 02:00 every day`
+  const { length } = text.split(/\s+/)
+  // Six fields with a question mark come from Quartz or AWS, which number the days of the week differently.
+  const hasSeconds = length === fieldNames.length + 1 && !text.includes('?')
+  if (!text.startsWith('@') && length !== fieldNames.length && !hasSeconds)
+    return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' means 02:00 every day; a field for the second may come first`
   try {
     return cronCalendar(text).next(Date.now()) === null ? 'this expression never matches' : null
   } catch (error) {

@@ -36,7 +36,9 @@ export const scheduleSettingFields = {
     .int()
     .min(1)
     .max(30 * 86_400)
-    .describe('Seconds after which a plain task with no result in the database is treated as finished.'),
+    .describe(
+      'Seconds after which a plain task with no end in the task history or the database is treated as finished.',
+    ),
   end_at: endSchema.nullable().describe('The schedule does not fire after this time.'),
   enabled: z
     .boolean()

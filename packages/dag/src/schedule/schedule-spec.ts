@@ -47,7 +47,7 @@ const intervalSpec = z.strictObject({ every: everySchema })
 const solarSpec = z.strictObject({ solar: solarSchema })
 
 /**
- * When something is due, as users write it: a cron expression of five fields (`@daily` and the like too), an interval,
+ * When something is due, as users write it: a cron expression of five or six fields (`@daily` and the like too), an interval,
  * or an event of the sun. Times are UTC unless `timezone` says otherwise.
  */
 export const scheduleSpecSchema = z.union([cronSpec, intervalSpec, solarSpec], {

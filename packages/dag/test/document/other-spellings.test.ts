@@ -156,8 +156,9 @@ test("Airflow's trigger rules are understood, or answered with the nearest one",
   })
 })
 
-test('a cron expression with seconds and no more to tell them by is answered with five fields', () => {
-  expect(parse(withKeys('', "name: x\nschedule: '0 0 2 * * *'"))).toMatchObject({
+test('a cron expression may have seconds, but no year', () => {
+  expect(parse(withKeys('', "name: x\nschedule: '0 0 2 * * *'"))).toMatchObject({ ok: true })
+  expect(parse(withKeys('', "name: x\nschedule: '0 0 2 * * * 2030'"))).toMatchObject({
     ok: false,
     problems: [{ line: 2, message: expect.stringContaining('five fields') }],
   })

@@ -22,6 +22,18 @@ function following(times: DueTimes, from: string, count: number): (string | null
   return found
 }
 
+describe('a cron schedule with seconds', () => {
+  it.each([
+    ['*/20 * * * * *', ['2026-03-28T12:00:40', '2026-03-28T12:01:00', '2026-03-28T12:01:20']],
+    ['10,50 0 12 * * *', ['2026-03-28T12:00:50', '2026-03-29T12:00:10', '2026-03-29T12:00:50']],
+    ['15 30 2 * * MON', ['2026-03-30T02:30:15', '2026-04-06T02:30:15', '2026-04-13T02:30:15']],
+  ])('%s has the second first', (cron, expected) => {
+    const times = timesOf({ cron })
+    expect(following(times, '2026-03-28T12:00:20Z', 3)).toEqual(expected.map((time) => `${time}.000Z`))
+    expect(times.last(at(`${expected[2]}Z`), 3)).toEqual(expected.map((time) => at(`${time}Z`)).toReversed())
+  })
+})
+
 describe('a cron schedule', () => {
   const berlin = timesOf({ cron: '30 2 * * *', timezone: 'Europe/Berlin' })
 
@@ -195,7 +207,9 @@ describe('after a downtime of an hour', () => {
 describe('what is no schedule', () => {
   it.each([
     [{ cron: '61 * * * *' }, /minute/],
-    [{ cron: '* * * * * *' }, /five fields/],
+    [{ cron: '* * * * * * *' }, /five fields/],
+    [{ cron: '5 0 12 ? * 2' }, /five fields/],
+    [{ cron: '60 * * * * *' }, /second/],
     [{ cron: '0 0 30 2 *' }, /never matches/],
     [{ cron: '0 0 * * *', timezone: 'Mars/Olympus' }, /time zone/],
     [{ cron: '0 0 * * *', timezone: 'CST' }, /several.*America\/Chicago, Asia\/Shanghai/],

@@ -102,6 +102,19 @@ export function exerciseOverlap(use: () => StoreUnderTest): void {
       expect(await states(store, made)).toEqual(['started', 'disabled'])
     })
 
+    test('a plain task has ended when the history says so', async () => {
+      const { store, sql } = use()
+      const made = await store.createSchedule(aSchedule({ overlap: 'skip' }))
+      const [first] = await fire(store, made)
+      await sql(`insert into task_calls (task_id, changed_at, state, has_ended, reports)
+                 values ('${first?.id}', now(), 'retrying', false, '[]')`)
+      await fire(store, made)
+      await sql(`update task_calls set state = 'succeeded', has_ended = true where task_id = '${first?.id}'`)
+      await fire(store, made)
+      await sql(`delete from task_calls where task_id = '${first?.id}'`)
+      expect(await states(store, made)).toEqual(['started', 'overlap', 'started'])
+    })
+
     test('a plain task has ended when its result is there, or after the limit', async () => {
       const { store, sql } = use()
       const made = await store.createSchedule(aSchedule({ overlap: 'skip' }))

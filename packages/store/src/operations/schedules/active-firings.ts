@@ -8,8 +8,8 @@ const textList = (values: readonly string[]): string => values.map((value) => `'
 const finalTaskStates = ['SUCCESS', 'FAILURE', 'REVOKED', 'REJECTED', 'IGNORED']
 
 /**
- * Whether the started firing `f` of the entry `s` has ended. Of a plain task only the result tells, where workers keep it
- * in this database; without one the entry's limit counts.
+ * Whether the started firing `f` of the entry `s` has ended. The end of a plain task is taken from the history, or from
+ * its result if workers keep that in this database. Without either, the entry's limit applies.
  */
 export const hasEnded = `
   case f.kind
@@ -18,6 +18,8 @@ export const hasEnded = `
     )
     else f.started_at < now() - s.overlap_limit_ms * interval '1 ms' or exists (
       select 1 from task_results t where t.task_id = f.id::text and t.status in (${textList(finalTaskStates)})
+    ) or exists (
+      select 1 from task_calls c where c.task_id = f.id::text and (c.has_ended or c.state = 'revoked')
     )
   end`
 
