@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { AppError, type Broker, type Delivery } from '@celeriac/core'
 import { parkedHeader } from './park-malformed.ts'
+import { takeParkedTurn } from './parked-readers.ts'
 import { headersSentAgain, headersWithDeaths, sentAgain } from './sent-again.ts'
 import type { Topology } from './topology.ts'
 
@@ -30,6 +32,8 @@ export interface HeldMessage {
   readonly message: ParkedMessage
   /** Sends it back to the queue that it came from, and drops it here once the broker has it there. */
   replay(): Promise<ReplayOutcome>
+  /** Deletes it. */
+  discard(): void
 }
 
 /** Nothing more comes: somebody else holds the rest. */
@@ -39,39 +43,66 @@ const silenceMs = 2_000
  * otherwise: before that it is replaced by a copy, whose count is 0.
  */
 const maxReturns = 10
+const returnChecks = 100
+const returnCheckMs = 20
 const textLimit = 500
 const nameLimit = 255
 /** Anybody can write the header, and a later time than this has no ISO form. */
 const latestTime = Date.UTC(10_000, 0)
 
 /**
- * Lets `work` look at up to `limit` parked messages, the oldest first, and returns those that it did not replay. They stay
- * unacked meanwhile: whatever ends this process, none is lost, though one may be sent back twice.
+ * Lets `work` look at up to `limit` parked messages, the oldest first, and returns those that it neither replayed nor
+ * discarded. They stay unacked meanwhile: whatever ends this process, none is lost, though one may be sent back twice.
+ * `work` also gets the number of all parked messages.
  */
 export async function withParked<T>(
   broker: Broker,
   topology: Topology,
   limit: number,
-  work: (held: readonly HeldMessage[]) => Promise<T>,
+  work: (held: readonly HeldMessage[], total: number) => Promise<T>,
 ): Promise<T> {
-  const deliveries = await take(broker, topology.deadLetter, limit)
-  const replayed = new Set<Delivery>()
+  const turn = await takeParkedTurn(broker, topology)
   try {
-    return await work(
-      deliveries.map((delivery) => {
+    const total = await readDepth(broker, topology)
+    const deliveries = await take(broker, topology.deadLetter, Math.min(total, limit))
+    const removed = new Set<Delivery>()
+    try {
+      const held = deliveries.map((delivery): HeldMessage => {
         const message = parkedMessage(delivery)
         return {
           message,
           replay: async () => {
             const outcome = await replay(broker, topology, delivery, message)
-            if (outcome === 'replayed') replayed.add(delivery)
+            if (outcome === 'replayed') removed.add(delivery)
             return outcome
           },
+          discard: () => {
+            delivery.ack()
+            removed.add(delivery)
+          },
         }
-      }),
-    )
+      })
+      return await work(held, total)
+    } finally {
+      for (const delivery of deliveries) if (!removed.has(delivery)) await putBack(broker, topology, delivery)
+      if (deliveries.length > 0) await waitForDepth(broker, topology, total - removed.size)
+    }
   } finally {
-    for (const delivery of deliveries) if (!replayed.has(delivery)) await putBack(broker, topology, delivery)
+    await turn.cancel()
+  }
+}
+
+async function readDepth(broker: Broker, { deadLetter }: Topology): Promise<number> {
+  const [depth] = await broker.depths([deadLetter])
+  return depth?.messages ?? 0
+}
+
+/** Brokers do not confirm that a message is back. The wait is limited, because another program may have taken some. */
+async function waitForDepth(broker: Broker, topology: Topology, expected: number): Promise<void> {
+  for (let checks = 0; checks < returnChecks; checks++) {
+    // A broken connection returns the messages by itself, and must not hide what was replayed.
+    if ((await readDepth(broker, topology).catch(() => expected)) >= expected) return
+    await sleep(returnCheckMs)
   }
 }
 
@@ -112,9 +143,7 @@ export const parkedMessageView = (message: ParkedMessage) => ({
 })
 
 /** Takes what waits now, unacked. The consumer ends with that: what is parked meanwhile is for the next one. */
-async function take(broker: Broker, queue: string, limit: number): Promise<readonly Delivery[]> {
-  const [depth] = await broker.depths([queue])
-  const wanted = Math.min(depth?.messages ?? 0, limit)
+async function take(broker: Broker, queue: string, wanted: number): Promise<readonly Delivery[]> {
   const deliveries: Delivery[] = []
   if (wanted === 0) return deliveries
   let timer: NodeJS.Timeout | undefined

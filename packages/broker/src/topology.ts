@@ -231,6 +231,14 @@ export const historyEventQueue = ({ prefix }: Pick<Topology, 'prefix'>): QueueSp
   arguments: { 'x-max-length-bytes': 134_217_728 },
 })
 
+/** This queue stays empty. Whoever reads parked messages consumes it meanwhile, so that other readers know to wait. */
+export const parkedReadersQueue = ({ deadLetter }: Pick<Topology, 'deadLetter'>): QueueSpec => ({
+  name: `${deadLetter}.readers`,
+  type: 'classic',
+  isReplaceable: true,
+  expiresMs: 600_000,
+})
+
 /** Names the private queue through which a worker is assigned operators. */
 export const workerQueue = ({ prefix }: Topology, worker: string): string =>
   `${prefix}celeriac.worker.${worker}`

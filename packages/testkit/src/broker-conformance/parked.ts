@@ -129,6 +129,21 @@ export function exerciseParked(use: () => BrokerTest, isAmqp: boolean): void {
       await expectDepth(broker, other, 0)
     })
 
+  test('readers on different connections each see all parked messages', async () => {
+    const fixture = use()
+    const readers = await Promise.all([1, 2, 3].map(() => fixture.connect()))
+    const queue = fixture.topology.eventQueue(2)
+    await park(
+      fixture,
+      await fixture.connect(),
+      queue,
+      ['a', 'b', 'c'].map((text) => toQueue(queue, text)),
+      malformed,
+    )
+    const lists = await Promise.all(readers.map((reader) => listed(fixture, reader)))
+    expect(lists.map((list) => list.length)).toEqual([3, 3, 3])
+  })
+
   test('what cannot go back to its queue stays, and says why', async () => {
     const fixture = use()
     const { topology } = fixture

@@ -15,7 +15,6 @@ export async function listParked(limit: number, reader: Reader, fleet: Fleet): P
   const lists = await Promise.all(
     sites.map(({ role, parked }) =>
       parked.hold(limit, async (held, total) => ({
-        replayed: 0,
         total,
         messages: held.map(({ message }) => ({ ...parkedMessageView(message), broker: role })),
       })),
@@ -47,7 +46,6 @@ export async function replayParked({ ids }: ReplayParkedBody, fleet: Fleet): Pro
         const outcomes = await replayHeld(held, ids ?? 'all')
         items.push(...outcomes.filter(({ outcome }) => outcome !== 'not_found'))
         unseen += total - held.length
-        return { replayed: countReplayed(outcomes) }
       })
     } catch (error) {
       // Messages that were sent back must reach the answer and the audit log.

@@ -1,20 +1,19 @@
-import { withParked, type HeldMessage, type Topology } from '@celeriac/broker'
+import { countParkedReaders, withParked, type HeldMessage, type Topology } from '@celeriac/broker'
+import { maxParkedAtOnce } from '@celeriac/contracts'
 import type { Broker, Clock } from '@celeriac/core'
 import { sleep } from '@celeriac/runtime'
 
-const returnChecks = 100
-const returnCheckMs = 20
+const readerChecks = 40
+const readerCheckMs = 50
 
-/**
- * The parked messages of one broker. Reading them takes them off the queue for a moment, so requests take turns: a second
- * reader would find the queue empty.
- */
+/** The parked messages of one broker. Requests to this scheduler take turns here, which saves them polling the broker. */
 export class ParkedQueue {
   readonly #broker: Broker
   readonly #topology: Topology
   readonly #clock: Clock
   #turn: Promise<unknown> = Promise.resolve()
   #countBeforeHold: number | null = null
+  #lastCount = Infinity
 
   constructor(broker: Broker, topology: Topology, clock: Clock) {
     this.#broker = broker
@@ -22,46 +21,48 @@ export class ParkedQueue {
     this.#clock = clock
   }
 
-  /** Includes the messages that a request holds now. */
+  /** Includes the messages that a reader holds now. */
   async count(): Promise<number> {
-    if (this.#countBeforeHold !== null) return this.#countBeforeHold
-    const depth = await this.#readDepth()
-    return this.#countBeforeHold ?? depth
+    for (let checks = 0; this.#countBeforeHold === null; checks++) {
+      const depth = await this.#readDepth()
+      if (depth >= this.#lastCount) return this.#countBeforeHold ?? (this.#lastCount = depth)
+      // Another process may hold the missing messages.
+      if ((await countParkedReaders(this.#broker, this.#topology)) === 0)
+        return (this.#lastCount = Math.max(depth, await this.#readDepth()))
+      if (checks >= readerChecks) return Number.isFinite(this.#lastCount) ? this.#lastCount : depth
+      await sleep(readerCheckMs, this.#clock)
+    }
+    return this.#countBeforeHold
   }
 
-  /** As `withParked`. `work` also gets the number of all parked messages, and says how many it has replayed. */
-  hold<Result extends { readonly replayed: number }>(
+  /** As `withParked`. */
+  hold<Result>(
     limit: number,
     work: (held: readonly HeldMessage[], total: number) => Promise<Result>,
   ): Promise<Result> {
-    return this.#takeTurn(async () => {
-      const total = (this.#countBeforeHold = await this.#readDepth())
-      try {
-        const result = await withParked(this.#broker, this.#topology, limit, (held) =>
-          work(held, Math.max(total, held.length)),
-        )
-        await this.#waitForDepth(total - result.replayed)
-        return result
-      } finally {
-        this.#countBeforeHold = null
-      }
-    })
-  }
-
-  purge(): Promise<number> {
-    return this.#takeTurn(() => this.#broker.purge(this.#topology.deadLetter))
-  }
-
-  #takeTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#turn.then(work)
+    const result = this.#turn
+      .then(() =>
+        withParked(this.#broker, this.#topology, limit, (held, total) => {
+          this.#countBeforeHold = total
+          return work(held, total)
+        }),
+      )
+      .finally(() => (this.#countBeforeHold = null))
     this.#turn = result.catch(() => undefined)
     return result
   }
 
-  /** Brokers do not confirm that a message is back. The wait is limited, because another program may have taken some. */
-  async #waitForDepth(expected: number): Promise<void> {
-    for (let checks = 0; checks < returnChecks && (await this.#readDepth()) < expected; checks++)
-      await sleep(returnCheckMs, this.#clock)
+  /** Deletes the messages of these calls, and returns the ids that it found. */
+  discardCalls(taskIds: ReadonlySet<string>): Promise<string[]> {
+    return this.hold(maxParkedAtOnce, async (held) => {
+      const found = held.filter(({ message }) => taskIds.has(message.attemptId ?? ''))
+      for (const one of found) one.discard()
+      return found.map(({ message }) => message.attemptId ?? '')
+    })
+  }
+
+  purge(): Promise<number> {
+    return this.hold(0, () => this.#broker.purge(this.#topology.deadLetter))
   }
 
   async #readDepth(): Promise<number> {
