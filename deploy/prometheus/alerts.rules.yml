@@ -225,6 +225,15 @@ groups:
           description: No scheduler is firing schedules, or one schedule keeps failing. Missed times are run later, according to its catch-up policy.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacSchedulesOverdue.md'
 
+      - alert: CeleriacHistoryNotRecorded
+        expr: max by (installation, source) (celeriac_history_subscribed) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: No scheduler reads the {{ $labels.source }}s of the task history
+          description: Tasks still run, but the history misses them or shows old states.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacHistoryNotRecorded.md'
+
       - alert: CeleriacNotificationsFailing
         expr: |
           max by (installation) (celeriac_notification_oldest_pending_seconds) > 900

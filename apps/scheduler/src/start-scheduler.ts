@@ -42,6 +42,8 @@ import {
   listConnections,
   historyMetricTable,
   Recorder,
+  RunningWatch,
+  UnansweredOperators,
   RevocationKeeper,
   endRevokedOperators,
   LiveFeed,
@@ -186,6 +188,12 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger,
     clock: systemClock,
   })
+  const recorder = new Recorder({
+    ...recording,
+    history,
+    broadcastsEvents: isTaskBrokerRedis,
+    metrics: metrics.register(historyMetricTable),
+  })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
   const retention = new Retention({
     ...parts,
@@ -240,7 +248,16 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       pools: { store, pools: { usage: engine.poolUsage, refresh: pools.refresh } },
       training: submitting,
       tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
-      calls: { ...http, clock: systemClock, store, history, taskBroker, isTaskBrokerRedis, topology },
+      calls: {
+        ...http,
+        clock: systemClock,
+        store,
+        history,
+        taskBroker,
+        isTaskBrokerRedis,
+        topology,
+        fleet: fleetView,
+      },
       schedules: submitting,
       datasets: { store, algorithms, artifacts, intake, newId, times, maxDatasetBytes },
       algorithms: { algorithms },
@@ -271,6 +288,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       attention: {
         ...fleetView.deps,
         fleet: fleetView,
+        recorder,
         poolUsage: engine.poolUsage,
         ...parts,
         history,
@@ -297,12 +315,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     ...(hasTaskBroker
       ? [{ name: 'task-broker', start: () => taskBroker.start(), stop: () => taskBroker.stop() }]
       : []),
-    new Recorder({
-      ...recording,
-      history,
-      broadcastsEvents: isTaskBrokerRedis,
-      metrics: metrics.register(historyMetricTable),
-    }),
+    recorder,
     ...(history === null
       ? []
       : [
@@ -311,6 +324,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
             history,
             onRevoked: (revocation) => endRevokedOperators(revocation, { history, engine }),
           }),
+          new RunningWatch({ ...recording, history, store, site: fleetView.taskSite, clock: systemClock }),
+          new UnansweredOperators({ ...recording, history, engine }),
         ]),
     announcer,
     fleetView,

@@ -215,6 +215,33 @@ tests:
     alert_rule_test:
       - { alertname: CeleriacPythonProcessesDying, eval_time: 20m }
 
+  - name: 'CeleriacHistoryNotRecorded fires: no scheduler is subscribed to the events'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_history_subscribed{instance="s1:8780",source="event"}'
+        values: '0x20'
+      - series: 'celeriac_history_subscribed{instance="s1:8780",source="record"}'
+        values: '1x20'
+    alert_rule_test:
+      - alertname: CeleriacHistoryNotRecorded
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, source: event }
+            exp_annotations:
+              summary: No scheduler reads the events of the task history
+              description: Tasks still run, but the history misses them or shows old states.
+              runbook_url: docs/operations/runbooks/CeleriacHistoryNotRecorded.md
+
+  - name: 'CeleriacHistoryNotRecorded is quiet: one of two schedulers is subscribed'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_history_subscribed{instance="s1:8780",source="event"}'
+        values: '0x20'
+      - series: 'celeriac_history_subscribed{instance="s2:8780",source="event"}'
+        values: '1x20'
+    alert_rule_test:
+      - { alertname: CeleriacHistoryNotRecorded, eval_time: 15m }
+
   - name: 'CeleriacSchedulesOverdue fires: what has been due for minutes is not fired by anybody'
     interval: 1m
     input_series:

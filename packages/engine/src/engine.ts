@@ -14,7 +14,7 @@
  * - Between publish and ack the events come again and change nothing.
  */
 import type { WorkerEvent } from '@celeriac/contracts'
-import type { ExecutorUsage } from '@celeriac/core'
+import { errorCodes, type ExecutorUsage, type TaskFailure } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import { countDemand, type ClassDemand } from './demand/count-demand.ts'
@@ -139,6 +139,28 @@ export class Engine {
     if (place === undefined) return
     const { runId, ordinal, attempt } = place
     this.#state.inbox.send(runId, { type: 'revoked', ordinal, attempt, reason })
+  }
+
+  /** Returns the ids of the calls of plain tasks that open runs wait for. */
+  listAwaitedCalls(): string[] {
+    return this.#state.cache.plainTaskIds()
+  }
+
+  /** Ends the attempt as if its worker had reported the failure. */
+  reportFailed(taskId: string, failure: TaskFailure, worker: string | null): void {
+    const place = this.#state.cache.findAttempt(taskId)
+    if (place === undefined) return
+    const { runId, ordinal, attempt } = place
+    const { retryable } = errorCodes[failure.code]
+    this.#state.inbox.send(runId, {
+      type: 'failed',
+      ordinal,
+      attempt,
+      failure,
+      retryable,
+      worker,
+      startedAt: null,
+    })
   }
 
   async start(): Promise<void> {

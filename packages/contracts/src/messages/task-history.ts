@@ -132,6 +132,8 @@ const batchSchema = z.object({
   worker: name.nullish(),
   records: z.array(z.unknown()),
   counts: z.array(countSchema).default([]),
+  /** The queues that were purged at `at`. */
+  purged: z.array(name).optional(),
 })
 
 export interface HistoryBatch extends Omit<z.output<typeof batchSchema>, 'records'> {

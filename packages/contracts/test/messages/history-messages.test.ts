@@ -31,3 +31,8 @@ test('a batch of a later version is refused', () => {
     expect.toSatisfy(isUnknownVersion),
   )
 })
+
+test('a batch may name the queues that were purged', () => {
+  const body = { id: 'b', at: 1, records: [], purged: ['mail'] }
+  expect(decodeHistoryBatch(deliveryOf({ body }))).toMatchObject(body)
+})

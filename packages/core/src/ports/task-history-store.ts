@@ -29,6 +29,9 @@ export interface CallError {
   readonly traceback: string | null
 }
 
+/** The reasons of ends that a scheduler presumed. Such a call may still run, so it can be revoked. */
+export const presumedEndReasons: readonly string[] = ['unreported', 'worker_silent', 'purged']
+
 /** One observation of a call. Absent fields are unknown. */
 export interface CallReport {
   readonly taskId: string
@@ -63,6 +66,11 @@ export interface CallReport {
   readonly message?: string | undefined
   /** The call that an operator retried with this one. */
   readonly retryOf?: string | undefined
+  /**
+   * Marks an end that a scheduler inferred for a call in this state. It is dropped if the call has moved on, and any later
+   * report replaces it.
+   */
+  readonly inferredFrom?: CallState | undefined
 }
 
 export interface CallAttempt {

@@ -87,6 +87,10 @@ export class RunCache {
 
   readonly findAttempt = (attemptId: string): AttemptPlace | undefined => this.#attempts.get(attemptId)
 
+  plainTaskIds(): string[] {
+    return [...this.#attempts].flatMap(([attemptId, { isPlainTask }]) => (isPlainTask ? attemptId : []))
+  }
+
   add(record: RunRecord): CachedRun {
     this.remove(record.id)
     const cached: CachedRun = {

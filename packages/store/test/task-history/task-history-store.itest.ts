@@ -39,6 +39,28 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
   const ids = async (filter = {}) =>
     (await history.listCalls({ ...filter, limit: 1_000 })).items.map(({ taskId }) => taskId)
 
+  test('an inferred end can be revoked, and gives way to what a worker reports', async () => {
+    const inferred = (taskId) =>
+      event(taskId, 'failed', 900, { worker: undefined, reason: 'worker_silent', inferredFrom: 'running' })
+    const all = ['revoked', 'late', 'redelivered', 'ended']
+    await history.recordCalls([...all.map((id) => event(id, 'running', 0)), event('ended', 'succeeded', 5)])
+    await history.recordCalls([...all, 'deleted'].map(inferred))
+    expect(await find('late')).toMatchObject({ state: 'failed', reason: 'worker_silent', worker: 'py' })
+    expect(await history.revokeCalls(['revoked'])).toEqual(['revoked'])
+    await history.recordCalls([
+      event('late', 'succeeded', 5),
+      event('redelivered', 'running', 6, { worker: 'other' }),
+    ])
+    const calls = await Promise.all([...all, 'deleted'].map(find))
+    expect(calls.map((call) => call?.state)).toEqual([
+      'revoked',
+      'succeeded',
+      'running',
+      'succeeded',
+      undefined,
+    ])
+  })
+
   /** Records the reports in random orders and batches, with duplicates, and expects the same call each time. */
   async function expectInAnyOrder(reports, expected) {
     const orders = fc.shuffledSubarray([...reports, ...reports], { minLength: 2 * reports.length })

@@ -14,12 +14,14 @@ import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { Fleet } from '../fleet/fleet.ts'
 import { listQueues } from '../fleet/queues.ts'
 import { listWorkers } from '../fleet/workers.ts'
+import type { Recorder } from '../history/recorder.ts'
 
 export interface SourceDeps {
   readonly store: Pick<Store, 'listOpenApprovals'>
   readonly attentionStore?: AttentionStore | undefined
   /** Null if the calls of plain tasks are not recorded. */
   readonly history: Pick<TaskHistoryStore, 'findCalls'> | null
+  readonly recorder?: Pick<Recorder, 'unreadQueues'>
   readonly fleet: Fleet
   readonly poolUsage: () => readonly ExecutorUsage[] | null
   /** Workers that an autoscaler starts on demand. With any, having no worker is normal. */
@@ -82,15 +84,27 @@ const workers: Source = async ({ fleet, workerGroups = [] }) => {
   return { items: [{ kind: 'no_worker', subject: null, count: 1, since }] }
 }
 
-const queues: Source = async ({ fleet }) => {
+const queues: Source = async ({ fleet, recorder }) => {
   const { items, parked } = await listQueues(fleet)
+  const unknown = describeOutage(fleet)
+  const unread = unknown === undefined ? (recorder?.unreadQueues ?? []) : []
   const found = items
+    .filter((item) => !unread.some(({ queue }) => queue === item.queue))
     .toSorted((a, b) => b.messages - a.messages)
     .flatMap(({ queue, messages, warning }): AttentionItem[] =>
       warning ? [{ kind: 'queue_without_consumer', subject: queue, count: messages, since: null }] : [],
     )
   if (parked > 0) found.unshift({ kind: 'parked_messages', subject: null, count: parked, since: null })
-  return { items: found, unknown: describeOutage(fleet) }
+  const names = unread.map(({ queue }) => queue)
+  const depths = names.length === 0 ? [] : await fleet.deps.taskBroker.depths(names)
+  const unrecorded = unread.map(({ queue, reason }): AttentionItem => ({
+    kind: 'queue_without_consumer',
+    subject: queue,
+    count: depths.find((depth) => depth.queue === queue)?.messages ?? 0,
+    since: null,
+    message: `the task history is incomplete, because the scheduler cannot subscribe: ${reason}`,
+  }))
+  return { items: [...unrecorded, ...found], unknown }
 }
 
 const runs: Source = async (deps, window) => {

@@ -49,6 +49,7 @@ export class Fleet implements Service {
   readonly deps: FleetDeps
   /** The engine's broker comes first. The last one carries plain tasks. */
   readonly sites: readonly Site[]
+  readonly taskSite: Site
   /** Null while the database is unreachable. */
   readonly queueUses: CachedReading<QueueUses>
   readonly #taskWorkers: WorkerRegistry | null = null
@@ -66,6 +67,7 @@ export class Fleet implements Service {
       )
     }
     this.sites = sites
+    this.taskSite = sites.at(-1) as Site
     const read = (): Promise<QueueUses> =>
       store.listQueueUses().catch((err: unknown) => {
         logger.warn({ err }, 'the queues of DAGs, schedules and calls cannot be read')

@@ -2,6 +2,7 @@ import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/
 import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
 import { AppError, servedPartitions, type QueueUses } from '@celeriac/core'
 import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
+import { reportPurge } from '@celeriac/queue'
 import type { Fleet, Site } from './fleet.ts'
 
 /** RabbitMQ is asked for one queue at a time. */
@@ -146,6 +147,7 @@ export async function purgeQueue({ queue, broker }: PurgeQueueBody, fleet: Fleet
   if (site === undefined || listed?.some((each) => each.queue === queue && each.purgeable) !== true)
     throw new AppError('NOT_FOUND_QUEUE', 'this broker has no such queue; `celeriac queues` shows the names')
   const messages = await (queue === topology.deadLetter ? site.parked.purge() : site.broker.purge(queue))
+  if (queue !== topology.deadLetter) await reportPurge(site.broker, topology.prefix, [queue])
   return { queue, broker, messages }
 }
 

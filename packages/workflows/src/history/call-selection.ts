@@ -17,6 +17,7 @@ import {
   type TaskResultStore,
 } from '@celeriac/core'
 import { isoOf, type Logger } from '@celeriac/runtime'
+import type { Fleet } from '../fleet/fleet.ts'
 
 export interface CallDeps {
   /** Null if the history is turned off. */
@@ -24,6 +25,7 @@ export interface CallDeps {
   readonly store: Pick<TaskResultStore, 'findTaskResults'> & Pick<Store, 'findRunOutline'>
   /** The broker of plain tasks. It may be unreachable while the engine's is not. */
   readonly taskBroker: Broker
+  readonly fleet?: Pick<Fleet, 'taskSite'>
   readonly isTaskBrokerRedis?: boolean
   readonly topology: Pick<Topology, 'prefix' | 'controlExchange' | 'celeryQueue'>
   readonly logger: Logger

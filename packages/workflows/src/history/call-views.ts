@@ -49,8 +49,11 @@ export async function listCalls(
     history.listCalls({ ...filter, limit, ...(cursor !== undefined && { cursor }) }),
     cursor === undefined ? history.hasUnrecordedCalls(filter) : undefined,
   ])
+  const calls = await withStoredEnds(page.items, deps)
   return {
-    items: page.items.map((call) => summaryView(call, reader)),
+    items: calls
+      .filter((call) => states?.includes(call.state) ?? true)
+      .map((call) => summaryView(call, reader)),
     next_cursor: page.cursor,
     is_sampled: isSampled,
   }
@@ -64,7 +67,7 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
     throw new AppError('NOT_FOUND_TASK', 'the history has no such call', { details: { task_id: id } })
   const call = await withStoredEnd(recorded, deps)
   const family = await history.listCalls({ rootId: call.rootId ?? id, limit: maxRelatives + 1 })
-  const relatives = family.items
+  const relatives = (await withStoredEnds(family.items, deps))
     .filter(({ taskId }) => taskId !== id)
     .slice(0, maxRelatives)
     .toReversed()
@@ -105,10 +108,21 @@ async function findRun({ taskId, rootId }: RecordedCall, { store }: CallDeps): P
 }
 
 /** Takes only the state from the result backend, because its values are not redacted. */
+async function withStoredEnds(calls: readonly RecordedCall[], deps: CallDeps): Promise<RecordedCall[]> {
+  const open = calls.flatMap(({ taskId, finishedAt, state }) =>
+    finishedAt === null || unfinishedStates.includes(state) ? taskId : [],
+  )
+  const ends = open.length === 0 ? undefined : await findStoredEnds(open, deps)
+  return calls.map((call) => {
+    const state = ends?.get(call.taskId)
+    return state === undefined ? call : { ...call, state, error: null }
+  })
+}
+
 async function withStoredEnd(call: RecordedCallDetails, deps: CallDeps): Promise<RecordedCallDetails> {
-  if (call.finishedAt !== null && !unfinishedStates.includes(call.state)) return call
-  const state = (await findStoredEnds([call.taskId], deps)).get(call.taskId)
-  if (state === undefined) return call
+  const [ended = call] = await withStoredEnds([call], deps)
+  if (ended === call) return call
+  const { state } = ended
   const attempts = call.attempts.map((attempt) =>
     attempt === call.attempts.at(-1) && attempt.finishedAt === null ? { ...attempt, state } : attempt,
   )

@@ -21,6 +21,12 @@ export const historyMetricTable = {
     name: 'history_write_failures_total',
     help: 'Writes to the task history that failed. They are repeated while the database is unreachable.',
   },
+  subscribed: {
+    type: 'gauge',
+    name: 'history_subscribed',
+    help: '1 while this scheduler is subscribed to the queue of records or of Celery events. Absent if the history is off.',
+    labels: { source: 'open' },
+  },
   eventOutcomes: {
     type: 'counter',
     name: 'history_event_outcomes_total',

@@ -5,12 +5,21 @@ import type { DecodedHistory } from './recorder-buffer.ts'
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
 export function readRecords(delivery: Delivery): DecodedHistory {
-  const { id: batchId, at, worker, records, counts, invalidRecords } = decodeHistoryBatch(delivery)
+  const {
+    id: batchId,
+    at,
+    worker,
+    records,
+    counts,
+    purged = [],
+    invalidRecords,
+  } = decodeHistoryBatch(delivery)
   return {
     reports: records.map(toReport),
     unrecorded: counts.flatMap(({ name, queue, outcome, unrecorded: count }) =>
       outcome === 'succeeded' && count > 0 ? [{ batchId, at, name, queue, worker: worker ?? '', count }] : [],
     ),
+    purges: purged.map((queue) => ({ queue, at })),
     invalid: invalidRecords,
   }
 }

@@ -9,10 +9,12 @@ import {
 } from '@celeriac/core'
 import { isOutage, type Logger } from '@celeriac/runtime'
 import type { HistoryMetrics } from './metrics.ts'
+import type { Purge } from './purged-calls.ts'
 
 export interface DecodedHistory {
   readonly reports: readonly CallReport[]
   readonly unrecorded: readonly UnrecordedCalls[]
+  readonly purges?: readonly Purge[]
   /** Records or events that were left out. */
   readonly invalid: number
 }

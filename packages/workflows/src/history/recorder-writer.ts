@@ -7,6 +7,7 @@ import {
 } from '@celeriac/contracts'
 import type { CallReport, TaskHistoryStore } from '@celeriac/core'
 import { maxTaskLabels, type HistoryMetrics } from './metrics.ts'
+import { markPurgedCalls, type Purge } from './purged-calls.ts'
 import { reportsPerWrite, type DecodedHistory } from './recorder-buffer.ts'
 
 /** The platform's own messages have the form of tasks, but belong to runs and predictions. */
@@ -26,8 +27,12 @@ export class RecorderWriter {
   /** Most events do not name their task. */
   readonly #internalIds = new Set<string>()
   readonly #labels = new Set<string>()
+  readonly #isRedis: boolean
+  #newPurges: Purge[] = []
+  #olderPurges: Purge[] = []
 
-  constructor(history: TaskHistoryStore, metrics: HistoryMetrics) {
+  constructor(history: TaskHistoryStore, metrics: HistoryMetrics, isRedis = false) {
+    this.#isRedis = isRedis
     this.#history = history
     this.#metrics = metrics
   }
@@ -40,6 +45,18 @@ export class RecorderWriter {
       ))
         this.#count(report, name)
     await this.#history.addUnrecordedCalls(batch.flatMap((each) => each.unrecorded))
+    for (const purge of batch.flatMap((each) => each.purges ?? [])) {
+      await markPurgedCalls(this.#history, purge, this.#isRedis)
+      this.#newPurges.push(purge)
+    }
+  }
+
+  /** Applies each purge in the next two rounds too, because callers report their calls a moment after sending them. */
+  async repeatPurges(): Promise<void> {
+    const purges = [...this.#olderPurges, ...this.#newPurges]
+    this.#olderPurges = this.#newPurges
+    this.#newPurges = []
+    for (const purge of purges) await markPurgedCalls(this.#history, purge, this.#isRedis)
   }
 
   #isInternal({ taskId, name }: CallReport): boolean {

@@ -1,5 +1,12 @@
 import { historyEventQueue, historyQueue, parkMalformed, type Topology } from '@celeriac/broker'
-import type { Broker, Clock, Consumer, TaskHistoryStore } from '@celeriac/core'
+import {
+  isAppError,
+  messageOf,
+  type Broker,
+  type Clock,
+  type Consumer,
+  type TaskHistoryStore,
+} from '@celeriac/core'
 import { Loop, within, type Logger, type Service } from '@celeriac/runtime'
 import { hasRecordsInstead, readEvents } from './event-reports.ts'
 import { EventSecrets } from './event-secrets.ts'
@@ -21,6 +28,14 @@ export interface RecorderDeps {
   readonly metrics: HistoryMetrics
 }
 
+type Source = 'record' | 'event'
+
+/** A queue of the history that this recorder is not subscribed to. */
+export interface UnreadQueue {
+  readonly queue: string
+  readonly reason: string
+}
+
 const batchPrefetch = 32
 const eventPrefetch = 1_000
 const bufferedEvents = 20_000
@@ -35,15 +50,38 @@ export class Recorder implements Service {
   readonly #deps: RecorderDeps
   readonly #loop = new Loop()
   readonly #buffers: { readonly records: RecorderBuffer; readonly events: RecorderBuffer } | null
+  readonly #writer: RecorderWriter | null
+  readonly #subscribed = new Set<Source>()
   #recordConsumer: Consumer | null = null
   #eventConsumer: Consumer | null = null
   #preparing: Promise<void> | null = null
-  #hasFailed = false
+  #failure: string | null = null
   #isReady = false
 
   constructor(deps: RecorderDeps) {
     this.#deps = deps
-    this.#buffers = deps.history && createBuffers(deps, new RecorderWriter(deps.history, deps.metrics))
+    this.#writer = deps.history && new RecorderWriter(deps.history, deps.metrics, deps.broadcastsEvents)
+    this.#buffers = this.#writer && createBuffers(deps, this.#writer)
+    if (deps.history !== null) for (const source of ['record', 'event'] as const) this.#note(source, false)
+  }
+
+  get unreadQueues(): UnreadQueue[] {
+    const { history, topology } = this.#deps
+    if (history === null) return []
+    const queues = [
+      ['record', historyQueue(topology)],
+      ['event', historyEventQueue(topology)],
+    ] as const
+    const reason = this.#failure ?? 'the subscription was lost'
+    return queues.flatMap(([source, { name }]) =>
+      this.#subscribed.has(source) ? [] : { queue: name, reason },
+    )
+  }
+
+  #note(source: Source, isSubscribed: boolean): void {
+    if (isSubscribed) this.#subscribed.add(source)
+    else this.#subscribed.delete(source)
+    this.#deps.metrics.subscribed.set({ source }, Number(isSubscribed))
   }
 
   /** Never fails: runs must go on without the history. */
@@ -75,10 +113,11 @@ export class Recorder implements Service {
       if (this.#buffers !== null) await this.#subscribe(this.#buffers.records, this.#buffers.events)
       else if (!this.#isReady) await this.#deleteQueues()
       this.#isReady = true
-      this.#hasFailed = false
+      this.#failure = null
     } catch (err) {
-      if (!this.#hasFailed) logger.warn({ err }, 'the queues of the task history cannot be set up; retrying')
-      this.#hasFailed = true
+      if (this.#failure === null)
+        logger.warn({ err }, 'the queues of the task history cannot be set up; retrying')
+      this.#failure = messageOf(isAppError(err) ? (err.details['reason'] ?? err) : err)
     }
   }
 
@@ -91,7 +130,10 @@ export class Recorder implements Service {
       queue: queue.name,
       prefetch: batchPrefetch,
       onDelivery: (delivery) => records.add(delivery),
-      onState: (state) => state === 'lost' && records.forget(),
+      onState: (state) => {
+        this.#note('record', state === 'active')
+        if (state === 'lost') records.forget()
+      },
     })
 
     const shared = historyEventQueue(topology)
@@ -106,7 +148,10 @@ export class Recorder implements Service {
       prefetch: broadcastsEvents ? 0 : eventPrefetch,
       noAck: broadcastsEvents,
       onDelivery: (delivery) => (hasRecordsInstead(delivery) ? delivery.ack() : events.add(delivery)),
-      onState: (state) => state === 'lost' && !broadcastsEvents && events.forget(),
+      onState: (state) => {
+        this.#note('event', state === 'active')
+        if (state === 'lost' && !broadcastsEvents) events.forget()
+      },
     })
   }
 
@@ -123,6 +168,7 @@ export class Recorder implements Service {
     const { history, logger } = this.#deps
     const batch = { quietMs: upkeepEveryMs, limit: resolvedAtOnce }
     try {
+      await this.#writer?.repeatPurges()
       return ((await history?.resolveWaitingCalls(batch)) ?? 0) >= resolvedAtOnce
     } catch (err) {
       logger.warn({ err }, 'waiting calls in the task history could not be checked')

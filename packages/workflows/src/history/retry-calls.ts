@@ -22,6 +22,7 @@ import { findOperatorRuns } from './operator-calls.ts'
 import { publishCalls } from './publish-calls.ts'
 import { planRetry, type RetryPlan } from './retry-plan.ts'
 import { retryRefusals, type RetryRefusal } from './retry-refusals.ts'
+import { unparkRetried } from './unpark-retried.ts'
 
 const leaseMs = 30_000
 
@@ -35,7 +36,8 @@ export async function retryCall(
   options: RetryTaskCallBody,
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView> {
-  const [outcome = refused(id, null, 'not_found')] = await retryBatch([id], options, false, deps)
+  const outcomes = await retryBatch([id], options, false, deps)
+  const [outcome = refused(id, null, 'not_found')] = await unparkRetried(outcomes, deps)
   if (outcome.outcome !== 'refused') return outcome
   const { reason, message } = outcome
   const code =
@@ -49,10 +51,8 @@ export async function retryCall(
 
 export async function retryCalls(request: RetryTaskCallsBody, deps: CallDeps): Promise<TaskCallChangesView> {
   const { ids, page } = await selectCalls(request, { states: ['failed', 'rejected'], isRetried: false }, deps)
-  return {
-    ...page,
-    items: await mapInBatches(ids, (batch) => retryBatch(batch, request, request.dry_run, deps)),
-  }
+  const items = await mapInBatches(ids, (batch) => retryBatch(batch, request, request.dry_run, deps))
+  return { ...page, items: request.dry_run ? items : await unparkRetried(items, deps) }
 }
 
 async function retryBatch(

@@ -49,9 +49,6 @@ const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
 const followersUnknown =
   'any chain, callbacks, time limits and headers of the original call are not known, and are left out'
 
-const staysParked =
-  'the original message stays parked or dead-lettered, so celeriac parked replay could run the call again'
-
 export function planRetry(
   call: RecordedCallDetails,
   options: RetryTaskCallBody,
@@ -90,9 +87,7 @@ export function planRetry(
     const headers = { ...message.headers, ...content.headers, [retryOfHeader]: taskId }
     return { ...message, headers, maxBytes: maxTaskBytes }
   }
-  const isParked = call.reason === 'poison' || call.reason === 'malformed'
-  const warnings = [content.warning, isParked && staysParked].filter(Boolean)
-  return { queue, warning: warnings.join('; ') || null, toMessage }
+  return { queue, warning: content.warning ?? null, toMessage }
 }
 
 /** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */

@@ -3,8 +3,7 @@ const giveArguments = 'retry it with new arguments (--args, --kwargs)'
 /** Why a call is not retried, and the next step. The keys are part of the HTTP API. */
 export const retryRefusals = {
   not_found: 'the history has no such call',
-  unfinished:
-    'it has not finished; wait for it, or revoke it first; if its worker died, call the task again instead',
+  unfinished: 'it has not finished; wait for it, or revoke it first',
   in_progress: 'another request is retrying it; repeat this one in half a minute',
   no_name: 'the name of its task was not recorded; call the task again from your application',
   built_in: 'it is a built-in task, which can only be sent again unchanged; apply its canvas again',

@@ -1,6 +1,6 @@
 /** A revocation is stored, then broadcast. `RevocationKeeper` repeats it for the workers that missed the broadcast. */
 import type { RevokeTaskCallsBody, TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts'
-import { AppError, type CallState, type RecordedCall } from '@celeriac/core'
+import { AppError, presumedEndReasons, type CallState, type RecordedCall } from '@celeriac/core'
 import { encodeControlRequest } from '@celeriac/queue'
 import {
   findStoredEnds,
@@ -80,7 +80,8 @@ function decide(
   if (state === 'running' && !terminate)
     return { ...revoked, message: 'it is running, so it will finish but not retry; stop it with --terminate' }
   // A call that was marked while it waited may have started after all, so its revocation can be repeated.
-  const hasFinished = state !== 'revoked' && !unfinishedStates.includes(state)
+  const mayStillRun = storedEnd === undefined && presumedEndReasons.includes(call?.reason ?? '')
+  const hasFinished = state !== 'revoked' && !unfinishedStates.includes(state) && !mayStillRun
   return hasFinished
     ? {
         ...revoked,

@@ -1,6 +1,7 @@
 import { createAmqpBroker, historyEventQueue, historyQueue } from '@celeriac/broker'
 import { encodeHistoryBatch, operatorTaskName, sendsHistoryHeader } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
+import { reportPurge } from '@celeriac/queue'
 import { createMetrics, silentLogger, systemClock } from '@celeriac/runtime'
 import { createPgStores } from '@celeriac/store'
 import { createTestDatabase, TcpProxy, useTestRabbit } from '@celeriac/testkit'
@@ -28,7 +29,7 @@ afterAll(async () => {
   await Promise.all([database?.drop(), rabbit?.close()])
 })
 
-async function startRecorder({ history = stores.history, url = rabbit.url } = {}) {
+async function startRecorder({ history = stores.history, url = rabbit.url, isRefused = false } = {}) {
   const { topology } = rabbit
   const taskBroker = createTaskBroker(url, { topology, clock, logger })
   const metrics = createMetrics({ processMetrics: false }).register(historyMetricTable)
@@ -48,13 +49,13 @@ async function startRecorder({ history = stores.history, url = rabbit.url } = {}
   if (url === rabbit.url) await taskBroker.opened()
   await recorder.start()
   // The start waits only so long for the queues.
-  if (url === rabbit.url && history !== null)
+  if (url === rabbit.url && history !== null && !isRefused)
     await expect
       .poll(() => sender.depths([historyEventQueue(topology).name]), patience)
       .toMatchObject([{ consumers: 1 }])
   const read = async (metric, labels = {}) =>
     (await metrics[metric].get()).values.find((sample) => isDeepStrictEqual(sample.labels, labels))?.value
-  return { stop, read, taskBroker }
+  return { stop, read, taskBroker, recorder }
 }
 
 const batchOf = (...ids) =>
@@ -159,4 +160,67 @@ test('a recorder starts without its task broker, and records once that is reacha
   proxy.admit()
   await expect.poll(() => sender.publish([batchOf('late')]), patience).toEqual(['confirmed'])
   await expectState('late', 'failed')
+})
+
+test('a recorder that cannot subscribe says so until it can', async () => {
+  const { name } = historyEventQueue(rabbit.topology)
+  await sender.deleteQueue(name)
+  await sender.declare({ queues: [{ name, type: 'classic', maxLength: 1 }] })
+  const { recorder, read } = await startRecorder({ isRefused: true })
+  await expect
+    .poll(() => recorder.unreadQueues, patience)
+    .toEqual([{ queue: name, reason: expect.stringContaining('PRECONDITION_FAILED') }])
+  expect([
+    await read('subscribed', { source: 'record' }),
+    await read('subscribed', { source: 'event' }),
+  ]).toEqual([1, 0])
+  await sender.deleteQueue(name)
+  await expect.poll(() => recorder.unreadQueues, patience).toEqual([])
+  expect(await read('subscribed', { source: 'event' })).toBe(1)
+})
+
+test('a purge ends the calls that waited in the queue, also those that are reported after it', async () => {
+  await startRecorder()
+  const at = Date.now() - 1_000
+  const waiting = (taskId, fields = {}) => ({
+    taskId,
+    source: 'record',
+    attempt: 0,
+    state: 'waiting',
+    queue: 'mail',
+    at,
+    ...fields,
+  })
+  const spared = [
+    waiting('delayed', { eta: at + 3_600_000 }),
+    waiting('held-by-worker', { worker: 'py' }),
+    waiting('elsewhere', { queue: 'other' }),
+  ]
+  await stores.history.recordCalls([waiting('purged'), ...spared])
+  await reportPurge(sender, rabbit.topology.prefix, ['mail'])
+  await expectState('purged', 'revoked')
+  await stores.history.recordCalls([waiting('reported-late'), waiting('after', { at: Date.now() + 1_000 })])
+  await expectState('reported-late', 'revoked')
+  expect(await stores.history.findCalls(['purged'])).toMatchObject([{ reason: 'purged' }])
+  for (const id of [...spared.map(({ taskId }) => taskId), 'after']) expect(await stateOf(id)).toBe('waiting')
+})
+
+test('declaring a queue that has a consumer does not deliver its messages', async () => {
+  const queue = { name: `${rabbit.topology.prefix}expiring`, type: 'quorum', expiresMs: 600_000 }
+  await sender.declare({ queues: [queue] })
+  onTestFinished(() => sender.deleteQueue(queue.name))
+  const deliveries = []
+  const consumer = await sender.consume({
+    queue: queue.name,
+    prefetch: 1,
+    onDelivery: (each) => deliveries.push(each),
+  })
+  await sender.publish([1, 2].map(() => ({ exchange: '', routingKey: queue.name, body: Buffer.from('x') })))
+  await expect.poll(() => deliveries, patience).toHaveLength(1)
+  await sender.declare({ queues: [queue] })
+  deliveries[0].ack()
+  await expect.poll(() => deliveries, patience).toHaveLength(2)
+  expect(deliveries[1].redelivered).toBe(false)
+  deliveries[1].ack()
+  await consumer.cancel()
 })

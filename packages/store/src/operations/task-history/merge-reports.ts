@@ -27,6 +27,8 @@ const keptTracebacks = 10
 export const keyOfReport = ({ source, nesting = 0, attempt, state, at, worker }: StoredReport): string =>
   `${source} ${nesting} ${attempt} ${state} ${at} ${worker}`
 
+export const isObserved = ({ inferredFrom }: StoredReport): boolean => inferredFrom === undefined
+
 export const compareByTime = (a: StoredReport, b: StoredReport): number =>
   a.at - b.at ||
   callStates.indexOf(a.state) - callStates.indexOf(b.state) ||

@@ -9,7 +9,7 @@ import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableText } from '../../storable-json.ts'
 import { believedTime, hasId, latestInstant } from './call-conditions.ts'
 import { toIndexKey, toSearchText } from './index-text.ts'
-import { keyOfReport, mergeReports, type StoredReport } from './merge-reports.ts'
+import { isObserved, keyOfReport, mergeReports, type StoredReport } from './merge-reports.ts'
 import { summarizeCall } from './summarize-call.ts'
 
 const derivedColumns = Object.entries({
@@ -83,7 +83,8 @@ export const recordCalls: Operation<'recordCalls'> = async (database, reports) =
 }
 
 async function insertCalls(database: Database, pending: Map<string, CallReport[]>): Promise<Change[]> {
-  const changes = [...pending].map(([taskId, reports]) =>
+  const observed = [...pending].filter(([, reports]) => reports.some(isObserved))
+  const changes = observed.map(([taskId, reports]) =>
     planChange({ taskId, reports: '[]', isRevoked: false }, reports),
   )
   const inserted = await database.call<{ readonly taskId: string }>(insertNew, [encodeRows(changes)])
@@ -103,6 +104,8 @@ const mergeCalls = (database: Database, pending: Map<string, CallReport[]>): Pro
       .filter(({ added }) => added.length > 0)
     if (changes.length > 0) await db.execute(inlined(updateKnown, [encodeRows(changes)]))
     for (const { taskId } of known) pending.delete(taskId)
+    // An inferred end does not bring back a call that was deleted.
+    for (const [taskId, reports] of pending) if (!reports.some(isObserved)) pending.delete(taskId)
     return changes
   })
 
@@ -111,8 +114,12 @@ const encodeRows = (changes: readonly Change[]): string => JSON.stringify(change
 function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: readonly CallReport[]): Change {
   const stored = JSON.parse(text) as StoredReport[]
   const keys = new Set(stored.map(keyOfReport))
-  const added = given.filter((report) => keys.size < keys.add(keyOfReport(report)).size)
-  const reports = mergeReports([...stored, ...added.map(({ taskId: _taskId, ...report }) => report)])
+  const isCurrent = ({ inferredFrom }: CallReport): boolean =>
+    inferredFrom === undefined ||
+    (stored.length > 0 && summarizeCall(stored, isRevoked).call.state === inferredFrom)
+  const added = given.filter((report) => isCurrent(report) && keys.size < keys.add(keyOfReport(report)).size)
+  const all = [...stored, ...added.map(({ taskId: _taskId, ...report }) => report)]
+  const reports = mergeReports(added.some(isObserved) ? all.filter(isObserved) : all)
   // The message moves to its own column. An empty text marks the report that it came with.
   const owner = reports.find((report) => report.message !== undefined)
   const message = owner?.message ? storableText(owner.message) : null

@@ -1,5 +1,17 @@
-import type { CallAttempt, CallState, Instant, RecordedCall } from '@celeriac/core'
-import { compareBySource, compareByTime, decidesArguments, type StoredReport } from './merge-reports.ts'
+import {
+  presumedEndReasons,
+  type CallAttempt,
+  type CallState,
+  type Instant,
+  type RecordedCall,
+} from '@celeriac/core'
+import {
+  compareBySource,
+  compareByTime,
+  decidesArguments,
+  isObserved,
+  type StoredReport,
+} from './merge-reports.ts'
 
 export interface CallSummary {
   readonly call: Omit<RecordedCall, 'taskId' | 'changedAt' | 'retriedAs' | 'revokedAt'>
@@ -25,7 +37,8 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
   const latest = attempts.at(-1) as CallAttempt
   const [latestPlace, latestReports] = groups.at(-1) as [number, StoredReport[]]
   const decisive = latestReports.at(-1) as StoredReport
-  const state = stateOfCall(latest, isRevoked)
+  const isPresumed = presumedEndReasons.includes(latest.reason ?? '')
+  const state = isPresumed && isRevoked ? 'revoked' : stateOfCall(latest, isRevoked)
   const retryOf = pick(reports, 'retryOf')
   const error = state === 'succeeded' ? null : pick(attempts, 'error')
   const dueAt = latest.sentAt === null ? latest.eta : Math.max(latest.sentAt, latest.eta ?? 0)
@@ -53,7 +66,8 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
     dueAt:
       state === 'waiting' && latestPlace === 0 && retryOf === null ? Math.max(dueAt ?? 0, decisive.at) : null,
     expiresAt: isAtBroker ? pick(latestReports, 'expiresAt') : null,
-    hasEnded: endsAttempt(latest) && latest.state !== 'retrying' && latest.state !== 'replaced',
+    hasEnded:
+      endsAttempt(latest) && latest.state !== 'retrying' && latest.state !== 'replaced' && !isPresumed,
     waitMs: dueAt === null || latest.startedAt === null ? null : Math.max(0, latest.startedAt - dueAt),
   }
 }
@@ -92,7 +106,7 @@ function summarizeAttempt(attempt: number, reports: readonly StoredReport[]): Ca
     eta: pick(reports, 'eta'),
     startedAt,
     finishedAt,
-    runtimeMs: last.runtimeMs ?? elapsedMs,
+    runtimeMs: last.runtimeMs ?? (isObserved(last) ? elapsedMs : null),
     error: last.state === 'succeeded' ? null : pick(reports, 'error'),
     reason: last.reason ?? null,
   }
@@ -100,12 +114,13 @@ function summarizeAttempt(attempt: number, reports: readonly StoredReport[]): Ca
 
 function groupByAttempt(reports: readonly StoredReport[]): [number, StoredReport[]][] {
   const groups = new Map<number, StoredReport[]>()
-  for (const report of reports) {
+  for (const report of reports.filter(isObserved)) {
     const { attempt, nesting = 0 } = report
     const place = attempt === undefined ? inferAttempt(report, groups) : nesting * perNesting + attempt
     groups.set(place, [...(groups.get(place) ?? []), report])
   }
   for (const group of groups.values()) group.sort(compareWithinAttempt)
+  groups.get(Math.max(...groups.keys()))?.push(...reports.filter((report) => !isObserved(report)))
   return [...groups].sort(([a], [b]) => a - b)
 }
 

@@ -1,0 +1,118 @@
+import { RunningWatch, UnansweredOperators } from '@celeriac/workflows'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startApi, type Harness } from '../api/api-harness.ts'
+
+let api: Harness
+beforeAll(async () => void (api = await startApi()))
+afterAll(() => api.close())
+
+const get = async (path: string) => (await api.call('GET', `/api/v1/${path}`)).body
+const post = async (path: string, body: object = {}) =>
+  (await api.call('POST', `/api/v1/${path}`, { type: 'application/json', body: JSON.stringify(body) })).body
+const record = (...reports: object[]) => api.deps.history.recordCalls(reports)
+const failure = (taskId: string, name: string, fields = {}) => ({
+  taskId,
+  name,
+  queue: 'celery',
+  source: 'record',
+  attempt: 0,
+  state: 'failed',
+  at: Date.now() - 60_000,
+  worker: 'w@1',
+  ...fields,
+})
+
+test('a retry deletes the parked message of its call, and no other', async () => {
+  const { broker, topology } = api.deps
+  await record(failure('unparked', 'unparked', { reason: 'poison' }))
+  const parked = (correlationId) => ({
+    exchange: '',
+    routingKey: topology.deadLetter,
+    correlationId,
+    body: Buffer.from('[]'),
+  })
+  await broker.publish([parked('unparked'), parked('another')])
+  await post('task-retries', { ids: ['unparked'], dry_run: true })
+  expect(await api.deps.fleet.taskSite.parked.count()).toBe(2)
+  expect(await post('task-calls/unparked/retry', { args: [1] })).toMatchObject({
+    outcome: 'retried',
+    message: expect.not.stringContaining('parked'),
+  })
+  const left = await api.deps.fleet.taskSite.parked.hold(10, async (held) =>
+    held.map(({ message }) => message.attemptId),
+  )
+  expect(left).toEqual(['another'])
+})
+
+const running = (taskId: string, worker: string) =>
+  failure(taskId, 'stuck', {
+    source: 'event',
+    state: 'running',
+    worker,
+  })
+
+test('a running call ends when its worker no longer has it, or stays silent', async () => {
+  const calls = { ignored: 'py', held: 'py', busy: 'beating', dead: 'dead', 'dead-revoked': 'dead' }
+  await record(...Object.entries(calls).map(([id, worker]) => running(id, worker)))
+  await post('task-revocations', { ids: ['dead-revoked'] })
+  let now = Date.now() + 20_000
+  const watch = new RunningWatch({
+    ...api.deps,
+    clock: { now: () => now },
+    site: {
+      control: { request: async () => new Map([['py', { held: ['active', {}] }]]) },
+      survey: { list: async () => [{ name: 'beating', alive: true }] },
+    },
+  })
+  const statesAfter = async (ms: number) => {
+    now += ms
+    await watch.check()
+    return Promise.all(Object.keys(calls).map(async (id) => (await get(`task-calls/${id}`)).state))
+  }
+  expect(await statesAfter(0)).toEqual(['running', 'running', 'running', 'running', 'running'])
+  expect(await statesAfter(15_000)).toEqual(['ignored', 'running', 'running', 'running', 'revoked'])
+  expect(await statesAfter(300_000)).toEqual(['ignored', 'running', 'running', 'failed', 'revoked'])
+  expect(await post('task-calls/ignored/retry', { args: [1] })).toMatchObject({ outcome: 'retried' })
+  expect((await post('task-revocations', { ids: ['dead'] })).items).toMatchObject([{ outcome: 'revoked' }])
+})
+
+test('the list shows an end that only the result backend has, as the call itself does', async () => {
+  await record({ ...running('stored-only', 'killed'), name: 'stored-only' })
+  await api.taskResults.storeTaskResults({
+    results: [{ taskId: 'stored-only', status: 'SUCCESS', meta: '{}' }],
+    expiresMs: null,
+  })
+  expect((await get('task-calls?name=stored-only')).items).toMatchObject([{ state: 'succeeded' }])
+  expect((await get('task-calls?name=stored-only&state=running')).items).toEqual([])
+})
+
+test('an operator fails when its task was unknown or raised Ignore, but not if it may have replaced itself', async () => {
+  const calls = [
+    failure('op-unknown', 'op', { reason: 'unknown_task' }),
+    failure('op-ignored', 'op', { state: 'ignored' }),
+    failure('op-presumed', 'op', { state: 'ignored', reason: 'unreported' }),
+    failure('op-replaced', 'op', { state: 'replaced' }),
+  ]
+  await record(...calls)
+  const failed = {}
+  const engine = {
+    listAwaitedCalls: () => calls.map(({ taskId }) => taskId),
+    reportFailed: (id, { excType }) => (failed[id] = excType),
+  }
+  const operators = new UnansweredOperators({ ...api.deps, engine })
+  await operators.check()
+  expect(failed).toEqual({})
+  await operators.check()
+  expect(failed).toEqual({ 'op-unknown': 'NotRegistered', 'op-ignored': 'Ignore' })
+})
+
+test('a history queue that the recorder cannot read needs attention', async () => {
+  api.deps.recorder = { unreadQueues: [{ queue: 'celeriac.history.events', reason: 'ACCESS_REFUSED' }] }
+  expect((await get('attention')).items).toContainEqual(
+    expect.objectContaining({
+      subject: 'celeriac.history.events',
+      message: expect.stringContaining('ACCESS_REFUSED'),
+    }),
+  )
+  api.deps.recorder = undefined
+})

@@ -1,0 +1,38 @@
+import type { CallReport, Instant, RecordedCall, TaskHistoryStore } from '@celeriac/core'
+
+export interface Purge {
+  readonly queue: string
+  readonly at: Instant
+}
+
+const callsAtOnce = 500
+
+/**
+ * Ends the calls that waited in a queue when it was purged. A worker may have fetched one just before, and its report then
+ * replaces this end. Only Redis also drops delayed calls.
+ */
+export async function markPurgedCalls(
+  history: Pick<TaskHistoryStore, 'listCalls' | 'recordCalls'>,
+  { queue, at }: Purge,
+  dropsDelayed: boolean,
+): Promise<void> {
+  // The worker of a retrying call may be that of an earlier attempt.
+  const wasInQueue = ({ state, worker, eta, finishedAt }: RecordedCall): boolean =>
+    finishedAt === null && (worker === null || state === 'retrying') && (dropsDelayed || (eta ?? 0) <= at)
+  const filter = { queue, states: ['waiting', 'retrying'], until: at + 1, limit: callsAtOnce } as const
+  let cursor: string | null = null
+  do {
+    const page = await history.listCalls({ ...filter, ...(cursor !== null && { cursor }) })
+    await history.recordCalls(
+      page.items.filter(wasInQueue).map(({ taskId, source, state }): CallReport => ({
+        taskId,
+        source,
+        at,
+        state: 'revoked',
+        reason: 'purged',
+        inferredFrom: state,
+      })),
+    )
+    cursor = page.cursor
+  } while (cursor !== null)
+}
