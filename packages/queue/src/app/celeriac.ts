@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
+import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
@@ -186,6 +187,7 @@ export class Celeriac {
   async purge(queues: readonly string[] = [this.#connections.defaultQueue]): Promise<number> {
     const broker = await this.#connections.connectBroker()
     const counts = await Promise.all(queues.map((queue) => broker.purge(queue)))
+    await reportPurge(broker, this.#options.prefix ?? '', queues)
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
