@@ -1,6 +1,6 @@
 /**
  * Reading parked messages takes them off their queue for a moment, so readers in all processes take turns. The turn belongs
- * to the only consumer of an empty queue. It ends with that consumer's connection, so a reader that dies blocks nobody.
+ * to the only consumer of an empty queue. If a reader dies, the broker ends its turn when it returns its messages.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AppError, type Broker, type Consumer } from '@celeriac/core'
