@@ -3,6 +3,7 @@ import type { z } from 'zod'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
+import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
@@ -195,6 +196,7 @@ export class Celeriac {
     const counts = await Promise.all(
       queues.map(async (queue) => (await broker.purge(queue)) + (await this.#limits.purge(queue))),
     )
+    await reportPurge(broker, this.#options.prefix ?? '', queues)
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
