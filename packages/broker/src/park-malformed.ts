@@ -1,5 +1,6 @@
 import {
   maxMessageBytes,
+  maxTaskBytes,
   type AppError,
   type Broker,
   type Delivery,
@@ -81,6 +82,8 @@ type ParkedSource = Pick<Delivery, 'queue' | 'body' | keyof MessageProperties>
 
 function parkedCopy(topology: Topology, delivery: ParkedSource, error: AppError): OutgoingMessage {
   const { body } = delivery
+  // A plain task may be larger than other messages, and can be sent again only if its copy is whole.
+  const maxBytes = delivery.headers?.['task'] === undefined ? maxMessageBytes : maxTaskBytes
   const problems = { message: error.message, ...error.details }
   const headers = {
     ...keptHeaders(delivery),
@@ -88,12 +91,12 @@ function parkedCopy(topology: Topology, delivery: ParkedSource, error: AppError)
     [parkedHeader.problems]: JSON.stringify(problems).slice(0, problemsLimit),
     [parkedHeader.queue]: delivery.queue,
     [parkedHeader.parkedAt]: Date.now(),
-    ...(body.byteLength > maxMessageBytes ? { [parkedHeader.bodyBytes]: body.byteLength } : {}),
+    ...(body.byteLength > maxBytes ? { [parkedHeader.bodyBytes]: body.byteLength } : {}),
   }
   return {
     ...sentAgain(delivery, topology.deadLetter, headers),
     // What is malformed may also be too large to be published again.
-    body: body.byteLength > maxMessageBytes ? body.subarray(0, maxMessageBytes) : body,
+    body: body.byteLength > maxBytes ? body.subarray(0, maxMessageBytes) : body,
   }
 }
 

@@ -20,6 +20,17 @@ const builtins: Readonly<Record<string, string>> = {
 /** Bounds the text of very long chains of causes and of large AggregateErrors. */
 const mostErrorsShown = 20
 
+/** Longer texts are cut first, because encoding, redacting and logging megabytes would block the worker. */
+const mostCharacters = 65_536
+
+/** Keeps the end as well, where a stack has its frames. */
+function cut(text: string): string {
+  if (text.length <= mostCharacters) return text
+  const head = text.slice(0, mostCharacters - 4_096).replace(/[\uD800-\uDBFF]$/, '')
+  const tail = text.slice(-4_000).replace(/^[\uDC00-\uDFFF]/, '')
+  return `${head} [${text.length - head.length - tail.length} characters left out] ${tail}`
+}
+
 /** Puts whatever a handler threw into the form in which errors cross the wire. Never throws. @internal */
 export function encodeException(thrown: unknown): ExceptionInfo {
   try {
@@ -30,7 +41,7 @@ export function encodeException(thrown: unknown): ExceptionInfo {
         exc_module: thrown.excModule,
       }
     if (thrown instanceof AppError)
-      return { exc_type: thrown.code, exc_message: [wordsOf(thrown)], exc_module: 'celeriac.errors' }
+      return { exc_type: thrown.code, exc_message: [cut(wordsOf(thrown))], exc_module: 'celeriac.errors' }
     if (isError(thrown)) return encodeError(thrown)
     return { exc_type: 'Exception', exc_message: [describeValue(thrown)], exc_module: 'builtins' }
   } catch {
@@ -43,7 +54,7 @@ const isError = (value: unknown): value is Error => value instanceof Error || ty
 
 const describeValue = (value: unknown): string =>
   typeof value === 'string'
-    ? value
+    ? cut(value)
     : inspect(value, { depth: 3, breakLength: Infinity, maxStringLength: 1_000 })
 
 const innerErrors = (error: Error): readonly unknown[] =>
@@ -78,6 +89,7 @@ export function wordsOf(thrown: unknown): string {
 
 /** An argument that cannot be sent goes as text: the failure itself must arrive. */
 function sendable(arg: TaskValue): TaskValue {
+  if (typeof arg === 'string') return cut(arg)
   try {
     encodeJson(arg, { nonFinite: 'write' })
     return arg
@@ -96,7 +108,7 @@ const identifierOf = (name: string): string => (/^[A-Za-z_]\w*$/.test(name) ? na
  */
 export function tracebackOf(thrown: unknown): string | null {
   try {
-    return isError(thrown) ? formatError(thrown, new Set()) : null
+    return isError(thrown) ? cut(formatError(thrown, new Set())) : null
   } catch {
     return null
   }
@@ -106,7 +118,7 @@ function formatError(error: unknown, seen: Set<unknown>): string {
   if (!isError(error)) return describeValue(error)
   if (error instanceof TaskError && error.traceback !== null) return error.traceback
   seen.add(error)
-  const lines = [error.stack ?? `${error.name}: ${error.message}`]
+  const lines = [cut(error.stack ?? `${error.name}: ${error.message}`)]
   if ('code' in error && error.code !== undefined) lines.push(`    code: ${describeValue(error.code)}`)
   const append = (label: string, other: unknown): void => {
     if (other !== undefined && other !== null && !seen.has(other) && seen.size < mostErrorsShown)

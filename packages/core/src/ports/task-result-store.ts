@@ -98,8 +98,8 @@ export interface TaskResultStore {
   listTaskChordParts(
     groupId: string,
   ): Promise<readonly Pick<TaskChordPart, 'taskId' | 'groupIndex' | 'part'>[]>
-  /** The chord is over: its parts go, its row stays until it expires, so that repeated parts are known as such. */
-  endTaskChord(groupId: string): Promise<void>
+  /** The chord is over: its parts go, its row stays until it expires, so that repeated parts are known as such. `expiresMs` starts now. */
+  endTaskChord(groupId: string, expiresMs?: number | null): Promise<void>
 
   /** Deletes what has expired, at most `limit` rows of each table; gives how many rows went. */
   deleteExpiredTaskResults(batch: { readonly limit: number }): Promise<number>

@@ -89,11 +89,13 @@ export class Connections {
   /** The part of a worker's application that follows from the options. */
   async describeForWorker(): Promise<Omit<TaskApp, 'tasks'>> {
     const { controlCommands = {}, resultExtended = false, inheritPriority = false, broker } = this.options
+    const { waitForNewerWorker } = this.options
     const { prefix, declarations, delayQueueType } = this.#destinationOptions()
     return {
       ...(typeof broker === 'string' ? { broker: { url: broker, prefix } } : {}),
       ...(this.outbox === null ? {} : { outbox: this.outbox }),
       ...(await this.encoding.get()),
+      ...(waitForNewerWorker ? { waitForNewerWorkerMs: waitForNewerWorker * 1_000 } : {}),
       backend: this.backend,
       revocations: {
         scope: revocationScope(this.options),

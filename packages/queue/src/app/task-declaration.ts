@@ -112,6 +112,16 @@ export class TaskDeclaration<
     )
   }
 
+  /** @internal */
+  accepts(args: readonly TaskValue[], kwargs: TaskObject): boolean {
+    try {
+      this.read(args, kwargs)
+      return true
+    } catch {
+      return false
+    }
+  }
+
   /** Rejects a call that the worker would reject. @throws TypeError, ArgumentsError */
   checkCall(args: readonly TaskValue[], kwargs: TaskObject): void {
     if (!this.#isInvalid(this.check(args, kwargs))) return

@@ -1,4 +1,4 @@
-import { exceptionOf, type MessageCodec, type TaskMeta } from '@celeriac/celery'
+import { exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
 import { retryOfHeader, type HistoryState } from '@celeriac/contracts/messages'
 import type { AppError, Clock, Delivery } from '@celeriac/core'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
@@ -36,6 +36,8 @@ export class WorkerHistory {
   readonly #samplers = { succeeded: new Sampler(), running: new Sampler(), waiting: new Sampler() }
   /** Their start is recorded, so their end must be. */
   readonly #running = new WeakSet<PlainTask>()
+  /** The latest progress that is not recorded yet. */
+  readonly #progress = new WeakMap<PlainTask, TaskValue>()
   #cancelWatch: (() => void) | null = null
 
   constructor(options: WorkerHistoryOptions) {
@@ -54,6 +56,12 @@ export class WorkerHistory {
   /** A handler has not ended at once. One timer watches all tasks, and only while some run. */
   watchRunning(): void {
     this.#cancelWatch ??= (this.#options.after ?? afterUnref)(longTaskMs, this.#recordLongTasks)
+  }
+
+  /** A running call's record shows its progress as its result. It is sent once a second at most. */
+  noteProgress(task: PlainTask, progress: TaskValue): void {
+    this.#progress.set(task, progress)
+    this.watchRunning()
   }
 
   /** If it returns a promise, the task must be acknowledged after that. The record of a failure then survives a crash. */
@@ -135,7 +143,9 @@ export class WorkerHistory {
   }
 
   #add(task: PlainTask, state: HistoryState, ending?: Ending): boolean {
-    return this.#sender.add(() => taskRecord(task, state, this.#clock.now(), this, ending))
+    const progress = state === 'running' ? this.#progress.get(task) : undefined
+    if (progress !== undefined) this.#progress.delete(task)
+    return this.#sender.add(() => taskRecord(task, state, this.#clock.now(), this, ending, progress))
   }
 
   #addNextAttempt(task: PlainTask, end: Extract<TaskEnd, { kind: 'retry' }>): void {
@@ -146,7 +156,7 @@ export class WorkerHistory {
     this.#cancelWatch = null
     const now = this.#clock.now()
     for (const task of this.#options.active()) {
-      if (task.running === null || this.#running.has(task)) continue
+      if (task.running === null || (this.#running.has(task) && !this.#progress.has(task))) continue
       const isLong = task.startedAt !== null && now - task.startedAt >= longTaskMs
       if (isLong && this.#isSampled(task, 'running', now) && this.#add(task, 'running'))
         this.#running.add(task)

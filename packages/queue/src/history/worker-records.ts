@@ -6,6 +6,7 @@ import {
   type Mutable,
   type TaskCall,
   type TaskFailure,
+  type TaskValue,
 } from '@celeriac/celery'
 import {
   historyLimits,
@@ -51,6 +52,7 @@ export function taskRecord(
   at: Instant,
   { policies, codec }: RecordContext,
   ending?: Ending,
+  progress?: TaskValue,
 ): Mutable<HistoryRecord> {
   const [delivery] = task.deliveries
   const isSmall = delivery.body.byteLength <= historyLimits.messageBody
@@ -66,6 +68,7 @@ export function taskRecord(
   record.args = display.args()
   record.kwargs = display.kwargs()
   if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt
+  if (progress !== undefined) record.result = display.result(progress)
   if (ending === undefined) return record
   const { end, failure, runtimeMs } = ending
   if (task.startedAt !== null) record.runtime_ms = runtimeMs

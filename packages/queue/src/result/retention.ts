@@ -1,7 +1,7 @@
 /** How long backends keep things. */
 export interface ResultRetention {
   /**
-   * Results, groups and chords expire after this time, in milliseconds. Null: never, where the service allows that.
+   * Results, groups and ended chords expire after this time, in milliseconds. Null: never, where the service allows that.
    * @default one day, as Celery's `result_expires`
    */
   readonly resultExpiresMs?: number | null

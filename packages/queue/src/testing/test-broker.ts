@@ -37,6 +37,9 @@ export interface TestBrokerOptions {
   /** Reads every format, because calls for other programs may use one that the application does not accept. */
   readonly codec: MessageCodec
   readonly onCall: (held: HeldCall) => void
+  /** The `priority_steps` of the application's Redis broker, where lower priorities go first. Null for RabbitMQ's order. */
+  readonly prioritySteps: readonly number[] | null
+  readonly canKeepOrder: boolean
 }
 
 export function describeCall({ call, queues, dueAt, tx }: HeldCall, now: Instant): EnqueuedCall[] {
@@ -68,7 +71,8 @@ export class TestBroker {
       ...forwardedOperations(() => this.#assertOpen()),
       isDurable: false,
       canDelay: true,
-      canKeepOrder: true,
+      ...(options.canKeepOrder && { canKeepOrder: true }),
+      ...(options.prioritySteps !== null && { isLowPriorityFirst: true }),
       get state() {
         return memory.state
       },
@@ -109,7 +113,9 @@ export class TestBroker {
 
   /** Passes the calls to their queues in one turn, so that priorities apply. A call that finds its queue full stays. */
   release(calls: readonly HeldCall[]): void {
-    for (const held of calls) {
+    const steps = this.#options.prioritySteps ?? []
+    const stepOf = ({ call }: HeldCall): number => steps.findLastIndex((step) => step <= call.priority)
+    for (const held of calls.toSorted((left, right) => stepOf(left) - stepOf(right))) {
       if (this.#held.get(held)?.() !== true) continue
       this.#held.delete(held)
       this.activity += 1

@@ -1,4 +1,4 @@
-import { buildTopology } from '@celeriac/broker'
+import { buildTopology, isRedisUrl, parseRedisUrl } from '@celeriac/broker'
 import { createMessageCodec, defined, ResultTimeoutError, serializerNames } from '@celeriac/celery'
 import { AppError, type OutgoingMessage } from '@celeriac/core'
 import { createMetrics, silentLogger, type Logger } from '@celeriac/runtime'
@@ -65,14 +65,24 @@ export async function startRig(
   options: TestQueueOptions,
 ): Promise<TestRig> {
   const { now = new Date(), concurrency = 10, maxAttempts = 1_000, timeout = 4, hooks = true } = options
-  const { prefix = '', queues = [], signingKeys, signing, limits, nonFinite } = original
+  const { prefix = '', queues = [], broker: real, signingKeys, signing, limits, nonFinite } = original
+  const prioritySteps =
+    typeof real === 'string' && isRedisUrl(real) ? parseRedisUrl(real).transport.prioritySteps : null
+  const canKeepOrder = typeof real === 'string' ? prioritySteps !== null : real.canKeepOrder === true
   const { logger = original.logger ?? silentLogger() } = options
   const clock = new TestClock(now.getTime())
   const log = new AttemptLog(clock)
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
   const accept = [...serializerNames]
   const codec = await createMessageCodec({ accept, ...defined({ signingKeys, signing, limits, nonFinite }) })
-  const broker = new TestBroker({ topology, clock, codec, onCall: (held) => log.noteCall(held) })
+  const broker = new TestBroker({
+    topology,
+    clock,
+    codec,
+    prioritySteps,
+    canKeepOrder,
+    onCall: (held) => log.noteCall(held),
+  })
   const { connection } = broker
   await connection.start()
   await declareWorkerTopology(connection, topology)

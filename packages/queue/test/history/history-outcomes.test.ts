@@ -71,6 +71,7 @@ test('every other end is recorded, even when no success is', async () => {
   })
   await broker.publish([
     bare({ id: 'expired', task: 'plain', expires: '2001-01-01T00:00:00+00:00' }),
+    bare({ id: 'revoked', task: 'plain' }),
     bare({ id: 'malformed', task: 'plain' }, '{"password'),
     bare({ id: 'by-user', task: 'plain', celeriac_retry_of: 'old' }),
     bare({}, 'no id'),
@@ -81,7 +82,6 @@ test('every other end is recorded, even when no success is', async () => {
     await thrown('reject', new Reject('no', false)).delay(),
     await app.sendTask('nobody', [1]),
   ]
-  await plain.applyAsync({ taskId: 'revoked' })
   await (await plain.delay()).get()
   await Promise.all([replaced.get(), until({ id: 'revoked' }, 'revoked')])
   await worker.stop()
@@ -311,4 +311,24 @@ test('metrics count tasks by name, and all unknown names as one', async () => {
     ]),
   )
   expect(text).not.toContain('x1')
+})
+
+test("a running call's record shows its latest progress", async () => {
+  const { app, clock, heard, startWorker } = await recordedApp()
+  let report
+  const task = app.task('long', none, (_, context) => {
+    report = (done) => context.updateState('PROGRESS', { done })
+    return new Promise(() => {})
+  })
+  await startWorker()
+  await task.delay()
+  await expect.poll(() => report).toBeDefined()
+  clock.advance(1_000)
+
+  for (const done of [41, 42]) {
+    await report(done)
+    await expect
+      .poll(() => heard.records.at(-1), { timeout: 20_000 })
+      .toMatchObject({ state: 'running', result: expect.stringContaining(`${done}`) })
+  }
 })

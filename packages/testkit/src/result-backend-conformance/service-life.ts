@@ -37,7 +37,7 @@ export function exerciseServiceLife(use: UseResultService): void {
 
 /** For backends that keep things: they do not keep them for ever. */
 export function exerciseExpiry(use: UseResultService): void {
-  test('results, groups and chords expire', async () => {
+  test('results and groups expire, and a chord outlasts them while a member waits', async () => {
     const backend = await use().connect({ resultExpiresMs: 1_000 })
     const meta = aMeta()
     const [part, later] = someParts(2) as [ChordPart, ChordPart]
@@ -52,7 +52,7 @@ export function exerciseExpiry(use: UseResultService): void {
     }
     await expect.poll(isGroupGone, waiting).toBe(true)
     expect(await backend.find([meta.task_id])).toEqual(new Map())
-    expect(await backend.addChordPart(later)).toEqual({ kind: 'waiting', counted: 1, size: null })
+    expect(await backend.addChordPart(later)).toEqual({ kind: 'complete', parts: [part, later] })
   })
 
   test('what does not expire stays', async () => {

@@ -136,6 +136,7 @@ export class MemoryBackend implements ResultBackend {
     const chord = this.#chord(groupId)
     chord.isEnded = true
     chord.parts.clear()
+    this.#started().chords.set(groupId, this.#expiring(chord))
   }
 
   async removeExpired(): Promise<number> {
@@ -168,7 +169,8 @@ export class MemoryBackend implements ResultBackend {
       claim: null,
       isEnded: false,
     }
-    chords.set(groupId, this.#expiring(chord))
+    // A member can wait for any time, so only a chord that has ended expires.
+    chords.set(groupId, chord.isEnded ? this.#expiring(chord) : { value: chord, expiresAt: Infinity })
     return chord
   }
 

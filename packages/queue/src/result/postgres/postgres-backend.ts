@@ -120,17 +120,19 @@ export class PostgresBackend implements ResultBackend {
   }
 
   setChordSize(groupId: string, size: number): Promise<void> {
-    return this.#started().setTaskChordSize({ groupId, size, expiresMs: this.#expiresMs })
+    return this.#started().setTaskChordSize({ groupId, size, expiresMs: null })
   }
 
   growChord(groupId: string, members: number): Promise<void> {
-    return this.#started().growTaskChord({ groupId, members, expiresMs: this.#expiresMs })
+    return this.#started().growTaskChord({ groupId, members, expiresMs: null })
   }
 
   async addChordPart(part: ChordPart): Promise<ChordProgress> {
     const { groupId, taskId, groupIndex } = part
     const holder = `${this.#holder}/${taskId}`
     const count = await this.#parts.add({ groupId, taskId, groupIndex, holder, part: encodeChordPart(part) })
+    // Counting has lifted the expiry, which only an open chord is free of.
+    if (count.kind === 'ended') await this.endChord(groupId)
     if (count.kind !== 'complete') return count
     const rows = await this.#started().listTaskChordParts(groupId)
     return {
@@ -140,7 +142,7 @@ export class PostgresBackend implements ResultBackend {
   }
 
   endChord(groupId: string): Promise<void> {
-    return this.#started().endTaskChord(groupId)
+    return this.#started().endTaskChord(groupId, this.#expiresMs)
   }
 
   removeExpired(): Promise<number> {
@@ -153,7 +155,7 @@ export class PostgresBackend implements ResultBackend {
   }
 
   #addParts(parts: readonly TaskChordPart[]): Promise<readonly TaskChordCount[]> {
-    return this.#started().addTaskChordParts({ parts, leaseMs: this.#leaseMs, expiresMs: this.#expiresMs })
+    return this.#started().addTaskChordParts({ parts, leaseMs: this.#leaseMs, expiresMs: null })
   }
 
   #started(): TaskResultStore {

@@ -153,9 +153,7 @@ export class RedisBackend implements ResultBackend {
   async saveGroup(groupId: string, result: ResultTuple): Promise<void> {
     const key = this.#keys.group(groupId)
     const text = encodeGroup(result)
-    await this.#call((client) =>
-      this.#ttlS > 0 ? client.setex(key, this.#ttlS, text) : client.set(key, text),
-    )
+    await this.#call((client) => client.celeriacSaveGroup(key, text, this.#ttlS))
   }
 
   async findGroup(groupId: string): Promise<ResultTuple | null> {
@@ -168,11 +166,11 @@ export class RedisBackend implements ResultBackend {
   }
 
   async setChordSize(groupId: string, size: number): Promise<void> {
-    await this.#call((client) => client.celeriacSetChordSize(...this.#keys.chord(groupId), size, this.#ttlS))
+    await this.#call((client) => client.celeriacSetChordSize(...this.#keys.chord(groupId), size))
   }
 
   async growChord(groupId: string, members: number): Promise<void> {
-    await this.#call((client) => client.celeriacGrowChord(...this.#keys.chord(groupId), members, this.#ttlS))
+    await this.#call((client) => client.celeriacGrowChord(...this.#keys.chord(groupId), members))
   }
 
   async addChordPart(part: ChordPart): Promise<ChordProgress> {

@@ -24,6 +24,8 @@
  *    again does not start a second run: a publisher that died is delivered again and says it again. The ids of a frozen
  *    chord are good for one run.
  *
+ * 5. A chord whose size is known does not expire before its end, because a member can wait for any time.
+ *
  * What is left, always a second message of the body with the same task id, or what Celery does among its own:
  * - a worker publishes the body and dies before the end of the chord is written;
  * - a worker older than 5.7, which sees no claim, repeats a part while another worker has one. Hiding the completeness
@@ -43,6 +45,7 @@ const evenIfFull = `redis.call('DEL', KEYS[1] .. '.none')`
  * `replacesState`: 1, else 0.
  */
 const storeMetaScript = `
+${evenIfFull}
 local stored = redis.call('GET', KEYS[1])
 if stored then
   local isJson, meta = pcall(cjson.decode, stored)
@@ -59,22 +62,28 @@ redis.call('PUBLISH', KEYS[1], ARGV[1])
 return 1
 `
 
-/** KEYS: as `RedisKeys.chord`. ARGV: size, seconds to live (0: for ever). Once there is a claim nothing is changed. */
+/** KEYS: as `RedisKeys.chord`. ARGV: size. Once there is a claim nothing is changed. */
 const setChordSizeScript = `
+${evenIfFull}
 if redis.call('EXISTS', KEYS[5]) == 1 then return 0 end
-if tonumber(ARGV[2]) > 0 then
-  redis.call('SETEX', KEYS[2], ARGV[2], ARGV[1])
-else
-  redis.call('SET', KEYS[2], ARGV[1])
-end
+redis.call('SET', KEYS[2], ARGV[1])
+for index = 1, 4 do redis.call('PERSIST', KEYS[index]) end
 return 1
 `
 
-/** KEYS: as `RedisKeys.chord`. ARGV: members, seconds to live (0: for ever). Once there is a claim nothing is changed. */
+/** KEYS: as `RedisKeys.chord`. ARGV: members. Once there is a claim nothing is changed. */
 const growChordScript = `
+${evenIfFull}
 if redis.call('EXISTS', KEYS[5]) == 1 then return 0 end
 redis.call('INCRBY', KEYS[3], ARGV[1])
-if tonumber(ARGV[2]) > 0 then redis.call('EXPIRE', KEYS[3], ARGV[2]) end
+return 1
+`
+
+/** KEYS: group. ARGV: its text, seconds to live (0: for ever). */
+const saveGroupScript = `
+${evenIfFull}
+redis.call('SET', KEYS[1], ARGV[1])
+if tonumber(ARGV[2]) > 0 then redis.call('EXPIRE', KEYS[1], ARGV[2]) end
 return 1
 `
 
@@ -84,6 +93,7 @@ return 1
  * Gives {'waiting', counted, total or -1}, {'complete', parts with scores}, {'claimed', ms} or {'ended'}.
  */
 const addChordPartScript = `
+${evenIfFull}
 local parts, sizeKey, extraKey, countedKey, claimKey, group = unpack(KEYS)
 local part, score, spaced, compact, holder = ARGV[1], ARGV[2], ARGV[3], ARGV[4], ARGV[5]
 local lease, ttl, member = tonumber(ARGV[6]), tonumber(ARGV[7]), ARGV[8] .. ':' .. ARGV[2]
@@ -103,9 +113,10 @@ if not isRepeated then
   redis.call('ZADD', parts, score, part)
   redis.call('SADD', countedKey, member)
 end
-if ttl > 0 then
-  for _, key in ipairs({parts, sizeKey, extraKey, countedKey, group}) do redis.call('EXPIRE', key, ttl) end
+for _, key in ipairs({parts, sizeKey, extraKey, countedKey}) do
+  if size then redis.call('PERSIST', key) elseif ttl > 0 then redis.call('EXPIRE', key, ttl) end
 end
+if ttl > 0 then redis.call('EXPIRE', group, ttl) end
 
 if claim and claim ~= holder then
   local left = redis.call('PTTL', claimKey)
@@ -146,9 +157,10 @@ return {'complete', redis.call('ZRANGE', parts, 0, -1, 'WITHSCORES')}
 
 /** KEYS: as `RedisKeys.chord`. ARGV: seconds for which `.c` is kept, 1 to keep the parts. */
 const endChordScript = `
+${evenIfFull}
 redis.call('SETEX', KEYS[5], ARGV[1], 'done')
 redis.call('DEL', KEYS[2], KEYS[3], KEYS[4])
-if ARGV[2] ~= '1' then redis.call('DEL', KEYS[1]) end
+if ARGV[2] ~= '1' then redis.call('DEL', KEYS[1]) else redis.call('EXPIRE', KEYS[1], ARGV[1]) end
 return 1
 `
 
@@ -172,6 +184,7 @@ return 1
 /** The scripts under the names of their commands. */
 export const resultScripts = {
   celeriacStoreMeta: { lua: storeMetaScript, numberOfKeys: 1 },
+  celeriacSaveGroup: { lua: saveGroupScript, numberOfKeys: 1 },
   celeriacSetChordSize: { lua: setChordSizeScript, numberOfKeys: 6 },
   celeriacGrowChord: { lua: growChordScript, numberOfKeys: 6 },
   celeriacAddChordPart: { lua: addChordPartScript, numberOfKeys: 6 },
@@ -184,6 +197,7 @@ export type ResultClient = RedisClient<ResultCommands>
 export interface ResultCommands {
   celeriacAddRevocations(key: string, keepMs: number, fields: readonly string[]): Promise<number>
   celeriacStoreMeta(task: string, meta: string, ttlS: number, isEnd: 0 | 1): Promise<number>
+  celeriacSaveGroup(group: string, text: string, ttlS: number): Promise<number>
   celeriacSetChordSize(...keysThenArgs: readonly (string | number)[]): Promise<number>
   celeriacGrowChord(...keysThenArgs: readonly (string | number)[]): Promise<number>
   /** Texts of the reply as bytes. */

@@ -10,6 +10,7 @@
  * No other fault does: a service that is away is waited for, and what can never be told is left out.
  */
 import { headersSentAgain, sentAgain } from '@celeriac/broker'
+import { returnsHeader } from '@celeriac/celery'
 import type { Delivery, JsonObject, OutgoingMessage } from '@celeriac/core'
 import type { ResultPublisher } from './result-publisher.ts'
 
@@ -48,5 +49,21 @@ export const copyOf = (delivery: Delivery, noted: JsonObject = {}): OutgoingMess
 export async function returnUnspent(delivery: Delivery, publisher: ResultPublisher): Promise<void> {
   const needsCopy = delivery.deliveryCount >= mostCleanReturns
   if (needsCopy && (await publisher.offer(sentAgain(delivery, delivery.queue)))) delivery.ack()
+  else delivery.requeue()
+}
+
+/**
+ * Returns a plain task that has not started, without counting a delivery. RabbitMQ marks whatever is requeued, so there a
+ * copy takes its place, at the end of the queue. With `canCopy` false, or if the copy is refused, the return does count.
+ */
+export async function returnUnstarted(
+  delivery: Delivery,
+  publisher: ResultPublisher,
+  canCopy: boolean,
+): Promise<void> {
+  if (delivery.giveBack !== undefined) return delivery.giveBack()
+  const returns = returnsOf(delivery, returnsHeader)
+  if (canCopy && (await publisher.offer(copyOf(delivery, returns === 0 ? {} : { [returnsHeader]: returns }))))
+    delivery.ack()
   else delivery.requeue()
 }

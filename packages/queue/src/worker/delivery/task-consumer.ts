@@ -41,6 +41,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
   protected abstract onMalformed(delivery: Delivery, error: AppError): void | Promise<void>
   /** The subscription was lost, so the broker delivers again what it has not seen acknowledged. */
   protected onLost?(queue: string): void
+  /** The broker is about to park a message that was delivered too often. Must not reject. */
+  protected onPoison?(delivery: Delivery, error: AppError): Promise<void>
 
   /** Whether every queue has its consumer at the broker. */
   get isConsuming(): boolean {
@@ -86,6 +88,7 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
       queue,
       room: () => (this.isTaking && this.subscriptions.get(queue) === subscription ? this.room() : null),
       onDelivery: (delivery) => this.onDelivery(delivery),
+      onPoison: async (delivery, error) => this.onPoison?.(delivery, error),
       onLost: () => this.onLost?.(queue),
     })
     this.subscriptions.set(queue, subscription)

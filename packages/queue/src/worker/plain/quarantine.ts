@@ -2,8 +2,8 @@
  * A handler that kills its worker (`process.exit`, out of memory, a native crash) comes back together with every other task
  * that the worker held, and the broker cannot say which of them is to blame. Suspects therefore run in a child process, where
  * only the culprit dies. A task is a suspect if
- * - it was redelivered, started again on this machine and never finished: a marker file outlives the worker;
- * - a quorum queue has counted several returns; or
+ * - it was redelivered, started again and never finished: its marker outlives the worker, as a file and in a shared result backend;
+ * - a quorum queue has counted several returns, or workers have, where a classic queue has no shared backend; or
  * - it has reached the delivery limit of its queue, whether or not a copy could rescue it.
  * Tasks on their first delivery never get here.
  */
@@ -11,12 +11,13 @@ import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { parkMalformed } from '@celeriac/broker'
-import { rescuesHeader, returnsHeader, wordsOf } from '@celeriac/celery'
+import { rescuesHeader, returnsHeader, wordsOf, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery, type QueueSpec } from '@celeriac/core'
+import { isSharedBackend } from '../../result/revocation-records.ts'
 import { copyOf, notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
 import type { TaskPool } from '../pool/task-pool.ts'
-import type { PlainTask } from './plain-task.ts'
+import { keyOf, type PlainTask } from './plain-task.ts'
 import type { TaskApp } from './task-app.ts'
 
 /** @internal */
@@ -27,13 +28,17 @@ export interface QuarantineOptions {
   readonly directory: string | null
 }
 
-/** An orderly restart counts as a return too, so one or two prove nothing. */
+/** Counts the redeliveries of a classic queue. */
+const crashesHeader = 'celeriac_crashes'
+/** A task returns with every other that its worker held, so one or two returns prove nothing. */
 const suspiciousReturns = 3
 /** RabbitMQ 4 applies this limit to quorum queues that have none. */
 const defaultDeliveryLimit = 20
 /** After this many rescues the delivery limit applies, in case a task kills workers even from a child process. */
 const mostRescues = 5
 const mostChildren = 4
+
+const markerName = (call: TaskCall): string => createHash('sha256').update(keyOf(call)).digest('hex')
 
 export class Quarantine {
   readonly #options: QuarantineOptions
@@ -49,17 +54,27 @@ export class Quarantine {
     this.#app = app
   }
 
+  /** Tells whether a redelivered message must be replaced with a copy, to save it or to count a return that nothing else would. */
+  needsCopy(delivery: Delivery, call: TaskCall): boolean {
+    if (delivery.deliveryCount > 0) return this.#needsRescue(delivery)
+    if (isSharedBackend(this.#app.backend) || notedReturns(delivery, crashesHeader) >= suspiciousReturns)
+      return false
+    const marker = this.#markerFile(markerName(call))
+    return marker === null || !existsSync(marker)
+  }
+
   /** Tells whether the queue would drop the message at its next return. */
-  needsRescue(delivery: Delivery): boolean {
+  #needsRescue(delivery: Delivery): boolean {
     const limit = this.#queueSpec(delivery.queue)?.deliveryLimit ?? defaultDeliveryLimit
     return delivery.deliveryCount >= limit && notedReturns(delivery, rescuesHeader) < mostRescues
   }
 
   /** Replaces the message with a copy, whose count starts at zero. Resolves with false if the broker did not take it. */
   async rescue(delivery: Delivery): Promise<boolean> {
+    const counted = delivery.deliveryCount > 0 ? rescuesHeader : crashesHeader
     const copy = copyOf(delivery, {
       [returnsHeader]: returnsOf(delivery, returnsHeader),
-      [rescuesHeader]: notedReturns(delivery, rescuesHeader) + 1,
+      [counted]: notedReturns(delivery, counted) + 1,
     })
     if ((await this.#node.publisher.send(copy)) !== 'confirmed') return false
     delivery.ack()
@@ -68,16 +83,21 @@ export class Quarantine {
 
   /** Runs a redelivered task: a suspect in a child process, any other in its usual pool. */
   async run(task: PlainTask, usual: TaskPool, run: (pool: TaskPool) => void | Promise<void>): Promise<void> {
-    const { directory } = this.#options
-    const marker =
-      directory === null ? null : join(directory, createHash('sha256').update(task.key).digest('hex'))
+    const name = markerName(task.call)
+    const [marker, recordId] = [this.#markerFile(name), `redelivered.${name}`]
+    // The file may not outlive a container, and a classic queue does not count.
+    const needsRecord =
+      isSharedBackend(this.#app.backend) && task.deliveries.every(({ deliveryCount }) => deliveryCount === 0)
+    const wasStarted = needsRecord && (await this.#markInBackend(recordId))
     const isSuspect =
       (marker !== null && existsSync(marker)) ||
+      wasStarted ||
       task.deliveries.some(
         (each) =>
           each.deliveryCount >= suspiciousReturns ||
           notedReturns(each, rescuesHeader) > 0 ||
-          this.needsRescue(each),
+          notedReturns(each, crashesHeader) >= suspiciousReturns ||
+          this.#needsRescue(each),
       )
     this.#updateMarker(marker, (file) => {
       mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
@@ -87,6 +107,7 @@ export class Quarantine {
       await (isSuspect ? this.#runSuspect(task, usual, run) : run(usual))
     } finally {
       this.#updateMarker(marker, (file) => rmSync(file, { force: true }))
+      if (needsRecord) await this.#app.backend.forget([recordId]).catch(() => undefined)
     }
   }
 
@@ -130,6 +151,31 @@ export class Quarantine {
     } finally {
       if (--this.#suspects === 0) await this.stop()
     }
+  }
+
+  #markerFile(name: string): string | null {
+    const { directory } = this.#options
+    return directory === null ? null : join(directory, name)
+  }
+
+  /** Stores a marker in the result backend, and tells whether it was there. An unreachable backend costs only the marker. */
+  async #markInBackend(id: string): Promise<boolean> {
+    const { backend } = this.#app
+    const meta = {
+      task_id: id,
+      status: 'STARTED',
+      result: null,
+      traceback: null,
+      children: [],
+      date_done: null,
+    }
+    try {
+      if ((await backend.find([id])).size > 0) return true
+      await backend.store([{ replyTo: null, meta }])
+    } catch (err) {
+      this.#node.logger.debug({ err }, 'the marker of a redelivered task cannot be stored')
+    }
+    return false
   }
 
   /** A read-only disk costs only the marker. */

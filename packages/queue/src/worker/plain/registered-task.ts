@@ -44,6 +44,8 @@ export interface TaskOptions {
 
 /** @internal */
 export interface RegisteredTask {
+  /** Tells whether the handler would be called with these arguments. */
+  accepts?(args: readonly TaskValue[], kwargs: TaskObject): boolean
   readonly name: string
   readonly options: TaskOptions
   /** As an errback: called with `(request, exception, traceback)` where the task failed, not published. */

@@ -35,6 +35,8 @@ export interface TaskApp {
     /** Makes the backend that holds them, which the worker starts and stops. Null: the result backend holds them. */
     readonly createOwnBackend: (() => ResultBackend) | null
   }
+  /** A call that is unknown or invalid here goes back to its queue for this long before it fails. */
+  readonly waitForNewerWorkerMs?: number
   readonly hooks?: WorkerHooks
   readonly limits?: AppLimits
   readonly historySettings?: HistorySettings

@@ -15,11 +15,13 @@ import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from 
 import { hidePrivateResult } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
+import { madeAt } from '../../revocation/call-time.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
+import { mayNeedNewerWorker, waitForNewerWorker } from './newer-worker.ts'
 import type { PlainTask } from './plain-task.ts'
 import {
   endedTask,
@@ -132,6 +134,11 @@ export class TaskRun implements JobHost {
       this.#deps.revoked.findCovering(received.id, received.deliveries)?.isReplaced === true
     )
       return this.#discardReplaced(steps)
+    if (this.#deps.app.waitForNewerWorkerMs !== undefined && mayNeedNewerWorker(received, end)) {
+      const acknowledgement = await waitForNewerWorker(received, this.#deps)
+      if (acknowledgement !== null)
+        return this.#finish({ outcome: 'returned', steps: [], acknowledgement }, end)
+    }
     try {
       try {
         settlement = settle(end, received, steps, limitS)
@@ -188,7 +195,13 @@ export class TaskRun implements JobHost {
     try {
       const meta = (await writer.find([id])).get(id)
       const left = meta === undefined ? null : stepsLeft(meta, this.#received, steps)
-      if (meta === undefined || left === null) return null
+      // An end from before this call was made is that of an earlier call with its id.
+      if (
+        meta === undefined ||
+        left === null ||
+        Date.parse(meta.date_done ?? '') + 1 < madeAt(this.#received.call)
+      )
+        return null
       await (this.#tracer?.resume(this.#received.call.headers, () => steps.tell(left)) ?? steps.tell(left))
       await history.recordStoredEnd(this.#received, meta)
       return 'ack'
@@ -204,7 +217,8 @@ export class TaskRun implements JobHost {
   }
 
   updateState(status: string, result: TaskValue): Promise<void> {
-    const { call, children } = this.#received
+    if (status !== 'STARTED') this.#deps.history.noteProgress(this.#received, result)
+    const { call } = this.#received
     const { app, worker, writer } = this.#deps
     return writer.store({
       replyTo: call.replyTo,
@@ -214,7 +228,8 @@ export class TaskRun implements JobHost {
         status,
         result,
         traceback: null,
-        children: [...children],
+        // The final state lists them. In each update they would cost the square of their number.
+        children: [],
         date_done: null,
         group_id: call.group,
         parent_id: call.parentId,

@@ -45,13 +45,14 @@ const end: Statement = {
   name: 'end_task_chord',
   text: `
     with ended as (
-      update task_chords set ended_at = now(), claim_holder = null, claimed_until = null
-      where group_id = $1 and ended_at is null
+      update task_chords set ended_at = coalesce(ended_at, now()), claim_holder = null, claimed_until = null,
+        expires_at = coalesce(now() + $2::float8 * interval '1 ms', expires_at)
+      where group_id = $1
       returning group_id
     )
     delete from task_chord_parts p using ended where p.group_id = ended.group_id`,
 }
 
-export const endTaskChord: Operation<'endTaskChord'> = async (database, groupId) => {
-  await database.call(end, [groupId])
+export const endTaskChord: Operation<'endTaskChord'> = async (database, groupId, expiresMs = null) => {
+  await database.call(end, [groupId, expiresMs])
 }

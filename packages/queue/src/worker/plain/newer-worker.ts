@@ -1,0 +1,36 @@
+/** During a rolling deploy, a call that this worker does not know or accept may be meant for the next version. */
+import type { PlainTask } from './plain-task.ts'
+import type { TaskEnd } from './settlement.ts'
+import type { StepDeps } from './step-runner.ts'
+
+/** Holds the time at which a worker first put the call back, as text. */
+const sinceHeader = 'celeriac_unknown_since'
+const pauseMs = 5_000
+
+export function mayNeedNewerWorker({ task, call }: PlainTask, end: TaskEnd): boolean {
+  if (end.kind === 'refused') return end.reason === 'unknown'
+  if (end.kind !== 'failed') return false
+  // The handler may throw the same errors itself, after it has done some work.
+  const { exc_type: type } = end.failure.exception
+  return (
+    (type === 'TypeError' || type === 'ValidationError') && task.accepts?.(call.args, call.kwargs) === false
+  )
+}
+
+/** Sends the call back to wait. Resolves with null if its time is over or it cannot wait, so that it has to fail. */
+export async function waitForNewerWorker(
+  { call, deliveries }: PlainTask,
+  { app, clock, delays, logger }: StepDeps,
+): Promise<'ack' | 'requeue' | null> {
+  const noted = Number(call.headers[sinceHeader])
+  const since = noted > 0 ? noted : clock.now()
+  if (clock.now() >= since + (app.waitForNewerWorkerMs ?? 0)) return null
+  if (since !== noted)
+    logger.warn(
+      { task: call.task, task_id: call.id },
+      'a call is unknown or invalid here; it waits for a newer worker',
+    )
+  const report = await delays.send(deliveries[0], pauseMs, { [sinceHeader]: String(since) })
+  if (report === 'unroutable') return null
+  return report === 'confirmed' ? 'ack' : 'requeue'
+}

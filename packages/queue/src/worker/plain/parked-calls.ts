@@ -1,0 +1,39 @@
+import { afterFailure, decodeTaskCall, newCall, WorkerLostError, type TaskCall } from '@celeriac/celery'
+import type { AppError, Delivery } from '@celeriac/core'
+import { failureOf } from './handler-outcome.ts'
+import { StepRunner, type StepDeps } from './step-runner.ts'
+
+/** Fails a call whose message is about to be parked, so that its caller and its chord stop waiting. Never rejects. */
+export async function failParked(delivery: Delivery, error: AppError, deps: StepDeps): Promise<void> {
+  try {
+    const isPoison = error.code === 'TASK_WORKER_LOST'
+    const call = isPoison ? decodeTaskCall(delivery, deps.app.codec) : callOfHeaders(delivery, error)
+    if (call === null) return
+    const steps = new StepRunner(deps, call, delivery.queue)
+    const storesResult = !call.ignoreResult && deps.tasks.find(call.task)?.options.ignoreResult !== true
+    const ended = { call, children: [], storesResult, priority: null }
+    const cause = isPoison ? new WorkerLostError(['the call was delivered too often, and is parked']) : error
+    await steps.tell(
+      afterFailure(ended, { ...failureOf(cause), traceback: null }, steps.context, steps.isInline),
+    )
+  } catch (err) {
+    deps.logger.warn({ err, task_id: delivery.correlationId }, 'a parked call has no result')
+  }
+}
+
+/** A message that fails its signature check may be forged, and must not end the call whose id it names. */
+function callOfHeaders({ headers = {}, replyTo }: Delivery, error: AppError): TaskCall | null {
+  const { id, task } = headers
+  if (
+    typeof id !== 'string' ||
+    id === '' ||
+    typeof task !== 'string' ||
+    error.code === 'BROKER_SIGNATURE_INVALID'
+  )
+    return null
+  return {
+    ...newCall(id, task, [], {}),
+    replyTo: replyTo || null,
+    ignoreResult: headers['ignore_result'] === true,
+  }
+}

@@ -1,0 +1,50 @@
+import { newCall } from '@celeriac/celery'
+import { silentLogger } from '@celeriac/runtime'
+import { expect, test } from 'vitest'
+import { MemoryBackend } from '../../../src/index.ts'
+import { PlainTask } from '../../../src/worker/plain/plain-task.ts'
+import { Quarantine } from '../../../src/worker/plain/quarantine.ts'
+
+const call = newCall('id', 'crash', [], {})
+const child = { resize: async () => {}, stop: async () => {} }
+
+/** Gives a call of a classic queue to one new worker after another, none with a data directory. Each dies if it runs the call itself. */
+async function countDeaths(backend): Promise<number> {
+  let headers = {}
+  const publisher = { send: async (copy) => ((headers = copy.headers), 'confirmed') }
+  for (let deaths = 1; deaths < 10; deaths++) {
+    const node = { logger: silentLogger(), publisher }
+    const quarantine = new Quarantine({ createPool: () => child, directory: null }, node, { backend })
+    const first = {
+      queue: 'celery',
+      body: Buffer.of(),
+      headers,
+      redelivered: true,
+      deliveryCount: 0,
+      ack() {},
+    }
+    const isCopied = quarantine.needsCopy(first, call) && (await quarantine.rescue(first))
+    const task = new PlainTask(
+      call,
+      { options: {} },
+      { ...first, headers, redelivered: !isCopied },
+      'worker',
+      'key',
+    )
+    const pool = await new Promise((resolve) => {
+      void quarantine.run(task, {}, (chosen) => new Promise(() => resolve(chosen)))
+    })
+    if (pool === child) return deaths
+  }
+  return Infinity
+}
+
+test('a task that kills its workers is found by a marker in the result backend', async () => {
+  const backend = new MemoryBackend()
+  await backend.start()
+  expect(await countDeaths(backend)).toBe(2)
+})
+
+test('without a shared backend, its copies count the deaths', async () => {
+  expect(await countDeaths({ name: 'rpc' })).toBe(3)
+})
