@@ -134,7 +134,7 @@ export class RedisConsumer {
         new AppError('BROKER_MESSAGE_MALFORMED', "the entry is not in kombu's format"),
       )
     else if (expiresAt < now) delivery.reject('expired')
-    else if (delivery.deliveryCount > 0 && this.#isPoison(delivery)) this.#refusePoison(delivery)
+    else if (delivery.deliveryCount > 0 && this.#isPoison(delivery)) void this.#refusePoison(delivery)
     else {
       if (this.#options.noAck === true) delivery.ack()
       this.#options.onDelivery(delivery)
@@ -164,13 +164,12 @@ export class RedisConsumer {
     return deliveryCount > (this.spec.deliveryLimit ?? (isTask ? defaultDeliveryLimit : Infinity))
   }
 
-  #refusePoison(delivery: RedisDelivery): void {
-    if (this.spec.deadLetter !== undefined) return delivery.reject('delivery_limit')
+  async #refusePoison(delivery: RedisDelivery): Promise<void> {
     const details = { deliveries: delivery.deliveryCount }
-    void this.#park(
-      delivery,
-      new AppError('TASK_WORKER_LOST', 'the message was delivered too often', { details }),
-    )
+    const error = new AppError('TASK_WORKER_LOST', 'the message was delivered too often', { details })
+    if (this.#options.onPoison !== undefined) await this.#options.onPoison(delivery, error)
+    if (this.spec.deadLetter !== undefined) delivery.reject('delivery_limit')
+    else await this.#park(delivery, error)
   }
 
   async #park(delivery: RedisDelivery, error: AppError): Promise<void> {

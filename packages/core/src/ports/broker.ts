@@ -1,3 +1,4 @@
+import type { AppError } from '../app-error.ts'
 import type { JsonValue } from '../json.ts'
 import type { ValueForm } from '../value-form.ts'
 
@@ -75,6 +76,8 @@ export interface ConsumeOptions {
   readonly noAck?: boolean
   /** Called once per delivery, in order. Must not throw. */
   readonly onDelivery: (delivery: Delivery) => void
+  /** Called before the adapter parks or dead-letters a message that was delivered too often. Must not reject. */
+  readonly onPoison?: ((delivery: Delivery, error: AppError) => Promise<void>) | undefined
   /** Called after each (re)subscription of the consumer, and when it is lost. */
   readonly onState?: (state: 'active' | 'lost') => void
   /**

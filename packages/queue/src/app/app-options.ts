@@ -77,6 +77,8 @@ export interface CeleriacOptions
   readonly resultExpires?: number | null
   /** Revocations are stored for this many seconds, which must exceed the longest wait of a call. @default for ever */
   readonly revocationExpires?: number | null
+  /** A call whose task or arguments a worker does not know waits this many seconds for a newer worker. @default it fails at once */
+  readonly waitForNewerWorker?: number
   /** This is Celery's `global_keyprefix` for a `redis://` backend. */
   readonly keyPrefix?: string
   /** A call must reach its queue within this many seconds. @default 10 */
@@ -213,6 +215,7 @@ const optionsSchema = z.strictObject({
   compression: compression.optional(),
   resultExpires: seconds.nullish(),
   revocationExpires: seconds.nullish(),
+  waitForNewerWorker: seconds.optional(),
   keyPrefix: z.string().optional(),
   publishTimeout: seconds.optional(),
   prefix: z.string().optional(),

@@ -11,6 +11,7 @@ import { createSentStamper } from '../limits/call-note.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
+import { withLaterQueues } from './later-queues.ts'
 import { compileRoutes } from './routes.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
@@ -64,7 +65,12 @@ export function outgoingMessages(
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
     const { delivery, unsaid, isDebounced } = task === null ? settle(step) : settledOf(task, step)
     const call = isDebounced ? stampSent(step.call, now) : step.call
-    return outgoingCall({ kind: 'publish', call, delivery }, settings, now, unsaid)
+    return outgoingCall(
+      { kind: 'publish', call: withLaterQueues(call, tasks), delivery },
+      settings,
+      now,
+      unsaid,
+    )
   }
 }
 

@@ -1,4 +1,4 @@
-import { messageOf, type Broker, type Consumer, type Delivery } from '@celeriac/core'
+import { messageOf, type Broker, type ConsumeOptions, type Consumer, type Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 
 /**
@@ -15,6 +15,7 @@ export interface PacedConsumerOptions {
   readonly onDelivery: (delivery: Delivery) => void
   /** The broker delivers again, here or elsewhere, what the consumer got and has not acked. */
   readonly onLost: () => void
+  readonly onPoison?: ConsumeOptions['onPoison']
   readonly logger: Logger
 }
 
@@ -91,6 +92,7 @@ export class PacedConsumer {
       const consumer = await broker.consume({
         queue,
         prefetch: room.prefetch,
+        onPoison: this.#options.onPoison,
         onDelivery: (delivery) => {
           this.#taken += 1
           onDelivery(delivery)

@@ -8,6 +8,7 @@ import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
+import { returnUnstarted } from '../delivery/redelivery.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -19,6 +20,7 @@ import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
 import { HeldTasks } from './held-tasks.ts'
 import type { PlainTaskMetrics, TaskMeters } from './metrics.ts'
+import { failParked } from './parked-calls.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
@@ -167,8 +169,13 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     return decodeTaskCall(delivery, this.options.app.codec)
   }
 
-  protected onMalformed(delivery: Delivery, error: AppError): Promise<void> | undefined {
+  protected async onMalformed(delivery: Delivery, error: AppError): Promise<void> {
     this.options.metrics.malformed.inc()
+    await this.onPoison(delivery, error)
+  }
+
+  protected override async onPoison(delivery: Delivery, error: AppError): Promise<void> {
+    await failParked(delivery, error, this.#deps)
     return this.options.history.recordMalformed(delivery, error)
   }
 
@@ -177,7 +184,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const key = attemptOf(delivery, call)
     if (this.held.isRepeated(delivery, call, key)) return this.#onRepeated(delivery, call)
     const quarantine = this.#quarantine
-    if (delivery.deliveryCount === 0 || quarantine?.needsRescue(delivery) !== true)
+    if (!delivery.redelivered || quarantine?.needsCopy(delivery, call) !== true)
       return this.#accept(delivery, call, key)
     this.track(
       quarantine.rescue(delivery).then((isRescued) => {
@@ -243,8 +250,11 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     this.track(new TaskRun(received, this.#deps).settle(end))
   }
 
-  protected giveBack(delivery: Delivery): void {
-    delivery.requeue()
+  protected giveBack(delivery: Delivery, isLost = false): void {
+    const { broker, publisher, patience } = this.options
+    this.track(
+      returnUnstarted(delivery, publisher, !isLost && !patience.isAbandoned && broker.state === 'open'),
+    )
   }
 
   /** A call that is refused on arrival is held under a task without options, which never runs. */

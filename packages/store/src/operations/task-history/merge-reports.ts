@@ -45,9 +45,21 @@ const compareByPrecedence = (a: StoredReport, b: StoredReport): number =>
 export const decidesArguments = ({ source, worker, args, message }: StoredReport): boolean =>
   source === 'record' && (worker ?? args ?? message) !== undefined
 
+/** A running call reports its progress as its result. Only the latest is kept, or it would displace earlier attempts. */
+const isOldProgress = (report: StoredReport, all: readonly StoredReport[]): boolean =>
+  report.state === 'running' &&
+  report.result !== undefined &&
+  all.some(
+    (later) =>
+      later.at > report.at &&
+      later.result !== undefined &&
+      keyOfReport({ ...later, at: report.at }) === keyOfReport(report),
+  )
+
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
   const reports = hideUnmaskedErrors(given)
+    .filter((report, _, all) => !isOldProgress(report, all))
     .map((report) => ({ ...report }))
     .sort(compareByTime)
   if (reports.length === 1) return reports
