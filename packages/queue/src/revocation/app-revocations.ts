@@ -3,7 +3,6 @@ import type { TaskObject } from '@celeriac/celery'
 import { AppError, type Clock, type Instant } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import type { CeleriacOptions } from '../app/app-options.ts'
-import type { Connections } from '../app/connections.ts'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl } from '../limits/limit-options.ts'
 import type { ResultBackend, RevocationScope, RevocationStore } from '../result/result-backend.ts'
@@ -14,6 +13,15 @@ const tickMs = 0.001
 
 const notLasting =
   'this revocation or replacement is lost when all workers are down at once; to store it, set backend or limitStore to a redis:// or postgres:// URL'
+
+/** The parts of an application's connections that revocations use. */
+interface Connections {
+  readonly options: CeleriacOptions
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly backend: ResultBackend
+  readonly startedBackend: OnFirstUse<ResultBackend>
+}
 
 /** Sends Celery's `revoke` command with these further arguments, which Python workers ignore. */
 export type Broadcast<Result> = (further: TaskObject) => Promise<Result>

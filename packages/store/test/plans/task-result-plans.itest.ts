@@ -11,6 +11,10 @@ import {
   findTaskResults,
   storeTaskResults,
 } from '../../src/operations/task-results/task-results.ts'
+import {
+  listTaskRevocations,
+  storeTaskRevocations,
+} from '../../src/operations/task-results/task-revocations.ts'
 import { bindTaskResultStore } from '../../src/task-result-store.ts'
 import { ExplainedDatabase } from './explained-database.ts'
 
@@ -57,6 +61,15 @@ const cases: Record<string, { readonly maxPages: number; readonly run: (db: Data
       maxPages: 60,
       run: (db) =>
         storeTaskResults(db, { results: [{ taskId: 'new', status: 'STARTED', meta: 'x' }], expiresMs: 1 }),
+    },
+    storeTaskRevocations: {
+      maxPages: 60,
+      run: (db) =>
+        storeTaskRevocations(db, { rows: [{ taskId: 'revocation1', meta: '{"at":1}' }], expiresMs: null }),
+    },
+    listTaskRevocations: {
+      maxPages: 30,
+      run: (db) => listTaskRevocations(db, { after: 'revocation', last: 'revocationf', limit: 1_000 }),
     },
     deleteTaskResults: { maxPages: 30, run: (db) => deleteTaskResults(db, ['t1', 't2']) },
     addTaskChordParts: {
