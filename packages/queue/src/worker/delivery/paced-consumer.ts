@@ -16,6 +16,7 @@ export interface PacedConsumerOptions {
   /** The broker delivers again, here or elsewhere, what the consumer got and has not acked. */
   readonly onLost: () => void
   readonly whenFiled?: ConsumeOptions['whenFiled']
+  readonly onPoison?: ConsumeOptions['onPoison']
   readonly logger: Logger
 }
 
@@ -93,6 +94,7 @@ export class PacedConsumer {
         queue,
         prefetch: room.prefetch,
         ...(whenFiled && { whenFiled }),
+        onPoison: this.#options.onPoison,
         onDelivery: (delivery) => {
           this.#taken += 1
           onDelivery(delivery)
