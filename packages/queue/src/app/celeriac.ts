@@ -2,6 +2,7 @@ import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@cel
 import type { z } from 'zod'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
+import { QueueHandle } from '../control/queue-handle.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
@@ -59,7 +60,8 @@ export class Celeriac {
       {
         broker: () => this.#connections.connectBroker(),
         prefix: options.prefix ?? '',
-        clock,
+        // Requests expire by the workers' clock, which the test kit replaces. Their timeouts stay real.
+        clock: { now: () => this.#connections.clock.now(), after: (ms, run) => clock.after(ms, run) },
         logger,
         serializer: controlSerializer(options),
       },
@@ -198,6 +200,17 @@ export class Celeriac {
     )
     await reportPurge(broker, this.#options.prefix ?? '', queues)
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */
+  queue(name: string = this.#connections.defaultQueue): QueueHandle {
+    return new QueueHandle(name, {
+      broker: () => this.#connections.connectBroker(),
+      control: this.control,
+      prefix: this.#options.prefix ?? '',
+      countLimited: this.taskNames.length === 0 ? undefined : (queue) => this.#limits.countWaiting(queue),
+      workers: this.#connections.substitutes === null ? undefined : 1,
+    })
   }
 
   /** Connects, if that was not done yet. @throws AppError BROKER_UNAVAILABLE, STORE_UNAVAILABLE, CONFIG_INVALID */
