@@ -27,6 +27,8 @@ const keptTracebacks = 10
 export const keyOfReport = ({ source, nesting = 0, attempt, state, at, worker }: StoredReport): string =>
   `${source} ${nesting} ${attempt} ${state} ${at} ${worker}`
 
+export const isObserved = ({ inferredFrom }: StoredReport): boolean => inferredFrom === undefined
+
 export const compareByTime = (a: StoredReport, b: StoredReport): number =>
   a.at - b.at ||
   callStates.indexOf(a.state) - callStates.indexOf(b.state) ||
@@ -45,9 +47,21 @@ const compareByPrecedence = (a: StoredReport, b: StoredReport): number =>
 export const decidesArguments = ({ source, worker, args, message }: StoredReport): boolean =>
   source === 'record' && (worker ?? args ?? message) !== undefined
 
+/** A running call reports its progress as its result. Only the latest is kept, or it would displace earlier attempts. */
+const isOldProgress = (report: StoredReport, all: readonly StoredReport[]): boolean =>
+  report.state === 'running' &&
+  report.result !== undefined &&
+  all.some(
+    (later) =>
+      later.at > report.at &&
+      later.result !== undefined &&
+      keyOfReport({ ...later, at: report.at }) === keyOfReport(report),
+  )
+
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
   const reports = hideUnmaskedErrors(given)
+    .filter((report, _, all) => !isOldProgress(report, all))
     .map((report) => ({ ...report }))
     .sort(compareByTime)
   if (reports.length === 1) return reports
