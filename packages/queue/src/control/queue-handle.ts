@@ -37,7 +37,7 @@ export function pauseMarker(queue: string, prefix: string): string {
 
 const count = z.int().nonnegative()
 const heldSchema = z.object({ running: count, waiting: count, delayed: count, limited: count.nullable() })
-const purgedSchema = z.object({ purged: count })
+const purgedSchema = z.object({ purged: count.nullable() })
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0)
 
@@ -62,7 +62,7 @@ export class QueueHandle {
     const [depths, delayed, stored, held] = await Promise.all([
       broker.depths([this.name, this.#marker]),
       broker.countDelayed?.(this.name),
-      this.#deps.countLimited?.(this.name),
+      this.#deps.countLimited?.(this.name).catch(() => null),
       this.#ask('queue_counts', heldSchema),
     ])
     const depth = depths.find(({ queue }) => queue === this.name)
@@ -103,7 +103,13 @@ export class QueueHandle {
 
   /** Has the workers delete the calls that wait in their limit store, and returns the number. @internal */
   async purgeLimited(): Promise<number> {
-    return sum((await this.#ask('purge_limited', purgedSchema)).map(({ purged }) => purged))
+    const counts = (await this.#ask('purge_limited', purgedSchema)).map(({ purged }) => purged)
+    if (counts.includes(null))
+      throw new AppError(
+        'STORE_UNAVAILABLE',
+        'a worker cannot reach its limit store, so limited calls may remain; purge again when it is back',
+      )
+    return sum(counts.map((each) => each ?? 0))
   }
 
   async #ask<Answer>(method: string, schema: z.ZodType<Answer>): Promise<Answer[]> {

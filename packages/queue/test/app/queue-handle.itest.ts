@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { Celeriac, MemoryBackend } from '../../src/index.ts'
+import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
 import { testedApp } from '../testing/production-app.ts'
 
 const waiting = { timeout: 30_000 }
@@ -42,6 +43,35 @@ test('on RabbitMQ a pause outlasts the process that made it', async () => {
   expect(await app.queue().counts()).toMatchObject({ waiting: 1, delayed: null, isPaused: true })
   await app.queue().resume()
   expect(await result.get({ timeout: 30 })).toBe(1)
+})
+
+test('a worker needs no limit store unless it has limited tasks', async () => {
+  const rabbit = await useTestRabbit()
+  onTestFinished(() => rabbit.close())
+  const limitStore = new Proxy(new MemoryLimitStore({}), {
+    get: (target, name) =>
+      name === 'countCalls' || name === 'purgeCalls'
+        ? () => Promise.reject(new Error('the table is missing'))
+        : Reflect.get(target, name)?.bind(target),
+  })
+  const { url: broker, topology } = rabbit
+  const app = new Celeriac({ broker, prefix: topology.prefix, backend: new MemoryBackend(), limitStore })
+  onTestFinished(() => app.stop())
+  app.task('plain', z.tuple([]), () => 1)
+  await app.worker()
+  expect(await app.queue().counts()).toMatchObject({ waiting: 0, limited: null })
+  expect(await app.queue().purgeLimited()).toBe(0)
+  app.task('limited', z.tuple([]), () => 1, { concurrency: { max: 1 } })
+  await expect
+    .poll(
+      () =>
+        app
+          .queue()
+          .purgeLimited()
+          .catch((error) => error.code),
+      waiting,
+    )
+    .toBe('STORE_UNAVAILABLE')
 })
 
 test('the test kit counts, pauses and removes in the same way', async () => {

@@ -171,9 +171,13 @@ function queueCommands({ consumers: { plain }, pauses, app }: ControlledNode): C
       const held = { running: count('active'), waiting: count('reserved'), delayed: count('scheduled') }
       return { ...held, limited: (await app?.limits?.countWaiting(queue).catch(() => null)) ?? null }
     },
-    purge_limited: async (given) => ({
-      purged: (await app?.limits?.purge(queueSchema.parse(given).queue)) ?? 0,
-    }),
+    purge_limited: async (given) => {
+      const { queue } = queueSchema.parse(given)
+      if (app?.limits === undefined) return { purged: 0 }
+      // The store of an application without limited tasks may never have been set up for them.
+      const failed = app.limits.isUsed ? null : 0
+      return { purged: await app.limits.purge(queue).catch(() => failed) }
+    },
   }
 }
 

@@ -5,6 +5,8 @@ import type { WorkerNode } from './worker-node.ts'
 
 /** Covers a process that died between changing a marker and telling the workers. */
 const pollMs = 60_000
+/** RabbitMQ logs an error whenever it is asked for a missing marker, so running queues are polled less often. */
+const pollsPerFullRead = 15
 
 /** Keeps a worker's paused queues in step with the markers in the broker. Commands only prompt it to read them. */
 export class QueuePauses {
@@ -22,7 +24,9 @@ export class QueuePauses {
   /** Call it after remote control listens and before the queues are consumed. */
   async start(queues: readonly string[]): Promise<void> {
     await this.read(queues)
-    this.#timer = setInterval(() => this.refresh(), pollMs).unref()
+    let polls = 0
+    const poll = (): void => this.refresh(++polls % pollsPerFullRead === 0 ? undefined : [...this.#paused])
+    this.#timer = setInterval(poll, pollMs).unref()
   }
 
   stop(): void {
@@ -37,8 +41,8 @@ export class QueuePauses {
   }
 
   /** Catches up on commands that the worker may have missed. */
-  refresh(): void {
-    this.read(this.#plain?.queues ?? []).catch((error: unknown) =>
+  refresh(queues: readonly string[] = this.#plain?.queues ?? []): void {
+    this.read(queues).catch((error: unknown) =>
       this.#node.logger.warn({ reason: messageOf(error) }, 'cannot read which queues are paused'),
     )
   }

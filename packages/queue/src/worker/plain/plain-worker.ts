@@ -195,6 +195,7 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const { app, worker, logger, borrowsServices } = this.options
     await app.hooks?.stop({ name: worker }, logger)
     if (borrowsServices === true) return
+    await app.limits?.stop()
     await app.outbox?.stop()
     await app.backend.stop()
   }
