@@ -63,7 +63,7 @@ test('the queue commands and purge reach the limit store that only the worker kn
   const history: string[] = []
   const { name } = historyQueue(topology)
   await broker.declare({ queues: [{ name, type: 'classic' }] })
-  onTestFinished(async () => void (await broker.deleteQueue(name)))
+  onTestFinished(() => broker.deleteQueue(name))
   const onDelivery = ({ body }): void => void history.push(Buffer.from(body).toString())
   await broker.consume({ queue: name, prefetch: 0, noAck: true, onDelivery })
   expect(await run('purge', '--force')).toEqual({ queues: [{ queue, messages: 2 }] })

@@ -57,13 +57,19 @@ test('a queue without a consumer is flagged, and is drained by adding it to a wo
   expect(await console.findings()).toEqual([])
 })
 
-test('purging confirms with the count, and is refused for the queue of operators', async () => {
+test('a queue can be counted and paused; purging confirms with the count, and is refused for the queue of operators', async () => {
   const queue = `${fleet.prefix}junk`
   await Promise.all([send('junk'), send('junk'), send('junk')])
   const console = await open()
   const page = await console.goto('/queues')
   await row(page, queue).getByRole('cell', { name: '3', exact: true }).waitFor()
   expect(await button(page, `Purge ${fleet.prefix}celeriac.local`).getAttribute('aria-disabled')).toBe('true')
+  for (const change of ['Pause', 'Resume']) {
+    await button(page, `Count or pause ${queue}`).click()
+    await page.getByRole('dialog').getByText('3', { exact: true }).waitFor()
+    await button(page, change).click()
+    await closeReport(page, `The queue is ${change.toLowerCase()}d.`)
+  }
   await button(page, `Purge ${queue}`).click()
   await button(page, 'Delete 3 messages').click()
   await page.getByText('3 messages were deleted.').waitFor()
