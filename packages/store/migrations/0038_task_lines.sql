@@ -197,7 +197,8 @@ BEGIN
 	FOR e IN SELECT jsonb_array_elements(p -> 'releases') LOOP
 		UPDATE task_limits SET
 			leases = leases - (e ->> 'holder'),
-			next_turn_ms = CASE WHEN turn_holder = e ->> 'holder' THEN 0 ELSE next_turn_ms END
+			next_turn_ms = CASE WHEN turn_holder = e ->> 'holder' THEN next_turn_ms - turn_interval_ms ELSE next_turn_ms END,
+			turn_holder = nullif(turn_holder, e ->> 'holder')
 		WHERE key = e ->> 'key';
 		PERFORM wake_task_gate(queue, key, p_now) FROM task_line_gates WHERE key = e ->> 'key';
 	END LOOP;

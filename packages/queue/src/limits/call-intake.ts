@@ -102,6 +102,9 @@ export class CallIntake {
     }
     const { merge } = limits
     const verdict = await this.decide(call, merge, false)
+    // A retry must first take the place that the store holds for it, so that its followers get the answer too.
+    if (verdict.kind === 'answer' && stored === undefined && (call.note.entry?.generation ?? 0) > 0)
+      return () => this.#put(call, call.findPlace(0))
     if (verdict.kind === 'answer') return () => this.answer(call, merge, verdict.outcome)
     if (verdict.kind === 'wait') return () => this.#put(call, call.findPlace(verdict.waitMs))
     if (verdict.kind !== 'line' || !verdict.mayHaveRivals) return () => this.#put(call, call.findPlace())

@@ -26,6 +26,8 @@ const noteSchema = z.object({
     .string()
     .regex(/^[\w:-]{1,64}$/)
     .optional(),
+  /** The holder of its unique key has made it. */
+  isFollowUp: z.boolean().optional(),
   /** The debounced calls that it is merged with, and when its wait is over. */
   burst: z.object({ id: z.string().regex(/^[\w-]{1,64}$/), dueAt: z.number() }).optional(),
 })

@@ -50,6 +50,8 @@ export interface KeyState {
   readonly open?: Burst | undefined
   /** The order of the latest debounced call that has started. */
   readonly startedOrder?: number
+  /** The task id of the latest unique call that has started. */
+  readonly startedId?: string
   readonly keepUntil?: number
 }
 
@@ -92,6 +94,8 @@ const settleMs = 1_000
 /** A retry waits this long for a later burst that is due, in case that burst was revoked. */
 const graceMs = 90_000
 
+const taskIdOf = ({ id }: Run): string => id.slice(0, id.lastIndexOf('/'))
+
 function write(before: KeyState, changes: Partial<KeyState>, now: number, keepUntil: number): KeyState {
   const writtenAt = Math.max(now, before.writtenAt) + tickMs
   return { ...before, ...changes, writtenAt, keepUntil: Math.max(before.keepUntil ?? 0, keepUntil + keptMs) }
@@ -101,14 +105,20 @@ function write(before: KeyState, changes: Partial<KeyState>, now: number, keepUn
 export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: number): Decision {
   const arrivedAt = Math.max(now, before.writtenAt)
   const position = visit.note.position ?? findPosition(limit, before, visit, arrivedAt)
-  const note = { ...visit.note, position, key: limit.key }
+  // A handler that calls its own key, for example for the next page, means another run.
+  const isFollowUp = visit.note.isFollowUp === true || visit.parentId === before.startedId
+  const note = { ...visit.note, position, key: limit.key, ...(isFollowUp && { isFollowUp }) }
   const { last } = before
-  if (last !== null && answers(limit, last, position, visit))
+  if (last !== null && answers(limit, last, position, { ...visit, note }))
     return { state: before, note, verdict: { kind: 'answer', outcome: last } }
   if (limit.kind === 'debounce') return decideDebounced(limit, before, { ...visit, note }, position, now)
-  const run = { ...position, id: note.id, startedAt: arrivedAt }
-  const verdict: Verdict = visit.isStarting ? { kind: 'run', run } : { kind: 'line', mayHaveRivals: false }
-  return { state: before, note, verdict }
+  if (!visit.isStarting) return { state: before, note, verdict: { kind: 'line', mayHaveRivals: false } }
+  const state = write(before, { startedId: visit.taskId }, now, now)
+  return {
+    state,
+    note,
+    verdict: { kind: 'run', run: { ...position, id: note.id, startedAt: state.writtenAt } },
+  }
 }
 
 function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arrivedAt: number): Position {
@@ -125,8 +135,7 @@ function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: V
   const { arrivedAt, order, isUnordered } = position
   if (visit.isRedelivered && last.id === visit.note.id) return true
   if (limit.kind === 'debounce') return !isUnordered && arrivedAt < last.startedAt && order <= last.order
-  // A handler that calls its own key, for example for the next page, means another run.
-  if (visit.parentId !== null && last.id.slice(0, last.id.lastIndexOf('/')) === visit.parentId) return false
+  if (visit.note.isFollowUp === true) return arrivedAt < last.startedAt && taskIdOf(last) !== visit.parentId
   if (arrivedAt < last.endedAt || (!isUnordered && order <= (last.coversSentAt ?? 0))) return true
   if (!last.isSuccess) return false
   if (last.holdsSentAt === undefined) return arrivedAt < last.arrivedAt + limit.periodMs
@@ -226,7 +235,12 @@ export function endRun(
     holdsSentAt: Math.min(order, arrivedAt) + limit.periodMs,
   }
   const heldUntil = isSuccess ? arrivedAt + limit.periodMs : 0
-  return write(before, { last: { ...ended, ...times } }, now, Math.max(now, heldUntil) + backlogMs)
+  return write(
+    before,
+    { last: { ...ended, ...times }, startedId: taskIdOf(ended) },
+    now,
+    Math.max(now, heldUntil) + backlogMs,
+  )
 }
 
 /** Keeps the record for a retry, which a later run may answer. */

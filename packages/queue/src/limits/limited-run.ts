@@ -150,9 +150,9 @@ export class LimitedRun implements LeaseListener {
     if (call.stored === undefined || call.group === '') return end
     if (ended !== null) call.stored.ending = { outcome: 'answered' }
     if (delayMs === null) return end
-    // The call stays the leader of its group until its copy takes its place.
+    // The call stays the leader of its group until its copy takes its place. A review shows if it was revoked meanwhile.
     call.note = { ...call.note, awayUntil: this.#deps.clock.now() + delayMs + retryGraceMs, probe: undefined }
-    call.stored.ending = { outcome: 'returned', place: call.findPlace(delayMs + retryGraceMs) }
+    call.stored.ending = { outcome: 'returned', place: call.findPlace(0) }
     return end.kind === 'retry' ? this.#withNote(end) : end
   }
 

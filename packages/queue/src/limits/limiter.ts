@@ -185,6 +185,8 @@ export class Limiter {
     const { link } = this.#deps
     const prefixes = [...taskIds].map(entryPrefixOf)
     const wake = async (): Promise<void> => {
+      // The calls may be on their way into the store, or back from a review.
+      for (const feed of this.#feeds.values()) await feed.whenSent()
       for (let from = 0; from < prefixes.length && (await link.check()); from += 1_000)
         if ((await link.call((store) => store.wakeCalls(prefixes.slice(from, from + 1_000)))) > 0) this.poll()
     }

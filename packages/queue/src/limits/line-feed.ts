@@ -68,6 +68,7 @@ export class LineFeed {
   #isClosed = false
   #cancelTimer?: () => void
   readonly #onFiled: (() => void)[] = []
+  readonly #onSent: (() => void)[] = []
   #isFilingInOrder = false
 
   constructor(queue: string, host: FeedHost) {
@@ -95,6 +96,13 @@ export class LineFeed {
   /** Resolves when every ordered call that has arrived is stored, or has been given back. */
   whenFiled(): Promise<void> | undefined {
     return this.#isFilingInOrder ? new Promise((resolve) => this.#onFiled.push(resolve)) : undefined
+  }
+
+  /** Resolves when the store has been sent all that has come up so far. */
+  whenSent(): Promise<void> | undefined {
+    if (!this.isBusy) return undefined
+    this.request()
+    return new Promise((resolve) => this.#onSent.push(resolve))
   }
 
   end(end: ClaimEnd, isReview: boolean): void {
@@ -132,7 +140,9 @@ export class LineFeed {
         await setImmediate()
         this.#isRequested = false
         this.#cancelTimer?.()
+        const onSent = this.#onSent.splice(0)
         await this.#exchange()
+        for (const resolve of onSent) resolve()
         this.#isFilingInOrder = this.#filings.some(({ call }) => call.limits.orderKey !== null)
         if (!this.#isFilingInOrder) for (const resolve of this.#onFiled.splice(0)) resolve()
       }

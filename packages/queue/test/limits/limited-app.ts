@@ -45,15 +45,15 @@ export async function limitedApp(options: Partial<CeleriacOptions> = {}) {
   const logs: { readonly msg: string }[] = []
   const write = (line: string): void => void logs.push(JSON.parse(line))
 
-  const startWorker = async (concurrency = 4) => {
+  const startWorker = async (concurrency = 4, served = app) => {
     const [broker, metrics] = [await connect(), createMetrics({ processMetrics: false })]
-    const served = { ...(await app.forWorker()), backend: new MemoryBackend({ results, clock }) }
+    const taskApp = { ...(await served.forWorker()), backend: new MemoryBackend({ results, clock }) }
     const worker = createTaskWorker({
       broker,
       topology,
       executors: new Map(),
       concurrency,
-      plain: { queues: ['celery'], app: served },
+      plain: { queues: ['celery'], app: taskApp },
       nodeName: `${crypto.randomUUID()}@test`,
       logger: createLogger({ service: 'worker', level: 'warn', destination: { write } }),
       metrics,
@@ -82,7 +82,7 @@ export async function limitedApp(options: Partial<CeleriacOptions> = {}) {
     }
   }
   const work = (ms: number): Promise<void> => sleep(ms, clock)
-  return { app, createApp, clock, store, logs, connect, startWorker, pass, work }
+  return { app, createApp, clock, limitStore, store, logs, connect, startWorker, pass, work }
 }
 
 /** Counts how many runs of each key overlap. */

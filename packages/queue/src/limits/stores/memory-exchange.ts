@@ -7,7 +7,9 @@ import { rank, rankIn, unrank, unrankIn } from './ranking.ts'
 
 /** Frees a lease or an unused turn, and wakes the key's gate in every queue. */
 export function release(state: LimitState, key: string, holder: string, now: number): void {
-  if (state.turns.get(key)?.holder === holder) state.turns.delete(key)
+  const turn = state.turns.get(key)
+  if (turn?.holder === holder)
+    state.turns.set(key, { ...turn, expiresAt: turn.expiresAt - turn.intervalMs, holder: '' })
   state.leases.get(key)?.ends.delete(holder)
   for (const queue of state.waiters.get(key)?.byName.keys() ?? []) wakeGate(state, queue, key, now)
 }

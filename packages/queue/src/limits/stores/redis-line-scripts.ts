@@ -47,7 +47,13 @@ end
 for _, each in ipairs(request.releases) do
   local key = each.key
   if not isRate(key) then call('ZREM', prefix .. key, each.holder)
-  elseif select(2, readTurn(key)) == each.holder then call('DEL', prefix .. key, prefix .. key .. ':turn') end
+  else
+    local at, interval, holder = tonumber(call('GET', prefix .. key)), readTurn(key)
+    if at and holder == each.holder then
+      call('SET', prefix .. key, text(at - interval), 'PX', 1000)
+      call('DEL', prefix .. key .. ':turn')
+    end
+  end
   for _, name in ipairs(call('ZRANGE', prefix .. 'waiters:' .. key, 0, -1)) do wakeGate(name, key) end
 end
 
