@@ -65,7 +65,7 @@ const cases: Record<string, { readonly maxPages: number; readonly run: (db: Data
     storeTaskRevocations: {
       maxPages: 60,
       run: (db) =>
-        storeTaskRevocations(db, { rows: [{ taskId: 'revocation1', meta: '{"at":1}' }], expiresMs: null }),
+        storeTaskRevocations(db, { rows: [{ taskId: 'revocation1', meta: '1' }], expiresMs: null }),
     },
     listTaskRevocations: {
       maxPages: 30,
