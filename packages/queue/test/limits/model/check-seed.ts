@@ -17,16 +17,17 @@ type Outcome = Awaited<ReturnType<typeof play>>
 
 const ruleOf = ({ faults }: Outcome): string | undefined => faults[0]?.split(':')[0]
 
-/** Leaves out every step and call that the fault does not need. */
+/** Leaves out the steps and calls that the fault does not need, as far as ten seconds allow. */
 async function shrink(subject: Subject, failed: Outcome): Promise<Outcome> {
   let smallest = failed
+  const giveUpAt = performance.now() + 10_000
   const tryReplacing = async (index: number, ...others: Step[]): Promise<boolean> => {
     const { scenario } = smallest
     const outcome = await play(subject, { ...scenario, steps: scenario.steps.toSpliced(index, 1, ...others) })
     if (ruleOf(outcome) === ruleOf(failed)) smallest = outcome
     return smallest === outcome
   }
-  for (let index = failed.scenario.steps.length - 1; index >= 0; index--) {
+  for (let index = failed.scenario.steps.length - 1; index >= 0 && performance.now() < giveUpAt; index--) {
     const step = smallest.scenario.steps[index]
     if ((await tryReplacing(index)) || step.do !== 'call') continue
     let { calls } = step

@@ -64,6 +64,7 @@ async function openSession(
   const { app, call } = createModelApp({ options, tasks, worker: 'caller', report })
   defer(() => app.stop())
   await app.start()
+  const { limits } = await app.forWorker()
   const fleet = processes.openFleet(report)
   defer(fleet.close)
   return {
@@ -84,10 +85,8 @@ async function openSession(
         .then((value) => report(answerOf(id, 'SUCCESS', value)), onError)
     },
     command: fleet.command,
-    countLimited: async () =>
-      app.queue
-        ? (await app.queue(servers.queue).counts()).limited
-        : ((await (await app.forWorker()).limits.countWaiting?.(servers.queue)) ?? delay(200, Infinity)), // TEMP
+    // `app.queue(name).counts()` gives the same number, but waits a second for the workers.
+    countLimited: () => limits.countWaiting(servers.queue),
     async hearFrom(workers) {
       for (let left = workers; left.length > 0;) {
         const answered = await app.control.ping({ destination: left })
