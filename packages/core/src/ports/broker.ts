@@ -1,3 +1,4 @@
+import type { AppError } from '../app-error.ts'
 import type { JsonValue } from '../json.ts'
 import type { ValueForm } from '../value-form.ts'
 
@@ -75,6 +76,8 @@ export interface ConsumeOptions {
   readonly noAck?: boolean
   /** Called once per delivery, in order. Must not throw. */
   readonly onDelivery: (delivery: Delivery) => void
+  /** Called before the adapter parks or dead-letters a message that was delivered too often. Must not reject. */
+  readonly onPoison?: ((delivery: Delivery, error: AppError) => Promise<void>) | undefined
   /** Called after each (re)subscription of the consumer, and when it is lost. */
   readonly onState?: (state: 'active' | 'lost') => void
   /**
@@ -218,6 +221,10 @@ export interface Broker {
   deleteQueue(queue: string): Promise<void>
   /** Depth of the named queues; a queue that does not exist is left out. */
   depths(queues: readonly string[]): Promise<readonly QueueDepth[]>
+  /** Counts the messages that wait for their `delayMs` before they enter the queue. Only with `canDelay`. */
+  countDelayed?: ((queue: string) => Promise<number | undefined>) | undefined
+  /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */
+  endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
   /** Registers a listener of state changes; returns its removal. */
   onState(listener: (state: BrokerState) => void): () => void
 }

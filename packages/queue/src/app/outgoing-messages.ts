@@ -12,6 +12,7 @@ import { hasLimits } from '../limits/task-limits.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
+import { withLaterQueues } from './later-queues.ts'
 import { compileRoutes } from './routes.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
@@ -65,7 +66,12 @@ export function outgoingMessages(
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
     const { delivery, unsaid, isLimited } = task === null ? settle(step) : settledOf(task, step)
     const call = isLimited ? stampSent(step.call, now) : step.call
-    return outgoingCall({ kind: 'publish', call, delivery }, settings, now, unsaid)
+    return outgoingCall(
+      { kind: 'publish', call: withLaterQueues(call, tasks), delivery },
+      settings,
+      now,
+      unsaid,
+    )
   }
 }
 

@@ -15,7 +15,7 @@ export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): st
   return entryPrefixOf(call.id) + hash.update(deliveries[0].body).digest('base64url').slice(0, 12)
 }
 
-type Message = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'reject'>
+type Message = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'giveBack' | 'reject'>
 
 /** The parts of a delivery that outlast it. */
 export const messageOf = (delivery: Delivery): Message => ({
@@ -94,6 +94,7 @@ export class StoredCall {
       deliveryCount: message.deliveryCount + returns,
       ack: () => this.#acknowledge(),
       requeue: () => this.#settle({ outcome: this.hasStarted ? 'interrupted' : 'returned' }),
+      giveBack: () => this.#settle({ outcome: 'returned' }),
       reject: () => this.#reject(),
     }
     storedCalls.set(this.delivery, this)

@@ -4,6 +4,7 @@ import { readTask, type MessageCodec, type TaskCall } from '@celeriac/celery'
 import type { TaskObject, TaskValue } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import type { Broker, Clock, Delivery, Instant, OutgoingMessage, PublishOutcome } from '@celeriac/core'
+import { pauseMarker } from '../control/queue-handle.ts'
 
 /** A call that has been sent and has not started. Its arguments have passed through the serializer. */
 export interface EnqueuedCall {
@@ -37,6 +38,9 @@ export interface TestBrokerOptions {
   /** Reads every format, because calls for other programs may use one that the application does not accept. */
   readonly codec: MessageCodec
   readonly onCall: (held: HeldCall) => void
+  /** The `priority_steps` of the application's Redis broker, where lower priorities go first. Null for RabbitMQ's order. */
+  readonly prioritySteps: readonly number[] | null
+  readonly canKeepOrder: boolean
 }
 
 export function describeCall({ call, queues, dueAt, tx }: HeldCall, now: Instant): EnqueuedCall[] {
@@ -68,7 +72,8 @@ export class TestBroker {
       ...forwardedOperations(() => this.#assertOpen()),
       isDurable: false,
       canDelay: true,
-      canKeepOrder: true,
+      ...(options.canKeepOrder && { canKeepOrder: true }),
+      ...(options.prioritySteps !== null && { isLowPriorityFirst: true }),
       get state() {
         return memory.state
       },
@@ -87,6 +92,16 @@ export class TestBroker {
               giveBack: () => this.#takeBack(delivery, 'giveBack'),
             }),
         }),
+      depths: async (queues) =>
+        (await this.#assertOpen().depths(queues)).map((depth) => ({
+          ...depth,
+          messages: depth.messages + this.#heldFor(depth.queue, true).length,
+        })),
+      countDelayed: async (queue) => this.#heldFor(queue, false).length,
+      endDelay: async (queue, id) => {
+        for (const held of this.#heldFor(queue, false))
+          if (held.call.id === id) Object.assign(held, { dueAt: options.clock.now() })
+      },
       purge: async (queue) => this.drop(({ queues }) => queues.includes(queue)),
     }
   }
@@ -109,7 +124,9 @@ export class TestBroker {
 
   /** Passes the calls to their queues in one turn, so that priorities apply. A call that finds its queue full stays. */
   release(calls: readonly HeldCall[]): void {
-    for (const held of calls) {
+    const steps = this.#options.prioritySteps ?? []
+    const stepOf = ({ call }: HeldCall): number => steps.findLastIndex((step) => step <= call.priority)
+    for (const held of calls.toSorted((left, right) => stepOf(left) - stepOf(right))) {
       if (this.#held.get(held)?.() !== true) continue
       this.#held.delete(held)
       this.activity += 1
@@ -120,6 +137,16 @@ export class TestBroker {
     const dropped = this.held.filter(isMeant)
     for (const held of dropped) this.#held.delete(held)
     return dropped.length
+  }
+
+  isPaused({ queues }: HeldCall): boolean {
+    const { prefix } = this.#options.topology
+    return this.#server.depths(queues.map((queue) => pauseMarker(queue, prefix))).length > 0
+  }
+
+  #heldFor(queue: string, isDue: boolean): readonly HeldCall[] {
+    const now = this.#options.clock.now()
+    return this.held.filter(({ queues, dueAt }) => queues.includes(queue) && dueAt <= now === isDue)
   }
 
   #hold(message: OutgoingMessage, tx: unknown): PublishOutcome {
