@@ -15,6 +15,8 @@ export interface Call extends CallSpec {
   blockedUntil: number
   /** It was seen to wait in its line, so no worker holds it. */
   isFiled: boolean
+  /** When it was first seen there. */
+  filedTurn?: number
   /** A later call of its burst was in the line before this one could start. */
   isSuperseded: boolean
   /** How often a worker died or was aborted while it may have held the call. Each time may repeat a run. */

@@ -27,8 +27,11 @@ export const hasPlace = (call: Call): boolean =>
   call.revocation === undefined &&
   laneOf(call, 'sharing') === undefined
 
-/** The calls that wait for the same limits as this one, and come before it by priority and then age. */
-export const findAhead = (call: Call, calls: readonly Call[]): readonly Call[] =>
+/**
+ * The calls that wait for the same limits as this one, and come before it by priority and then age. Calls that are on their
+ * way through different workers at the same time have no order, unless the task is `ordered`.
+ */
+export const findAhead = (call: Call, calls: readonly Call[], workers: number): readonly Call[] =>
   calls.filter(
     (other) =>
       other.isFiled &&
@@ -36,7 +39,7 @@ export const findAhead = (call: Call, calls: readonly Call[]): readonly Call[] =
       hasPlace(other) &&
       laneOf(other, 'concurrency') === laneOf(call, 'concurrency') &&
       laneOf(other, 'rate') === laneOf(call, 'rate') &&
-      (other.urgency - call.urgency || call.madeTurn - other.madeTurn) > 0,
+      (other.urgency - call.urgency || call.madeTurn - (workers > 1 ? other.filedTurn : other.madeTurn)) > 0,
   )
 
 /** Of the runs that could not start before some time, the nth starts at least n - 1 intervals after it, however busy the machine is. */

@@ -95,7 +95,10 @@ export class ReferenceModel {
 
   /** Every waiting call has been seen in its line. */
   file(now: number): void {
-    for (const call of this.calls) if (!call.runs.some(isOpen)) call.isFiled = true
+    for (const call of this.calls.filter(({ runs }) => !runs.some(isOpen))) {
+      call.isFiled = true
+      call.filedTurn ??= ++this.#turn
+    }
     for (const call of this.calls.filter(({ limits, runs }) => limits.debounce && runs.length === 0)) {
       const peers = this.#peers(call, 'sharing')
       const cannotStart = now < sharing.earliestDue(call, peers) || line.countOpen(peers) > 0
@@ -145,7 +148,7 @@ export class ReferenceModel {
 
   *#checkPlace(call: Call): Generator<string> {
     const { concurrency, rate } = call.limits
-    const ahead = line.findAhead(call, this.calls)
+    const ahead = line.findAhead(call, this.calls, this.#scenario.maxWorkers)
     const fault = `priority: ${ids(ahead)} must start first, by priority and then age`
     // Turns that are free together may be seen to start in any order.
     const free = concurrency ? concurrency.max - line.countOpen(this.#peers(call, 'concurrency')) : Infinity
