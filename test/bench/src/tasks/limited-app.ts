@@ -1,7 +1,7 @@
 /** The limited tasks of the benchmark: called by the driver, run by `celeriac worker --import`. */
 import { Celeriac } from '@celeriac/tasks'
 import { z } from 'zod'
-import { printMark } from './marks.ts'
+import { printMark, sampleMemory } from './marks.ts'
 
 const options = { ignoreResult: true }
 const limited = { ...options, concurrency: { key: ([key]: readonly [string, ...unknown[]]) => key, max: 1 } }
@@ -37,5 +37,6 @@ export function limitedApp(broker: string) {
 
 // oxlint-disable-next-line node/no-process-env -- the configuration of this program
 const url = process.env['BENCH_REDIS_BROKER']
+if (url !== undefined) setInterval(sampleMemory, 50).unref()
 /** Null in the driver, which makes its own. */
 export const app = url === undefined ? null : limitedApp(url).application

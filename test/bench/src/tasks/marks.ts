@@ -6,9 +6,16 @@ import type { PeerProcess } from './peer-process.ts'
 const markSchema = z.object({ atMs: z.number(), cpuUs: z.number(), peakRssMb: z.number() })
 export type Mark = z.output<typeof markSchema>
 
+let peakRssMb = 0
+
+/** The peak is sampled, because Linux starts a child's `maxRSS` at that of its parent. */
+export function sampleMemory(): void {
+  peakRssMb = Math.max(peakRssMb, process.memoryUsage.rss() / 1e6)
+}
+
 export function printMark(): null {
   const { user, system } = process.cpuUsage()
-  const peakRssMb = (process.resourceUsage().maxRSS * 1_024) / 1e6
+  sampleMemory()
   console.log(JSON.stringify({ atMs: Date.now(), cpuUs: user + system, peakRssMb } satisfies Mark))
   return null
 }
