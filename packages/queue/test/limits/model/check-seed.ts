@@ -3,10 +3,13 @@ import { drawScenario, type Scenario, type Step } from './scenario.ts'
 import type { Subject } from './subject.ts'
 
 /** `MODEL_SEEDS=7` or `MODEL_SEEDS=100-199` replaces the seeds of every model test. */
-export function seeds(first: number, last: number): number[] {
-  const [from, to = from] = process.env['MODEL_SEEDS']?.split('-').map(Number) ?? [first, last]
-  return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+export function seeds(usual: readonly number[]): readonly number[] {
+  const [first, last = first] = process.env['MODEL_SEEDS']?.split('-').map(Number) ?? []
+  return first === undefined ? usual : range(first, last)
 }
+
+export const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, index) => first + index)
 
 async function play(subject: Subject, scenario: Scenario) {
   const player = new Player(scenario)

@@ -1,4 +1,11 @@
 import { seeds } from './check-seed.ts'
 import { describeServers } from './on-every-server.ts'
 
-describeServers(() => seeds(1, 6))
+/** Together these have every option, backlogs, stops, aborts, kills and wipes. */
+const usual = {
+  Redis: [14, 3, 7],
+  'RabbitMQ with Redis': [12, 10, 1],
+  'RabbitMQ with PostgreSQL': [2, 5, 9],
+}
+
+describeServers((kind) => seeds(usual[kind]))

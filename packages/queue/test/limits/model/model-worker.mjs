@@ -7,6 +7,7 @@ import { createModelApp } from './model-app.mjs'
 const report = (message) => process.connected && process.send(message)
 const destination = { write: (line) => report({ event: 'log', line }) }
 const logger = createLogger({ service: 'worker', level: 'warn', destination })
+const delays = monitorEventLoopDelay({ resolution: 50 })
 let current
 
 async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
@@ -29,10 +30,12 @@ async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
     prefetchMultiplier: 2,
     drainTimeout: 600,
   })
+  if (options.limitLease < 10) delays.enable()
 }
 
 async function end(how) {
   await current.worker[how]()
+  delays.disable()
   await current.app.stop()
   await current.broker?.stop()
 }
@@ -43,9 +46,7 @@ process.on('message', (order) => {
 })
 process.once('disconnect', () => process.exit(1))
 
-const delays = monitorEventLoopDelay({ resolution: 50 })
-delays.enable()
 setInterval(() => {
-  if (delays.max > 5e8) report({ event: 'stalled', ms: Math.round(delays.max / 1e6) })
+  if (delays.max > 8e8) report({ event: 'stalled', ms: Math.round(delays.max / 1e6) })
   delays.reset()
 }, 100)

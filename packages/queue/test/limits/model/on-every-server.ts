@@ -8,8 +8,8 @@ export function describeServers(seedsOf: (kind: ServerKind) => readonly number[]
   vi.setConfig({ maxConcurrency: 3 })
   const processes = new WorkerProcesses()
   afterAll(() => processes.close())
-  describe.each(serverKinds)('%s', (kind) => {
-    it.concurrent.each(seedsOf(kind))('follows the reference model with seed %i', (seed) =>
+  describe.concurrent.each(serverKinds)('%s', (kind) => {
+    it.each(seedsOf(kind))('follows the reference model with seed %i', (seed) =>
       checkSeed(onServers(kind, processes), seed),
     )
   })

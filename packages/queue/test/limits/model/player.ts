@@ -190,10 +190,12 @@ export class Player {
 
   /** Throws at the first fault. It is a fault if something is owed and nothing happens. */
   async #until(findOwed: () => readonly string[] | Promise<readonly string[]>): Promise<void> {
-    const [{ faults }, session] = [this.#model, this.#session]
+    const [{ faults, isWiped }, session] = [this.#model, this.#session]
+    // The longer a call has waited, the later its copy comes back after a wipe.
+    const patienceMs = session.patienceMs * (isWiped ? 3 : 1)
     for (const since = session.now(); ; await session.pass(pollMs)) {
       const owed = await findOwed()
-      if (owed.length > 0 && session.now() - Math.max(since, this.#lastEventAt) > session.patienceMs)
+      if (owed.length > 0 && session.now() - Math.max(since, this.#lastEventAt) > patienceMs)
         faults.push(`progress: ${owed.join('; ')}`)
       if (faults.length > 0) throw new Error(faults[0])
       if (owed.length === 0) return

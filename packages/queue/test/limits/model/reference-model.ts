@@ -124,7 +124,7 @@ export class ReferenceModel {
 
   /** Every call has ended. */
   finish(): void {
-    for (const call of this.calls.filter(({ limits }) => limits.debounce && !this.isWiped))
+    for (const call of this.calls.filter(({ limits }) => limits.debounce && this.#isPunctual))
       this.#report(`${call.id} ended`, sharing.checkBurstRan(call, this.#peers(call, 'sharing')))
   }
 

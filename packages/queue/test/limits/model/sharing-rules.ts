@@ -71,18 +71,27 @@ export function* checkDebouncedStart(call: Call, peers: readonly Call[], at: num
   const later = peers.filter(({ madeTurn }) => madeTurn > call.madeTurn)
   if (call.isSuperseded && later.every(({ revocation }) => revocation === undefined))
     yield 'debounce: it is not the last call of its burst'
+  const newer = later.filter(
+    ({ madeTurn, answer, runs }) => madeTurn > call.filedTurn && runs.some((run) => run === answer?.run),
+  )
+  if (newer.length > 0 && call.runs.length === 0 && call.doubts === 0)
+    yield `debounce: old arguments run after those of ${ids(newer)}`
 }
 
 export function* checkDebouncedAnswer(call: Call, run: Run): Generator<string> {
   if (run.call.madeTurn < call.madeTurn) yield `debounce: ${run.token} is the run of an earlier call`
 }
 
-/** Applies once every call has ended. */
+/**
+ * Applies once every call has ended. A burst that is held up may be answered by a later one instead, so this needs a clock
+ * on which only the model's own reasons hold a call up.
+ */
 export function* checkBurstRan(call: Call, peers: readonly Call[]): Generator<string> {
   const rest = chainOf(call, peers).filter(
     ({ madeTurn, madeFrom }) =>
       madeTurn >= call.madeTurn && madeFrom <= call.madeTo + maxWaitMsOf(call) + slackMs,
   )
+  if (call.limits.rate || rest.some(({ blockedUntil, madeFrom }) => blockedUntil > madeFrom)) return
   if (
     rest.every(
       ({ runs, revocation, doubts }) => runs.length === 0 && revocation === undefined && doubts === 0,
