@@ -40,7 +40,7 @@ export class Player {
         if (step.isHasty !== true) await this.#settle()
       }
       await this.#drain()
-      for (const worker of [...model.workers]) await this.#endWorker(worker, 'stop')
+      for (const worker of model.workers) await this.#endWorker(worker, 'stop')
       model.finish()
     } catch (error) {
       if (model.faults.length === 0) model.faults.push(`error: ${(error as Error).stack}`)

@@ -66,7 +66,7 @@ async function openSession(
   await app.start()
   const { limits } = await app.forWorker()
   const fleet = processes.openFleet(report)
-  defer(fleet.close)
+  defer(() => fleet.close())
   return {
     app,
     patienceMs,

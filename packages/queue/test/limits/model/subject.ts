@@ -1,8 +1,15 @@
 import type { Celeriac } from '@celeriac/queue'
+import type { Start } from './reference-model.ts'
 import type { Abilities, Scenario } from './scenario.ts'
 
 /** A message of a handler or a worker process. See model-app.mjs and model-worker.mjs. */
-export type Report = { readonly event: string } & Record<string, any>
+export interface Report extends Partial<Start> {
+  readonly event: string
+  readonly isFailure?: boolean
+  readonly line?: string
+  readonly code?: number
+  readonly ms?: number
+}
 
 /** The system that plays one scenario. */
 export interface Session {
@@ -33,9 +40,9 @@ export interface Subject {
   open(scenario: Scenario, report: (report: Report) => void): Promise<Session>
 }
 
-export const answerOf = (id: string, status: string, result: any): Report => ({
+export const answerOf = (id: string, status: string, result: unknown): Report => ({
   event: 'answer',
   id,
-  token: status === 'REVOKED' ? null : status === 'SUCCESS' ? result : String(result?.message),
+  token: status === 'REVOKED' ? null : status === 'SUCCESS' ? String(result) : (result as Error).message,
   isFailure: status === 'FAILURE',
 })
