@@ -3,10 +3,13 @@ import { drawScenario, type Scenario, type Step } from './scenario.ts'
 import type { Subject } from './subject.ts'
 
 /** `MODEL_SEEDS=7` or `MODEL_SEEDS=100-199` replaces the seeds of every model test. */
-export function seeds(first: number, last: number): number[] {
-  const [from, to = from] = process.env['MODEL_SEEDS']?.split('-').map(Number) ?? [first, last]
-  return Array.from({ length: to - from + 1 }, (_, index) => from + index)
+export function seeds(usual: readonly number[]): readonly number[] {
+  const [first, last = first] = process.env['MODEL_SEEDS']?.split('-').map(Number) ?? []
+  return first === undefined ? usual : range(first, last)
 }
+
+export const range = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, index) => first + index)
 
 async function play(subject: Subject, scenario: Scenario) {
   const player = new Player(scenario)
@@ -17,16 +20,17 @@ type Outcome = Awaited<ReturnType<typeof play>>
 
 const ruleOf = ({ faults }: Outcome): string | undefined => faults[0]?.split(':')[0]
 
-/** Leaves out every step and call that the fault does not need. */
+/** Leaves out the steps and calls that the fault does not need, as far as ten seconds allow. */
 async function shrink(subject: Subject, failed: Outcome): Promise<Outcome> {
   let smallest = failed
+  const giveUpAt = performance.now() + 10_000
   const tryReplacing = async (index: number, ...others: Step[]): Promise<boolean> => {
     const { scenario } = smallest
     const outcome = await play(subject, { ...scenario, steps: scenario.steps.toSpliced(index, 1, ...others) })
     if (ruleOf(outcome) === ruleOf(failed)) smallest = outcome
     return smallest === outcome
   }
-  for (let index = failed.scenario.steps.length - 1; index >= 0; index--) {
+  for (let index = failed.scenario.steps.length - 1; index >= 0 && performance.now() < giveUpAt; index--) {
     const step = smallest.scenario.steps[index]
     if ((await tryReplacing(index)) || step.do !== 'call') continue
     let { calls } = step
