@@ -6,11 +6,15 @@ const fieldNames = ['minute', 'hour', 'day of month', 'month', 'day of week']
 /** What is wrong with the expression, or null. */
 export function cronProblem(expression: string): string | null {
   const text = expression.trim()
-  const { length } = text.split(/\s+/)
+  const fields = text.split(/\s+/)
+  const { length } = fields
   // Six fields with a question mark come from Quartz or AWS, which number the days of the week differently.
   const hasSeconds = length === fieldNames.length + 1 && !text.includes('?')
   if (!text.startsWith('@') && length !== fieldNames.length && !hasSeconds)
     return `a cron expression has five fields, for ${fieldNames.join(', ')}: '0 2 * * *' means 02:00 every day; a field for the second may come first`
+  // A number in the last field may be a second of Airflow, or a day as Quartz counts them.
+  if (hasSeconds && !/^(\*$|[a-z])/i.test(fields.at(-1) ?? ''))
+    return 'with six fields, the second comes first, not last as in Airflow, and the day of the week is * or has names, such as MON-FRI'
   try {
     return cronCalendar(text).next(Date.now()) === null ? 'this expression never matches' : null
   } catch (error) {
@@ -40,13 +44,21 @@ export function cronTimes(expression: string, timezone: string): DueTimes {
   return { next, last: (instant, count) => lastTimes(next, instant, count) }
 }
 
-/** Looks further and further back, and forward from there: there is one set of rules for both directions. */
+/**
+ * Looks further and further back, and forward from there: there is one set of rules for both directions. A span with far
+ * too many due times is narrowed again, because an expression with seconds can have millions.
+ */
 function lastTimes(next: DueTimes['next'], instant: Instant, count: number): readonly Instant[] {
-  for (let lookBackMs = hourMs; ; lookBackMs *= 4) {
+  const most = 4 * count + 100
+  let [tooShortMs, tooLongMs] = [0, Infinity]
+  for (let lookBackMs = hourMs; ;) {
     const found: Instant[] = []
     let dueAt = next(Math.max(0, instant - lookBackMs))
-    for (; dueAt !== null && dueAt <= instant; dueAt = next(dueAt)) found.push(dueAt)
-    if (found.length >= count || lookBackMs >= instant) return found.slice(-count).toReversed()
+    for (; dueAt !== null && dueAt <= instant && found.length <= most; dueAt = next(dueAt)) found.push(dueAt)
+    if (found.length > most) tooLongMs = lookBackMs
+    else if (found.length >= count || lookBackMs >= instant) return found.slice(-count).toReversed()
+    else tooShortMs = lookBackMs
+    lookBackMs = tooLongMs === Infinity ? lookBackMs * 4 : Math.floor((tooShortMs + tooLongMs) / 2)
   }
 }
 

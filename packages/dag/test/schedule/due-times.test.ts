@@ -32,6 +32,13 @@ describe('a cron schedule with seconds', () => {
     expect(following(times, '2026-03-28T12:00:20Z', 3)).toEqual(expected.map((time) => `${time}.000Z`))
     expect(times.last(at(`${expected[2]}Z`), 3)).toEqual(expected.map((time) => at(`${time}Z`)).toReversed())
   })
+
+  it('finds its last times behind a month in which every second is due', () => {
+    expect(timesOf({ cron: '* * * * 1 *' }).last(at('2026-12-31T00:00:00Z'), 2)).toEqual([
+      at('2026-01-31T23:59:59Z'),
+      at('2026-01-31T23:59:58Z'),
+    ])
+  })
 })
 
 describe('a cron schedule', () => {
@@ -210,6 +217,9 @@ describe('what is no schedule', () => {
     [{ cron: '* * * * * * *' }, /five fields/],
     [{ cron: '5 0 12 ? * 2' }, /five fields/],
     [{ cron: '60 * * * * *' }, /second/],
+    [{ cron: '0 2 * * * 0' }, /Airflow/],
+    [{ cron: '* * * * * */5' }, /Airflow/],
+    [{ cron: '0 0 9 * * 2-6' }, /MON-FRI/],
     [{ cron: '0 0 30 2 *' }, /never matches/],
     [{ cron: '0 0 * * *', timezone: 'Mars/Olympus' }, /time zone/],
     [{ cron: '0 0 * * *', timezone: 'CST' }, /several.*America\/Chicago, Asia\/Shanghai/],
