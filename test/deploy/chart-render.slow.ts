@@ -88,6 +88,14 @@ test('workers get neither the database nor the admin token, and outlive their dr
   }
 })
 
+test('every service has heartbeats of five seconds', () => {
+  for (const { spec } of manifests.filter(({ kind }) => kind === 'Deployment'))
+    expect(spec.template.spec.containers[0].env).toContainEqual({
+      name: 'CELERIAC_AMQP_HEARTBEAT_S',
+      value: '5',
+    })
+})
+
 test('a group overrides a default with false or 0, and appends to the common lists', async () => {
   const rendered = await renderChart({
     workerDefaults: { gpus: 2, autoscaling: { enabled: true } },

@@ -63,6 +63,14 @@ test('docker compose accepts the file; nothing is published beyond this machine'
   expect(new Set(hosts)).toEqual(new Set(['127.0.0.1']))
 })
 
+test('every service of the compose file that uses RabbitMQ has heartbeats of five seconds', async () => {
+  const { services } = await composeConfig('abc')
+  const heartbeats = Object.values(services)
+    .filter(({ environment }) => 'CELERIAC_AMQP_URL' in environment)
+    .map(({ environment }) => environment['CELERIAC_AMQP_HEARTBEAT_S'])
+  expect(new Set(heartbeats)).toEqual(new Set(['5']))
+})
+
 test('every service of the compose file that stays up is limited, and watched by a health check', async () => {
   const { services } = await composeConfig('abc')
   const { migrate: _, ...lasting } = services

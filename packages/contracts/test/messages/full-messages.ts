@@ -151,7 +151,10 @@ export const writtenInFull = {
     'worker offline': announce({ type: 'worker-offline' }),
     'heartbeat request': contracts.encodeHeartbeatRequest('celery.pidbox'),
     'pool report': contracts.encodePoolReport('celeriac.live', golden('scheduling')['pool report'].body),
-    'task history': contracts.encodeHistoryBatch('celeriac.history', golden('task-history').batch.body),
+    'task history': contracts.encodeHistoryBatch('celeriac.history', {
+      ...golden('task-history').batch.body,
+      purged: golden('task-history').purge.body.purged,
+    }),
     'run changes': contracts.encodeRunChanges(
       'celeriac.live',
       contracts.encodeJson({

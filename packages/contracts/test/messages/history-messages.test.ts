@@ -3,7 +3,7 @@ import { decodeHistoryBatch, encodeHistoryBatch, isUnknownVersion, versionHeader
 import { deliveryOf, golden } from './golden-messages.ts'
 import { asGolden } from './written-messages.ts'
 
-const { batch } = golden('task-history')
+const { batch, purge } = golden('task-history')
 const record = { id: 't', retries: 0, name: 'add', state: 'failed', at: 1 }
 const decodeRecords = (records) => decodeHistoryBatch(deliveryOf({ body: { id: 'b', at: 1, records } }))
 
@@ -33,6 +33,7 @@ test('a batch of a later version is refused', () => {
 })
 
 test('a batch may name the queues that were purged', () => {
-  const body = { id: 'b', at: 1, records: [], purged: ['mail'] }
-  expect(decodeHistoryBatch(deliveryOf({ body }))).toMatchObject(body)
+  const { invalidRecords: _, ...read } = decodeHistoryBatch(deliveryOf(purge))
+  expect(read).toEqual(purge.body)
+  expect(asGolden({ purge: encodeHistoryBatch('celeriac.history', read) })).toEqual({ purge })
 })
