@@ -76,6 +76,35 @@ test('a running call ends when its worker no longer has it, or stays silent', as
   expect((await post('task-revocations', { ids: ['dead'] })).items).toMatchObject([{ outcome: 'revoked' }])
 })
 
+test('a call whose end is only presumed is retried by its id with a warning, but not by a filter', async () => {
+  await record({ ...running('maybe-alive', 'solo'), name: 'presumed' }, failure('really-failed', 'presumed'))
+  await record(failure('maybe-alive', 'presumed', { reason: 'worker_silent', inferredFrom: 'running' }))
+  const { items } = await post('task-retries', { filter: { name: 'presumed' }, dry_run: true })
+  expect(items.find(({ id }) => id === 'maybe-alive')).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining('by its id'),
+  })
+  expect(items.find(({ id }) => id === 'really-failed').reason).not.toBe('unfinished')
+  expect(await post('task-calls/maybe-alive/retry', { args: [1] })).toMatchObject({
+    outcome: 'retried',
+    message: expect.stringContaining('may still run'),
+  })
+})
+
+test('a stored result replaces a presumed end', async () => {
+  await record(running('stored-late', 'cut-off'))
+  await record(failure('stored-late', 'stuck', { reason: 'worker_silent', inferredFrom: 'running' }))
+  await api.taskResults.storeTaskResults({
+    results: [{ taskId: 'stored-late', status: 'SUCCESS', meta: '{}' }],
+    expiresMs: null,
+  })
+  expect(await get('task-calls/stored-late')).toMatchObject({
+    state: 'succeeded',
+    reason: null,
+    attempts: [{ state: 'succeeded', reason: null }],
+  })
+})
+
 test('the list shows an end that only the result backend has, as the call itself does', async () => {
   await record({ ...running('stored-only', 'killed'), name: 'stored-only' })
   await api.taskResults.storeTaskResults({
@@ -86,12 +115,14 @@ test('the list shows an end that only the result backend has, as the call itself
   expect((await get('task-calls?name=stored-only&state=running')).items).toEqual([])
 })
 
-test('an operator fails when its task was unknown or raised Ignore, but not if it may have replaced itself', async () => {
+test('an operator fails when its task was unknown or raised Ignore, but not if it may have replaced or resent itself', async () => {
   const calls = [
     failure('op-unknown', 'op', { reason: 'unknown_task' }),
     failure('op-ignored', 'op', { state: 'ignored' }),
     failure('op-presumed', 'op', { state: 'ignored', reason: 'unreported' }),
     failure('op-replaced', 'op', { state: 'replaced' }),
+    failure('op-resent', 'op', { state: 'ignored', startedAt: 1_000 }),
+    failure('op-resent', 'op', { state: 'waiting', worker: undefined, sentAt: 1_005 }),
   ]
   await record(...calls)
   const failed = {}

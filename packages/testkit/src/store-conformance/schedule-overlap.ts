@@ -109,10 +109,13 @@ export function exerciseOverlap(use: () => StoreUnderTest): void {
       await sql(`insert into task_calls (task_id, changed_at, state, has_ended, reports)
                  values ('${first?.id}', now(), 'retrying', false, '[]')`)
       await fire(store, made)
+      // A call that is only marked as revoked or purged may be running.
+      await sql(`update task_calls set state = 'revoked' where task_id = '${first?.id}'`)
+      await fire(store, made)
       await sql(`update task_calls set state = 'succeeded', has_ended = true where task_id = '${first?.id}'`)
       await fire(store, made)
       await sql(`delete from task_calls where task_id = '${first?.id}'`)
-      expect(await states(store, made)).toEqual(['started', 'overlap', 'started'])
+      expect(await states(store, made)).toEqual(['started', 'overlap', 'overlap', 'started'])
     })
 
     test('a plain task has ended when its result is there, or after the limit', async () => {

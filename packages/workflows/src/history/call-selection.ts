@@ -8,6 +8,7 @@ import {
 } from '@celeriac/contracts'
 import {
   AppError,
+  presumedEndReasons,
   type Broker,
   type CallFilter,
   type CallState,
@@ -34,6 +35,9 @@ export interface CallDeps {
 }
 
 export const unfinishedStates: readonly CallState[] = ['waiting', 'running', 'retrying', 'replaced']
+
+export const isPresumed = ({ reason }: { readonly reason: string | null }): boolean =>
+  presumedEndReasons.includes(reason ?? '')
 
 /** A worker that is killed may have stored a result without recording it. Only the backend `postgres://` can be read here. */
 export async function findStoredEnds(

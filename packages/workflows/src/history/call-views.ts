@@ -21,6 +21,7 @@ import {
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import {
   findStoredEnds,
+  isPresumed,
   requireHistory,
   toCallFilter,
   unfinishedStates,
@@ -109,13 +110,13 @@ async function findRun({ taskId, rootId }: RecordedCall, { store }: CallDeps): P
 
 /** Takes only the state from the result backend, because its values are not redacted. */
 async function withStoredEnds(calls: readonly RecordedCall[], deps: CallDeps): Promise<RecordedCall[]> {
-  const open = calls.flatMap(({ taskId, finishedAt, state }) =>
-    finishedAt === null || unfinishedStates.includes(state) ? taskId : [],
+  const open = calls.flatMap((call) =>
+    call.finishedAt === null || unfinishedStates.includes(call.state) || isPresumed(call) ? call.taskId : [],
   )
   const ends = open.length === 0 ? undefined : await findStoredEnds(open, deps)
   return calls.map((call) => {
     const state = ends?.get(call.taskId)
-    return state === undefined ? call : { ...call, state, error: null }
+    return state === undefined ? call : { ...call, state, error: null, reason: null }
   })
 }
 
@@ -124,9 +125,11 @@ async function withStoredEnd(call: RecordedCallDetails, deps: CallDeps): Promise
   if (ended === call) return call
   const { state } = ended
   const attempts = call.attempts.map((attempt) =>
-    attempt === call.attempts.at(-1) && attempt.finishedAt === null ? { ...attempt, state } : attempt,
+    attempt === call.attempts.at(-1) && (attempt.finishedAt === null || isPresumed(attempt))
+      ? { ...attempt, state, reason: null }
+      : attempt,
   )
-  return { ...call, state, error: null, attempts }
+  return { ...call, state, error: null, reason: null, attempts }
 }
 
 /** @throws AppError VALIDATION_BODY_INVALID */

@@ -11,6 +11,7 @@ import type {
 } from '@celeriac/contracts'
 import { AppError, type CallReport, type PublishOutcome, type RecordedCall } from '@celeriac/core'
 import {
+  isPresumed,
   mapInBatches,
   requireHistory,
   requireTaskBroker,
@@ -26,6 +27,8 @@ import { unparkRetried } from './unpark-retried.ts'
 
 const leaseMs = 30_000
 
+const onlyPresumed = 'no worker reported its end, so it may still run; check that, then retry it by its id'
+
 interface PlannedRetry extends RetryPlan {
   readonly call: RecordedCall
 }
@@ -36,7 +39,7 @@ export async function retryCall(
   options: RetryTaskCallBody,
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView> {
-  const outcomes = await retryBatch([id], options, false, deps)
+  const outcomes = await retryBatch([id], options, { isDryRun: false, isByFilter: false }, deps)
   const [outcome = refused(id, null, 'not_found')] = await unparkRetried(outcomes, deps)
   if (outcome.outcome !== 'refused') return outcome
   const { reason, message } = outcome
@@ -51,14 +54,15 @@ export async function retryCall(
 
 export async function retryCalls(request: RetryTaskCallsBody, deps: CallDeps): Promise<TaskCallChangesView> {
   const { ids, page } = await selectCalls(request, { states: ['failed', 'rejected'], isRetried: false }, deps)
-  const items = await mapInBatches(ids, (batch) => retryBatch(batch, request, request.dry_run, deps))
+  const mode = { isDryRun: request.dry_run, isByFilter: request.filter !== undefined }
+  const items = await mapInBatches(ids, (batch) => retryBatch(batch, request, mode, deps))
   return { ...page, items: request.dry_run ? items : await unparkRetried(items, deps) }
 }
 
 async function retryBatch(
   ids: readonly string[],
   options: RetryTaskCallBody,
-  isDryRun: boolean,
+  { isDryRun, isByFilter }: { readonly isDryRun: boolean; readonly isByFilter: boolean },
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView[]> {
   await prepareCompression()
@@ -68,6 +72,11 @@ async function retryBatch(
   const runs = await findOperatorRuns(calls, deps)
   for (const call of calls) {
     const { taskId: id, name, retriedAs } = call
+    // Retrying all failures must not repeat a call whose worker is only busy, or that the broker will deliver again.
+    if (isByFilter && retriedAs === null && isPresumed(call) && call.state !== 'revoked') {
+      outcomes.set(id, { ...refused(id, name, 'unfinished'), message: onlyPresumed })
+      continue
+    }
     const plan = retriedAs === null ? planRetry(call, options, deps.topology.prefix, runs.has(id)) : null
     if (plan === null) {
       const message = `it was already retried as ${retriedAs}`

@@ -15,7 +15,7 @@ import {
 } from '@celeriac/celery'
 import { retryOfHeader, type HistoryMessage, type RetryTaskCallBody } from '@celeriac/contracts'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
-import { unfinishedStates } from './call-selection.ts'
+import { isPresumed, unfinishedStates } from './call-selection.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
 import { isReservedQueue } from './publish-calls.ts'
 import { parseReprArguments } from './repr-arguments.ts'
@@ -48,6 +48,8 @@ interface Content {
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
 const followersUnknown =
   'any chain, callbacks, time limits and headers of the original call are not known, and are left out'
+
+const mayStillRun = 'no worker reported the end of the original call, so it may still run'
 
 export function planRetry(
   call: RecordedCallDetails,
@@ -87,7 +89,8 @@ export function planRetry(
     const headers = { ...message.headers, ...content.headers, [retryOfHeader]: taskId }
     return { ...message, headers, maxBytes: maxTaskBytes }
   }
-  return { queue, warning: content.warning ?? null, toMessage }
+  const warnings = [content.warning, isPresumed(call) && mayStillRun].filter(Boolean)
+  return { queue, warning: warnings.join('; ') || null, toMessage }
 }
 
 /** These headers describe the old call and its deliveries, as do all that begin with `celeriac_`. */

@@ -1,5 +1,5 @@
 /** Fails the operators whose calls ended in a way that sends the engine no answer, but that the history has recorded. */
-import type { Clock, RecordedCall, TaskFailure, TaskHistoryStore } from '@celeriac/core'
+import type { Clock, RecordedCallDetails, TaskFailure, TaskHistoryStore } from '@celeriac/core'
 import { Loop, type Logger, type Service } from '@celeriac/runtime'
 import { mapInBatches } from './call-selection.ts'
 
@@ -55,7 +55,7 @@ export class UnansweredOperators implements Service {
   }
 }
 
-function failureOf({ state, reason, name }: RecordedCall): TaskFailure | null {
+function failureOf({ state, reason, name, attempts }: RecordedCallDetails): TaskFailure | null {
   if (state === 'failed' && reason === 'unknown_task')
     return {
       code: 'TASK_ALGORITHM_NOT_FOUND',
@@ -64,6 +64,9 @@ function failureOf({ state, reason, name }: RecordedCall): TaskFailure | null {
     }
   // With a reason, the end is only presumed: the task may have replaced itself, and its replacement will answer.
   if (state !== 'ignored' || reason !== null) return null
+  // A task can put itself off by sending its own call again before it raises Ignore.
+  const latest = attempts.at(-1)
+  if ((latest?.sentAt ?? 0) >= (latest?.startedAt ?? Infinity)) return null
   return {
     code: 'TASK_FAILED',
     excType: 'Ignore',

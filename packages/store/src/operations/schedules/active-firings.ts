@@ -19,7 +19,7 @@ export const hasEnded = `
     else f.started_at < now() - s.overlap_limit_ms * interval '1 ms' or exists (
       select 1 from task_results t where t.task_id = f.id::text and t.status in (${textList(finalTaskStates)})
     ) or exists (
-      select 1 from task_calls c where c.task_id = f.id::text and (c.has_ended or c.state = 'revoked')
+      select 1 from task_calls c where c.task_id = f.id::text and c.has_ended
     )
   end`
 

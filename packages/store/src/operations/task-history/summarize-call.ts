@@ -43,6 +43,13 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
   const error = state === 'succeeded' ? null : pick(attempts, 'error')
   const dueAt = latest.sentAt === null ? latest.eta : Math.max(latest.sentAt, latest.eta ?? 0)
   const isFromEvents = !reports.some(decidesArguments) && reports.some(({ source }) => source === 'event')
+  // A call that looked purged may have succeeded unrecorded just before.
+  const waiting =
+    decisive.inferredFrom === 'waiting' && !isRevoked
+      ? latestReports.at(-2)
+      : state === 'waiting'
+        ? decisive
+        : undefined
   const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
   return {
     call: {
@@ -64,7 +71,9 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
     },
     attempts,
     dueAt:
-      state === 'waiting' && latestPlace === 0 && retryOf === null ? Math.max(dueAt ?? 0, decisive.at) : null,
+      waiting !== undefined && latestPlace === 0 && retryOf === null
+        ? Math.max(dueAt ?? 0, waiting.at)
+        : null,
     expiresAt: isAtBroker ? pick(latestReports, 'expiresAt') : null,
     hasEnded:
       endsAttempt(latest) && latest.state !== 'retrying' && latest.state !== 'replaced' && !isPresumed,
@@ -72,7 +81,10 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
   }
 }
 
-function stateOfCall({ state, attempt }: CallAttempt, isRevoked: boolean): CallState {
+function stateOfCall(
+  { state, attempt }: Pick<CallAttempt, 'state' | 'attempt'>,
+  isRevoked: boolean,
+): CallState {
   if (state !== 'waiting' && state !== 'retrying') return state
   if (isRevoked) return 'revoked'
   return attempt > 0 ? 'retrying' : state
@@ -120,7 +132,12 @@ function groupByAttempt(reports: readonly StoredReport[]): [number, StoredReport
     groups.set(place, [...(groups.get(place) ?? []), report])
   }
   for (const group of groups.values()) group.sort(compareWithinAttempt)
-  groups.get(Math.max(...groups.keys()))?.push(...reports.filter((report) => !isObserved(report)))
+  const place = Math.max(...groups.keys())
+  const latest = groups.get(place) ?? []
+  const { state } = latest.at(-1) as StoredReport
+  // A scheduler of 0.3 keeps an inferred end when the call moves on.
+  const observed = stateOfCall({ state, attempt: place % perNesting }, false)
+  latest.push(...reports.filter(({ inferredFrom }) => inferredFrom === observed))
   return [...groups].sort(([a], [b]) => a - b)
 }
 
