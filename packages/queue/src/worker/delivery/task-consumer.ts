@@ -50,6 +50,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
   protected onLost?(queue: string): void
   /** Gives the queue's `whenFiled`, if its order must be kept across workers. */
   protected orderIntake?(queue: string): ConsumeOptions['whenFiled']
+  /** The broker is about to park a message that was delivered too often. Must not reject. */
+  protected onPoison?(delivery: Delivery, error: AppError): Promise<void>
 
   /** Whether every queue has its consumer at the broker. */
   get isConsuming(): boolean {
@@ -96,6 +98,7 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
       room: () => (this.isTaking && this.subscriptions.get(queue) === subscription ? this.room(queue) : null),
       whenFiled: this.orderIntake?.(queue),
       onDelivery: (delivery) => this.onDelivery(delivery),
+      onPoison: async (delivery, error) => this.onPoison?.(delivery, error),
       onLost: () => this.onLost?.(queue),
     })
     this.subscriptions.set(queue, subscription)

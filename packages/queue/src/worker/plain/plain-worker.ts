@@ -9,6 +9,7 @@ import { StoredCall } from '../../limits/stored-call.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
+import { returnUnstarted } from '../delivery/redelivery.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
@@ -20,6 +21,7 @@ import { withBuiltIns } from './built-in-tasks.ts'
 import { DelayedReturn } from './delayed-return.ts'
 import { HeldTasks } from './held-tasks.ts'
 import type { PlainTaskMetrics, TaskMeters } from './metrics.ts'
+import { failParked } from './parked-calls.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
@@ -248,8 +250,13 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     return decodeTaskCall(delivery, this.options.app.codec)
   }
 
-  protected onMalformed(delivery: Delivery, error: AppError): Promise<void> | undefined {
+  protected async onMalformed(delivery: Delivery, error: AppError): Promise<void> {
     this.options.metrics.malformed.inc()
+    await this.onPoison(delivery, error)
+  }
+
+  protected override async onPoison(delivery: Delivery, error: AppError): Promise<void> {
+    await failParked(delivery, error, this.#deps)
     return this.options.history.recordMalformed(delivery, error)
   }
 
@@ -258,7 +265,9 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     const key = attemptOf(delivery, call)
     if (this.held.isRepeated(delivery, call, key)) return this.#onRepeated(delivery, call)
     const quarantine = this.#quarantine
-    if (delivery.deliveryCount === 0 || quarantine?.needsRescue(delivery) !== true)
+    // A stored call was checked when it came from the broker.
+    const isReturned = delivery.redelivered && StoredCall.of(delivery)?.claim.returns !== 0
+    if (!isReturned || quarantine?.needsCopy(delivery, call) !== true)
       return this.#accept(delivery, call, key)
     this.track(
       quarantine.rescue(delivery).then((isRescued) => {
@@ -325,8 +334,11 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     this.track(new TaskRun(received, this.#deps).settle(end))
   }
 
-  protected giveBack(delivery: Delivery): void {
-    delivery.requeue()
+  protected giveBack(delivery: Delivery, isLost = false): void {
+    const { broker, publisher, patience } = this.options
+    this.track(
+      returnUnstarted(delivery, publisher, !isLost && !patience.isAbandoned && broker.state === 'open'),
+    )
   }
 
   /** A call that is refused on arrival is held under a task without options, which never runs. */
