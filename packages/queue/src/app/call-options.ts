@@ -1,8 +1,9 @@
-import { hasNone, type SignatureOptions, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { hasNone, type SignatureOptions, type TaskObject } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { callSettings } from '../canvas/call-settings.ts'
 import type { Transaction } from '../outbox/transaction.ts'
 import type { SignatureLike } from '../worker/plain/task-context.ts'
+import type { Sendable, SendableKwargs } from './sendable.ts'
 
 /** How one call is made. Times are seconds. What is left out is as the task, its route or the application say. */
 export interface CallOptions {
@@ -41,8 +42,8 @@ export interface CallOptions {
 
 /** A call of a task that is known: what to call it with, and how. */
 export interface ApplyOptions extends CallOptions {
-  readonly args?: readonly TaskValue[]
-  readonly kwargs?: TaskObject
+  readonly args?: readonly Sendable[]
+  readonly kwargs?: SendableKwargs
 }
 
 export interface InTransaction {

@@ -25,6 +25,7 @@ import { EmbeddedWorkers, type EmbeddedWorker, type EmbeddedWorkerOptions } from
 import { GroupResult, resultOfTuple } from './group-result.ts'
 import { MiddlewareStack, type Middleware } from './middleware.ts'
 import type { TaskSchema } from './parameters.ts'
+import type { Sendable, SendableKwargs } from './sendable.ts'
 import { Task } from './task.ts'
 import { TaskDeclaration, type TaskDeclarationOptions, type TaskHandler } from './task-declaration.ts'
 import { testSeam, type Substitutes, type TestSeam } from './test-seam.ts'
@@ -106,8 +107,8 @@ export class Celeriac {
   /** Calls a task by its name, wherever it is declared. Resolves when the broker has the call. */
   async sendTask<Result = unknown>(
     name: string,
-    args: readonly TaskValue[] = [],
-    kwargs: TaskObject = {},
+    args: readonly Sendable[] = [],
+    kwargs: SendableKwargs = {},
     { tx, ...options }: CallOptions & InTransaction = {},
   ): Promise<AsyncResult<Result>> {
     return (await this.#caller.apply(
