@@ -4,6 +4,7 @@
  */
 import { ExactNumber, isOrdered, orderedEntries } from '@celeriac/core'
 import type { TaskValue } from '../protocol/task-value.ts'
+import { assertHasFields, hasToJson } from './instances.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { needsScan, scanJson } from './json-scan.ts'
 import { isTagged, tagBytes, tagDate, tagValue, typeKey, untagged } from './json-tags.ts'
@@ -147,11 +148,8 @@ class JsonWriter {
   }
 
   #writeEntries(value: object, path: string, depthLeft: number): string {
-    if ('toJSON' in value && typeof value.toJSON === 'function')
-      return this.write((value.toJSON as () => unknown).call(value), path, depthLeft - 1)
-    const prototype: unknown = Object.getPrototypeOf(value)
-    if (prototype !== Object.prototype && prototype !== null)
-      throw unwritable(`a ${value.constructor.name} cannot be sent`, path)
+    if (hasToJson(value)) return this.write(value.toJSON(), path, depthLeft - 1)
+    assertHasFields(value, path)
     if (isTagged(value))
       throw unwritable(
         'an object with only the keys __type__ and __value__ is reserved for tagged values',

@@ -2,6 +2,7 @@
 import { decode, encode, ExtData } from '@msgpack/msgpack'
 import { messageOf } from '@celeriac/core'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
+import { assertHasFields, hasToJson } from './instances.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { isTaggedValue } from './tagged-values.ts'
 
@@ -56,6 +57,8 @@ function packable(value: unknown, path: string, depthLeft: number, maxDepth: num
           `MessagePack cannot represent ${value instanceof Date ? 'datetime' : value.tag}; use json`,
           path,
         )
+      if (hasToJson(value)) return packable(value.toJSON(), path, depthLeft - 1, maxDepth)
+      assertHasFields(value, path)
       return Object.fromEntries(
         Object.entries(value)
           .filter(([, entry]) => entry !== undefined)

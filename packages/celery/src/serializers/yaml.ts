@@ -16,6 +16,7 @@ import {
 } from 'js-yaml'
 import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { isoTextOf, IsoDate } from './iso-date.ts'
+import { assertHasFields, hasToJson } from './instances.ts'
 import { defaultSerializationLimits, tooDeep, unreadable, unwritable } from './limits.ts'
 import { CalendarDate, isTaggedValue } from './tagged-values.ts'
 
@@ -24,9 +25,13 @@ export function encodeYaml(
   value: TaskValue,
   { maxDepth = defaultSerializationLimits.maxDepth } = {},
 ): Uint8Array {
-  assertWritable(value, '$', maxDepth, maxDepth)
   return new TextEncoder().encode(
-    dump(value, { schema: writing, noRefs: true, lineWidth: -1, skipInvalid: true }),
+    dump(toWritable(value, '$', maxDepth, maxDepth), {
+      schema: writing,
+      noRefs: true,
+      lineWidth: -1,
+      skipInvalid: true,
+    }),
   )
 }
 
@@ -102,30 +107,35 @@ const floatTag = defineScalarTag<number>('tag:yaml.org,2002:float', {
 const reading: Schema = YAML11_SCHEMA.withTags(timestampTag, intTag)
 const writing: Schema = DUMP_SCHEMA.withTags(timestampTag, intTag, floatTag)
 
-function assertWritable(value: unknown, path: string, depthLeft: number, maxDepth: number): void {
+function toWritable(value: unknown, path: string, depthLeft: number, maxDepth: number): unknown {
   switch (typeof value) {
     case 'string':
     case 'boolean':
     case 'number':
     case 'bigint':
     case 'undefined':
-      return
+      return value
     case 'object':
-      if (value === null || value instanceof Uint8Array || value instanceof CalendarDate) return
+      if (value === null || value instanceof Uint8Array || value instanceof CalendarDate) return value
       if (value instanceof Date) {
         if (isoTextOf(value) === null) throw unwritable('the date is not valid', path)
-        return
+        return value
       }
       if (isTaggedValue(value)) throw unwritable(`YAML cannot represent ${value.tag}; use json`, path)
       if (depthLeft === 0) throw unwritable(tooDeep(maxDepth), path)
-      for (const [key, entry] of Object.entries(value))
-        assertWritable(
-          entry,
-          Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`,
-          depthLeft - 1,
-          maxDepth,
+      if (Array.isArray(value))
+        return value.map((item: unknown, index) =>
+          toWritable(item, `${path}[${index}]`, depthLeft - 1, maxDepth),
         )
-      return
+      if (hasToJson(value)) return toWritable(value.toJSON(), path, depthLeft - 1, maxDepth)
+      if (value instanceof Set) return new Set(toWritable([...value], path, depthLeft, maxDepth) as unknown[])
+      assertHasFields(value, path)
+      return Object.fromEntries(
+        Object.entries(value).map(([key, entry]) => [
+          key,
+          toWritable(entry, `${path}.${key}`, depthLeft - 1, maxDepth),
+        ]),
+      )
     case 'function':
     case 'symbol':
       throw unwritable(`a ${typeof value} cannot be sent`, path)

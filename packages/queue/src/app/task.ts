@@ -15,6 +15,7 @@ import {
   type InTransaction,
 } from './call-options.ts'
 import type { TaskSchema } from './parameters.ts'
+import { asArguments } from './sendable.ts'
 import type { TaskDeclaration } from './task-declaration.ts'
 
 /** What `delay` takes: the arguments in order for a tuple, one object for an object. */
@@ -95,7 +96,8 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   /** @throws TypeError, ArgumentsError; AppError BROKER_UNROUTABLE, BROKER_REJECTED, BROKER_UNAVAILABLE, BROKER_MESSAGE_TOO_LARGE, CONFIG_INVALID */
   async applyAsync(call: ApplyOptions & InTransaction = {}): Promise<AsyncResult<Result>> {
     refuseArgumentList(call, 'applyAsync({ args, kwargs, ...options })')
-    const { args = [], kwargs = {}, tx, ...options } = call
+    const { args: givenArgs = [], kwargs: givenKwargs = {}, tx, ...options } = call
+    const { args, kwargs } = asArguments(givenArgs, givenKwargs)
     if (this.declaration.declared.typing !== false) this.declaration.checkCall(args, kwargs)
     const signature = Signature.ofNode<never, Result>(taskNode(this.name, { args, kwargs }))
     return (await this.#caller.call(signature, signatureOptionsOf(options), tx)) as AsyncResult<Result>
@@ -119,7 +121,9 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   ): Signature<Args, Result> {
     refuseArgumentList(call, 'signature({ args, kwargs, ...options })')
     const { args = [], kwargs = {}, ...options } = call
-    return Signature.ofNode(taskNode(this.name, { args, kwargs, options: signatureOptionsOf(options) }))
+    return Signature.ofNode(
+      taskNode(this.name, { ...asArguments(args, kwargs), options: signatureOptionsOf(options) }),
+    )
   }
 
   #argumentsOf(given: readonly unknown[]): {
@@ -131,7 +135,9 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
     return {
       args: [],
       kwargs: Object.fromEntries(
-        Object.entries(kwargs).filter(([, value]) => (value as unknown) !== undefined),
+        Object.entries(asArguments([], kwargs).kwargs).filter(
+          ([, value]) => (value as unknown) !== undefined,
+        ),
       ),
     }
   }

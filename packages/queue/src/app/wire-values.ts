@@ -1,6 +1,7 @@
 /**
  * Some values change their type on the wire: a small bigint arrives as a number, a Buffer as a Uint8Array, and Python's UUID,
  * Decimal and dates as objects. Where a schema rejects such a value, it gets the same value in the type that it expects.
+ * Python has no `undefined`, so a `None` that the schema rejects counts as absent.
  */
 import { isTaggedValue } from '@celeriac/celery'
 import type { z } from 'zod'
@@ -14,28 +15,45 @@ const mostRounds = 4
 
 /** Like `schema.safeParse`. Values that fit as they are cost nothing extra, and the input is not changed. */
 export function parseWireValues(schema: z.ZodType, input: unknown): z.ZodSafeParseResult<unknown> {
+  const parsed = parseConverted(schema, input, false)
+  if (parsed.success) return parsed
+  // If that does not help, the first error is the better one: it names the null that was sent.
+  const withoutNulls = parseConverted(schema, input, true)
+  return withoutNulls.success ? withoutNulls : parsed
+}
+
+function parseConverted(
+  schema: z.ZodType,
+  input: unknown,
+  dropsNulls: boolean,
+): z.ZodSafeParseResult<unknown> {
   let value = input
   for (let round = 0; ; round++) {
     const parsed = schema.safeParse(value)
     if (parsed.success || round === mostRounds) return parsed
-    const conversions = findConversions(parsed.error.issues, value, [])
+    const conversions = findConversions(parsed.error.issues, value, [], dropsNulls)
     if (conversions.length === 0) return parsed
     value = applyConversions(value, conversions)
   }
 }
 
-function findConversions(issues: readonly z.core.$ZodIssue[], root: unknown, base: Path): Conversion[] {
+function findConversions(
+  issues: readonly z.core.$ZodIssue[],
+  root: unknown,
+  base: Path,
+  dropsNulls: boolean,
+): Conversion[] {
   return issues.flatMap((issue): Conversion[] => {
     const path = [...base, ...issue.path]
+    const value = path.reduce((parent, key) => (parent as Container | null | undefined)?.[key], root)
+    if (value === null && dropsNulls) return [[path, undefined]]
     if (issue.code === 'invalid_union')
       return (
-        issue.errors.map((branch) => findConversions(branch, root, path)).find((found) => found.length > 0) ??
-        []
+        issue.errors
+          .map((branch) => findConversions(branch, root, path, dropsNulls))
+          .find((found) => found.length > 0) ?? []
       )
-    const converted = convert(
-      path.reduce((parent, key) => (parent as Container | null | undefined)?.[key], root),
-      issue,
-    )
+    const converted = convert(value, issue)
     return converted === undefined ? [] : [[path, converted]]
   })
 }

@@ -31,6 +31,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import { asArguments, type Sendable, type SendableKwargs } from '../app/sendable.ts'
 import { callSettings, type CallSettings } from './call-settings.ts'
 
 /** Any signature, whatever it takes and gives. */
@@ -174,11 +175,11 @@ const isVisitor = (stamps: Stamps | StampingVisitor): stamps is StampingVisitor 
  */
 export function signature<Args extends readonly unknown[] = never, Result = unknown>(
   task: string,
-  args: readonly TaskValue[] = [],
-  kwargs: TaskObject = {},
+  args: readonly Sendable[] = [],
+  kwargs: SendableKwargs = {},
   options: CallSettings = {},
 ): Signature<Args, Result> {
-  return Signature.ofNode(taskNode(task, { args, kwargs, options: callSettings(options) }))
+  return Signature.ofNode(taskNode(task, { ...asArguments(args, kwargs), options: callSettings(options) }))
 }
 
 /**

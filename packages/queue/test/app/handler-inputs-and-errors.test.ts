@@ -26,6 +26,9 @@ test.each<[string, z.ZodType, unknown, unknown]>([
   ],
   ['a Decimal that the schema takes as it is', z.any(), Decimal.parse('9.90'), Decimal.parse('9.90')],
   ['a datetime', z.iso.datetime(), new Date(0), '1970-01-01T00:00:00.000Z'],
+  ['a None for an optional value', z.string().optional(), null, undefined],
+  ['a None for a field with a default', z.object({ n: z.number().default(1) }), { n: null }, { n: 1 }],
+  ['a None that the schema takes', z.string().nullish(), null, null],
   ['a value with toJSON', z.url(), new URL('http://localhost/a'), 'http://localhost/a'],
 ])('%s reaches the handler in the type of its schema', async (_, schema, sent, expected) => {
   const { app, startWorker } = await servedApp()
@@ -34,6 +37,32 @@ test.each<[string, z.ZodType, unknown, unknown]>([
   await startWorker()
   await (await take.applyAsync({ args: [sent as TaskValue] })).get()
   expect(received).toStrictEqual(expected)
+})
+
+test('a None for a required value is reported as what it is', async () => {
+  const { app } = await servedApp()
+  const take = app.task('take', z.tuple([z.string()]), () => null)
+  await expect(take.applyAsync({ args: [null] })).rejects.toThrow('received null')
+})
+
+test.each(['json', 'msgpack', 'yaml'])('%s carries instances as JSON.stringify does', async (serializer) => {
+  class Secret {
+    text = 'hidden'
+    toJSON = () => '***'
+  }
+  class User {
+    id = 7
+    password = new Secret()
+  }
+  const { app, startWorker } = await servedApp({ accept: ['json', 'msgpack', 'yaml'] })
+  const schema = z.object({ id: z.number(), password: z.string() })
+  const save = app.task('save', schema, (given) => [given, new User()], { serializer })
+  await startWorker()
+  const sent = { id: 7, password: '***' }
+  expect(await (await app.sendTask('save', [], new User(), { serializer })).get()).toEqual([sent, sent])
+  await expect(app.sendTask(save.name, [{ lost: new Map() }], {}, { serializer })).rejects.toMatchObject({
+    code: 'BROKER_MESSAGE_UNENCODABLE',
+  })
 })
 
 test('invalid values are not sent, unless the task opts out of the check', async () => {

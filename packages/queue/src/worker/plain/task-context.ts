@@ -8,6 +8,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import type { Sendable } from '../../app/sendable.ts'
 
 /** What a handler can know of its call: the message, and how it came. */
 export interface TaskRequest extends TaskCall {
@@ -56,7 +57,7 @@ export interface TaskContext {
   /** Ends the handler: the task runs again later, under the same id. Throws; never returns. */
   retry(options?: RetryOptions): never
   /** Stores a state of the task's own, such as `PROGRESS`. */
-  updateState(state: string, meta?: TaskValue): Promise<void>
+  updateState(state: string, meta?: Sendable): Promise<void>
   /** Ends the handler: another signature takes the task's place. Throws; never returns. */
   replace(signature: SignatureLike): never
   /** The chord of this task waits for one more member, which is called at once. */

@@ -1,4 +1,4 @@
-import { SoftTimeLimitExceeded, TaskRevokedError } from '@celeriac/celery'
+import { SoftTimeLimitExceeded, TaskRevokedError, type TaskValue } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { z } from 'zod'
 import { callSettings } from '../../canvas/call-settings.ts'
@@ -68,7 +68,7 @@ export function jobContext(request: TaskRequest, host: JobHost, source: JobSigna
     request,
     retry,
     replace,
-    updateState: (state, meta = null) => host.updateState(state, meta),
+    updateState: (state, meta = null) => host.updateState(state, meta as TaskValue),
     addToChord: (signature) => host.addToChord(dictOf(signature)),
     apply: (signature, options = {}) => host.apply(dictOf(signature), callSettings(options)),
   }
