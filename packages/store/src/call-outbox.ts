@@ -171,6 +171,6 @@ function statementRunner(transaction: object): RunStatement {
     return async (text, params) => rowsIn((await query.call(given, text, [...params])) as Answer)
   throw new AppError(
     'CONFIG_INVALID',
-    'tx must be a pg client or a drizzle transaction, not a pool or a database',
+    'tx must be a pg client or a drizzle transaction, not a pool or a database; transactions of Kysely, Knex, postgres.js and TypeORM work too, and any other can be wrapped as { query: (text, values) => rows }',
   )
 }
