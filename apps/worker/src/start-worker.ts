@@ -24,6 +24,7 @@ import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
+import { createHealthApp } from './http-server.ts'
 import { reportMemory } from './memory-metrics.ts'
 import type { OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
@@ -86,8 +87,6 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     parts.clock === undefined
       ? new ClockWatch({ clock, logger: logger.child({ component: 'clock' }), metrics })
       : null
-  // Loaded on demand, so that an embedded platform launches Python before it loads Express.
-  const { createHealthApp } = await import('./http-server.ts')
   const broker = measureBroker(parts.broker, metrics)
   reportBuild(metrics, { service: 'worker', version: parts.version })
   const { nodeName, served, placement, operators } =
