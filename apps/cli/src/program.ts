@@ -15,10 +15,13 @@ export interface Interrupt {
   readonly isInterrupted: () => boolean
 }
 
+export type BuildProgram = (cli: Cli, args: readonly string[]) => Promise<Command>
+
 /** Runs one command line (without node and script) and gives its exit code. Never throws. */
 export async function runCommandLine(
   args: readonly string[],
   context: { readonly io: Io; readonly interrupt: Interrupt },
+  build: BuildProgram = buildProgram,
 ): Promise<number> {
   const { interrupt } = context
   const io = legibleIo(context.io)
@@ -31,7 +34,7 @@ export async function runCommandLine(
     },
   }
   try {
-    const program = await buildProgram(cli, args)
+    const program = await build(cli, args)
     await program.parseAsync(args, { from: 'user' })
     return exitCodes[reason].code
   } catch (thrown) {
@@ -54,6 +57,7 @@ export async function runCommandLine(
 export async function buildProgram(cli: Cli, args: readonly string[] = []): Promise<Command> {
   const groups = findClientCommands(args)
   if (groups !== null) return assemble(cli, await loadGroups(groups))
+  if (args[0] === 'worker') return assemble(cli, [(await import('./commands/worker.ts')).workerCommand])
   const { serviceCommands } = await import('./commands/services.ts')
   const { demoCommand } = await import('./commands/demo.ts')
   const { setupCommand } = await import('./commands/setup.ts')
@@ -76,10 +80,10 @@ export async function buildProgram(cli: Cli, args: readonly string[] = []): Prom
 const loadGroups = (groups: typeof clientCommands): Promise<AddCommands[]> =>
   Promise.all(groups.map(([, load]) => load()))
 
-const isThere = ({ commands }: Command, name: string | undefined): boolean =>
+export const isThere = ({ commands }: Command, name: string | undefined): boolean =>
   commands.some((command) => command.name() === name)
 
-function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
+export function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
   const program = new Command('celeriac')
     .description('Distributed task queue and DAG engine for machine-learning pipelines')
     .version(cliVersion)

@@ -1,6 +1,6 @@
 import { processEnv } from './config.ts'
 import { processIo } from './io.ts'
-import { runCommandLine, type Interrupt } from './program.ts'
+import { runCommandLine, type BuildProgram, type Interrupt } from './program.ts'
 
 /** Ctrl-C, taken over from the first time that a command asks for it. */
 function processInterrupt(): Interrupt {
@@ -17,5 +17,5 @@ function processInterrupt(): Interrupt {
 }
 
 /** Runs the command line of this process and returns its exit code. */
-export const runProcess = (): Promise<number> =>
-  runCommandLine(process.argv.slice(2), { io: processIo(processEnv()), interrupt: processInterrupt() })
+export const runProcess = (build?: BuildProgram): Promise<number> =>
+  runCommandLine(process.argv.slice(2), { io: processIo(processEnv()), interrupt: processInterrupt() }, build)

@@ -1,4 +1,4 @@
-import express, { type Express } from 'express'
+import type { RequestListener } from 'node:http'
 
 export interface HealthDeps {
   readonly version: string
@@ -10,19 +10,36 @@ export interface HealthDeps {
 }
 
 /** `/metrics`, `/healthz` (the process answers) and `/readyz` (it can take tasks); everything else is 404. */
-export function createHealthApp(deps: HealthDeps): Express {
-  const app = express()
-  app.disable('x-powered-by')
-  app.get('/healthz', (_request, response) => {
-    response.json({ status: 'ok', version: deps.version })
-  })
-  app.get('/readyz', (_request, response) => {
-    const checks = deps.checks()
-    const isReady = Object.values(checks).every((check) => check === 'ok')
-    response.status(isReady ? 200 : 503).json({ ready: isReady, checks })
-  })
-  app.get('/metrics', async (_request, response) => {
-    response.type(deps.contentType).send(await deps.metrics())
-  })
-  return app
+export const createHealthApp =
+  (deps: HealthDeps): RequestListener =>
+  ({ method, url = '' }, response) => {
+    const path = method === 'GET' || method === 'HEAD' ? url.replace(/\/?(\?.*)?$/, '').toLowerCase() : ''
+    void answer(path, deps)
+      .catch(() => json(500, { error: 'internal error' }))
+      .then(({ status, type, body }) =>
+        response
+          .writeHead(status, { 'content-type': type, 'content-length': Buffer.byteLength(body) })
+          .end(body),
+      )
+  }
+
+interface Answer {
+  readonly status: number
+  readonly type: string
+  readonly body: string
 }
+
+async function answer(path: string, deps: HealthDeps): Promise<Answer> {
+  if (path === '/healthz') return json(200, { status: 'ok', version: deps.version })
+  if (path === '/metrics') return { status: 200, type: deps.contentType, body: await deps.metrics() }
+  if (path !== '/readyz') return json(404, { error: 'not found' })
+  const checks = deps.checks()
+  const isReady = Object.values(checks).every((check) => check === 'ok')
+  return json(isReady ? 200 : 503, { ready: isReady, checks })
+}
+
+const json = (status: number, value: object): Answer => ({
+  status,
+  type: 'application/json; charset=utf-8',
+  body: JSON.stringify(value),
+})

@@ -22,7 +22,7 @@ import { logLimitsOf, type LogSettings } from './log-limits.ts'
 import { createMaterializeCommand } from './materialize-command.ts'
 import { createPreviewCommand } from './preview/preview-command.ts'
 import { pythonCommand } from './python-command.ts'
-import { executorsByQueue } from './worker-executors.ts'
+import { executorsByQueue } from './executors-by-queue.ts'
 
 export type OperatorSettings = Pick<
   WorkerConfig,
@@ -51,8 +51,6 @@ export interface OperatorExecutors {
   readonly commands?: TaskWorkerOptions['commands']
 }
 
-const none: OperatorExecutors = { byQueue: new Map(), predict: null, pool: null }
-
 /**
  * Calls that a worker holds: enough to fill batches and to hide the way to the broker, few enough that the queue shares
  * out what waits among the workers.
@@ -71,8 +69,6 @@ export async function operatorExecutors(
     readonly host?: JsonObject | undefined
   },
 ): Promise<OperatorExecutors> {
-  // A worker of plain tasks alone needs no Python.
-  if (served.length === 0) return none
   const { topology, logger, clock, metrics } = parts
   const { concurrency, taskMemoryMib, maxTasksPerChild, maxMemoryPerChildMib = null } = settings
   const python = await pythonCommand(settings, (step) =>

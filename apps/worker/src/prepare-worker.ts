@@ -3,7 +3,7 @@ import type { Clock } from '@celeriac/core'
 import { newId, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { hostname } from 'node:os'
 import type { WorkerConfig } from './config.ts'
-import { operatorExecutors, type OperatorExecutors, type OperatorSettings } from './operator-executors.ts'
+import type { OperatorExecutors, OperatorSettings } from './operator-executors.ts'
 import type { PlacementSettings } from './placement-settings.ts'
 import { placementOf, type WorkerPlacement } from './worker-placement.ts'
 import { queuesToServe } from './worker-queues.ts'
@@ -34,6 +34,10 @@ export async function prepareWorker(
   const nodeName = settings.name ?? newNodeName()
   const served = queuesToServe(settings, parts.topology)
   const placement = await placementOf(settings, nodeName, served.executors)
+  // A worker of plain tasks alone needs no Python, and none of the modules that run it.
+  if (served.executors.length === 0)
+    return { nodeName, served, placement, operators: { byQueue: new Map(), predict: null, pool: null } }
+  const { operatorExecutors } = await import('./operator-executors.ts')
   const operators = await operatorExecutors(served.executors, settings, { ...parts, host: placement?.host })
   return { nodeName, served, placement, operators }
 }

@@ -2,7 +2,8 @@ import { buildTopology } from '@celeriac/broker'
 import { createLocalExecutor, defaultLogLimits } from '@celeriac/executors'
 import { silentLogger } from '@celeriac/runtime'
 import { expect, test } from 'vitest'
-import { executorsByQueue, ownExecutorsOf } from '../src/worker-executors.ts'
+import { executorsByQueue } from '../src/executors-by-queue.ts'
+import { ownExecutorsOf } from '../src/worker-executors.ts'
 
 const python = { command: 'python3', env: {} }
 const local = createLocalExecutor({ python, poolSize: 1, logger: silentLogger() })

@@ -1,6 +1,5 @@
 import type { Database } from '../database.ts'
 import { PgDatabase } from '../pg-database.ts'
-import { PgliteDatabase } from '../pglite-database.ts'
 import { toStoreError } from '../store-error.ts'
 import { migrateDatabase, readMigrationStatus, type MigrationStatus } from './migrate.ts'
 
@@ -30,7 +29,8 @@ export async function withDatabase<T>(
     'url' in target
       ? // No time limit: building an index on a large table may take long, and waiting for another migration counts too.
         new PgDatabase({ ...target, poolSize: 1, statementTimeoutMs: 0, applicationName: 'celeriac-migrate' })
-      : new PgliteDatabase(target.dataDir)
+      : // The tasks-only package has no PGlite.
+        new (await import('../pglite-database.ts')).PgliteDatabase(target.dataDir)
   try {
     await database.open()
     return await work(database)

@@ -1,4 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 
 /** A migration as it lies in the folder `migrations`. */
 export interface Migration {
@@ -9,8 +10,8 @@ export interface Migration {
   readonly sql: string
 }
 
-// The same relative place from src/ (tests) and from dist/ (production).
-const folder = (): URL => new URL('../../migrations/', import.meta.url)
+// The same relative place from src/ (tests) and from dist/ (production). A bundler would take `new URL(…)` for an import.
+const folder = (): string => join(import.meta.dirname, '../../migrations')
 
 /** All migrations that this version of the code knows, in order. */
 export async function readMigrations(): Promise<readonly Migration[]> {
@@ -19,7 +20,7 @@ export async function readMigrations(): Promise<readonly Migration[]> {
 }
 
 async function readMigration(file: string): Promise<Migration> {
-  const text = await readFile(new URL(file, folder()), 'utf8')
+  const text = await readFile(join(folder(), file), 'utf8')
   const kind = /^-- (compatible|breaking):/.exec(text)?.[1]
   if (kind !== 'compatible' && kind !== 'breaking')
     throw new Error(`migration ${file} does not say whether it is compatible or breaking`)

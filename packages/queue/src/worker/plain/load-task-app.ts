@@ -2,6 +2,7 @@ import { statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { isMainThread } from 'node:worker_threads'
 import { AppError, isAppError, messageOf } from '@celeriac/core'
 import type { TaskApp } from './task-app.ts'
 
@@ -20,7 +21,9 @@ export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> 
   const found = new Set<HasTaskApp>()
   for (const name of modules) {
     const exported = await load(name)
-    for (const value of Object.values(exported)) if (isTaskApp(value)) found.add(value)
+    // Node.js detects only some named exports of a CommonJS module. All of them are in `default`.
+    const values = [exported, exported['default'] ?? {}].flatMap((each) => Object.values(each) as unknown[])
+    for (const value of values) if (isTaskApp(value)) found.add(value)
   }
   const [only] = found
   if (found.size === 1 && only !== undefined) return only.forWorker()
@@ -39,8 +42,14 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
     const needsLoader =
       codeOf(cause) === 'ERR_UNKNOWN_FILE_EXTENSION' && /\.[cm]?tsx?"/.test(messageOf(cause))
     const reason = needsLoader
-      ? `Node.js ${process.version} cannot run TypeScript; compile it, use Node.js 22.18 or newer, or install tsx and set NODE_OPTIONS="--import tsx"`
-      : messageOf(cause)
+      ? `Node.js ${process.version} cannot run TypeScript${isMainThread ? '' : ' in a thread'}; compile it, use Node.js 22.18 or newer, or ${
+          isMainThread
+            ? 'install tsx and set NODE_OPTIONS="--import tsx"'
+            : "give the task isolation: 'process'"
+        }`
+      : codeOf(cause) === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'
+        ? `${messageOf(cause)}; compile it, or install tsx and set NODE_OPTIONS="--import tsx"`
+        : messageOf(cause)
     // Invalid options of the application are listed only there.
     const problems = isAppError(cause) ? cause.details['problems'] : undefined
     throw new AppError('CONFIG_INVALID', 'the task module cannot be loaded', {
@@ -53,13 +62,18 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
 const codeOf = (error: unknown): unknown =>
   error instanceof Error && 'code' in error ? error.code : undefined
 
+/** The comment keeps the bundlers of Next.js from searching the package for every module that the name could stand for. */
+const importAtRunTime = (name: string): Promise<Record<string, unknown>> =>
+  import(/* webpackIgnore: true */ name)
+
 async function importModule(name: string): Promise<Readonly<Record<string, unknown>>> {
-  const importFile = (file: string): Promise<Record<string, unknown>> => import(pathToFileURL(file).href)
+  const importFile = (file: string): Promise<Record<string, unknown>> =>
+    importAtRunTime(pathToFileURL(file).href)
   const isFile = statSync(name, { throwIfNoEntry: false })?.isFile() === true
   if (name.startsWith('.') || path.isAbsolute(name) || (isFile && path.extname(name) !== ''))
     return importFile(path.resolve(name))
   try {
-    return (await import(name)) as Record<string, unknown>
+    return await importAtRunTime(name)
   } catch (error) {
     // With pnpm or a global installation, the user's packages are visible only from the working directory.
     if (codeOf(error) !== 'ERR_MODULE_NOT_FOUND') throw error

@@ -19,6 +19,7 @@ import {
 import { abortReason, jobContext } from './job-context.ts'
 import { JobSignal } from './job-signal.ts'
 import type { JobHost } from './task-pool.ts'
+import { inheritTsx } from './thread-loader.ts'
 
 const send = (frame: FromChild): void => {
   const text = encodeFrame(frame)
@@ -56,6 +57,7 @@ function onFrame(frame: ToChild): void {
 async function load({ modules, relaysSpans }: Extract<ToChild, { kind: 'load' }>): Promise<void> {
   try {
     if (relaysSpans) await startChildTracing((span) => send({ kind: 'span', span: JSON.stringify(span) }))
+    inheritTsx()
     app = await loadTaskApp(modules)
     await app.hooks?.start({ name: null })
     send({ kind: 'ready' })

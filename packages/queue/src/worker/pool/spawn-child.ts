@@ -52,7 +52,7 @@ export const spawnProcess =
     for (const name of ['stdout', 'stderr'] as const)
       child[name]?.setEncoding('utf8').on('data', (text: string) => process[name].write(text))
     const exited = once((detail) => listener.onExit(detail))
-    child.on('message', (frame) => listener.onFrame(frame as string))
+    child.on('message', passFrames(listener))
     child.once('error', (error) => exited(error.message))
     child.once('exit', (code, signal) => exited(signal === null ? `exit code ${code}` : `signal ${signal}`))
     return {
@@ -72,7 +72,7 @@ export const spawnThread =
       ...(env === undefined ? {} : { env }),
     })
     const exited = once((detail) => listener.onExit(detail))
-    thread.on('message', (frame) => listener.onFrame(String(frame)))
+    thread.on('message', passFrames(listener))
     thread.once('error', (error: Error) => exited(error.message))
     thread.once('exit', (code) => exited(`exit code ${code}`))
     return {
@@ -80,6 +80,13 @@ export const spawnThread =
       send: (frame) => thread.postMessage(frame),
       kill: () => void thread.terminate(),
     }
+  }
+
+/** Our frames are strings. Under `node --watch`, Node.js reports each loaded file as an object on the same channel. */
+const passFrames =
+  (listener: ChildListener) =>
+  (message: unknown): void => {
+    if (typeof message === 'string') listener.onFrame(message)
   }
 
 function once(call: (detail: string) => void): (detail: string) => void {

@@ -1,0 +1,19 @@
+/** The command of the tasks-only package: workers, migrations, and the commands that need only a broker. */
+import { usageFault } from './cli-fault.ts'
+import { migrateCommand } from './commands/migrate.ts'
+import { taskCommands } from './commands/tasks.ts'
+import { workerCommand } from './commands/worker.ts'
+import { assemble, isThere, type BuildProgram } from './program.ts'
+import { runProcess } from './run-process.ts'
+import { cliVersion } from './version.ts'
+
+const buildProgram: BuildProgram = async (cli, [name = 'help']) => {
+  const program = assemble(cli, [workerCommand, migrateCommand, taskCommands])
+  if (name === 'help' || name.startsWith('-') || isThere(program, name)) return program
+  throw usageFault(
+    `the tasks-only package has no command '${name}'; see celeriac --help, ` +
+      `or install the full package, celeriac-${cliVersion}.tgz, for DAGs, the scheduler and its clients`,
+  )
+}
+
+process.exitCode = await runProcess(buildProgram)

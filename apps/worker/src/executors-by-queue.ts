@@ -1,0 +1,48 @@
+import type { Topology } from '@celeriac/broker'
+import type { Executor } from '@celeriac/core'
+import { loadExecutor, reportServing, type ExecutorContext, type LogLimits } from '@celeriac/executors'
+import { configFault } from './config-fault.ts'
+
+const builtInQueues = ['local', 'predict']
+
+/**
+ * Queue → executor of its tasks. Predictions have a consumer and processes of their own. Throws
+ * CONFIG_INVALID for a queue that this worker has no executor for, and for a module that cannot be loaded.
+ */
+export async function executorsByQueue(
+  names: readonly string[],
+  parts: {
+    readonly topology: Topology
+    readonly local: Executor
+    /** Absent when no compute platforms are configured. */
+    readonly dc?: Executor
+    /** Own executor → its module. */
+    readonly modules: Readonly<Record<string, string>>
+    readonly context: Omit<ExecutorContext, 'name'>
+    readonly logs: LogLimits
+  },
+): Promise<ReadonlyMap<string, Executor>> {
+  const { topology, local, dc, modules, context, logs } = parts
+  const known = [...builtInQueues, ...(dc === undefined ? [] : ['dc']), ...Object.keys(modules)]
+  const unknown = names.filter((name) => !known.includes(name))
+  const problems = unknown.map((name) =>
+    name === 'dc'
+      ? "the executor 'dc' needs a compute platform: set CELERIAC_PLATFORMS"
+      : `there is no executor '${name}' in this worker`,
+  )
+  if (problems.length > 0)
+    throw configFault(
+      problems.map((problem) => ({
+        setting: 'queues',
+        source: 'CELERIAC_QUEUES',
+        message: `${problem}; known: ${known.join(', ')}`,
+      })),
+    )
+  const served = new Map<string, Executor>()
+  if (names.includes('local')) served.set(topology.executorQueue('local'), reportServing(local))
+  if (dc !== undefined && names.includes('dc')) served.set(topology.executorQueue('dc'), reportServing(dc))
+  for (const [name, module] of Object.entries(modules))
+    if (names.includes(name))
+      served.set(topology.executorQueue(name), await loadExecutor(module, { ...context, name }, { logs }))
+  return served
+}
