@@ -15,7 +15,7 @@ const inlined =
 /** Drizzle imports them. */
 const drivers = /^(pg|@electric-sql\/pglite)$/
 /** Commands that `findClientCommands` does not list. */
-const otherCommands = /^\.\/commands\/(services|demo|setup|compute|tasks|completion)\.js$/
+const otherCommands = /^\.\/commands\/(services|worker|demo|setup|compute|tasks|completion)\.js$/
 const workspaceFile = /^(apps|packages)[\\/][^\\/]+[\\/]dist[\\/].*\.js$/
 
 /**
@@ -71,7 +71,7 @@ async function bundleLauncher() {
 }
 
 const changedAt = (file) => (existsSync(file) ? statSync(file).mtimeMs : 0)
-const pathFrom = (folder, file) => relative(folder, file).replaceAll(sep, '/')
+export const pathFrom = (folder, file) => relative(folder, file).replaceAll(sep, '/')
 
 /** Commands may be starting from these files. */
 function replaceFile(file, text, time) {
@@ -164,14 +164,14 @@ const escapeNonAscii = (code) =>
  * Logs and results name the class of an error, and esbuild renames classes. Its option `keepNames` would also redefine
  * the name of every closure whenever one is created, which slows the hot paths of services.
  */
-const keepClassNames = (text) =>
+export const keepClassNames = (text) =>
   text.replaceAll(
     /^(?:export )?class (\w+) extends [\w.]+ \{/gm,
     "$& static { Object.defineProperty(this, 'name', { value: '$1' }) }",
   )
 
 /** A module keeps its own location, where it finds templates, migrations and the entries of threads. */
-function adaptModule(text, path) {
+export function adaptModule(text, path) {
   const resolved = (target) => `require('node:path').join(__bundleFolder, ${JSON.stringify(target)})`
   return (
     text

@@ -1,14 +1,16 @@
-// `npm run pack [-- DIRECTORY]`: the package `celeriac` as one file, to install anywhere. Its manifest leaves out what only a checkout needs:
-// npm warns of a `prepare` script in every package that does not come from a registry, though it would never run here.
+// `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, once in full and once for tasks only.
+// Its manifest leaves out what only a checkout needs: npm warns of a `prepare` script in every package that does not come from a registry, though it would never run here.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { root } from './install.mjs'
 import { npmCommand } from './system.mjs'
+import { writeTasksPackage } from './tasks-package.mjs'
 
 const destination = resolve(process.argv[2] ?? root)
-const directory = mkdtempSync(join(tmpdir(), 'celeriac-pack-'))
+const scratch = mkdtempSync(join(tmpdir(), 'celeriac-pack-'))
+const directory = join(scratch, 'full')
 try {
   const [{ files }] = npmPack(['--dry-run'], root)
   for (const { path } of files) {
@@ -25,15 +27,23 @@ try {
   } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   for (const entry of Object.values(manifest.exports)) delete entry['@celeriac/source']
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
-  const [{ filename, size, unpackedSize, entryCount }] = npmPack(
-    ['--pack-destination', destination],
-    directory,
-  )
-  const mib = (bytes) => `${(bytes / 1_048_576).toFixed(1)} MiB`
-  console.log(`${filename}: ${mib(size)}, ${entryCount} files of ${mib(unpackedSize)}`)
-  console.log(`next, in your project: npm install ${join(destination, filename)}`)
+  const tasksOnly = join(scratch, 'tasks')
+  await writeTasksPackage(tasksOnly, manifest)
+  const full = pack(directory, `celeriac-${manifest.version}.tgz`)
+  const tasks = pack(tasksOnly, `celeriac-tasks-${manifest.version}.tgz`)
+  console.log(`next, in your project: npm install ${full}`)
+  console.log(`or, for tasks only:    npm install ${tasks}`)
 } finally {
-  rmSync(directory, { recursive: true, force: true })
+  rmSync(scratch, { recursive: true, force: true })
+}
+
+/** npm would give both files the same name. */
+function pack(folder, name) {
+  const [{ filename, size, unpackedSize, entryCount }] = npmPack([], folder)
+  const mib = (bytes) => `${(bytes / 1_048_576).toFixed(1)} MiB`
+  console.log(`${name}: ${mib(size)}, ${entryCount} files of ${mib(unpackedSize)}`)
+  cpSync(join(folder, filename), join(destination, name))
+  return join(destination, name)
 }
 
 /** `npm run pack` has run `prepack` already. */

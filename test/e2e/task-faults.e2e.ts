@@ -136,10 +136,3 @@ test('a caller that is bundled into one CommonJS file sends tasks', async () => 
   await run(process.execPath, [outfile, rabbit.url, jobs], { cwd: directory })
   expect(await countMessages(jobs)).toBe(1)
 })
-
-test('a loader without support for ES modules is told how to load the package', async () => {
-  const loading = run(process.execPath, ['--no-experimental-require-module', '-e', "require('celeriac')"], {
-    cwd: root,
-  })
-  await expect(loading).rejects.toThrow('celeriac is an ES module')
-})

@@ -9,17 +9,19 @@ import { openVhost } from '../soak/src/own-vhost.ts'
 import { freePort, root } from '../support/processes.ts'
 import { checkBundledCaller } from './bundled-caller.ts'
 import { packCheckout, Projects } from './project.ts'
+import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
 import { checkTestRunners } from './test-runners.ts'
 import { followTutorial } from './tutorial.ts'
 
 let projects: Projects
 let tarball: string
+let tasksTarball: string
 /** Installed from the file, with install scripts switched off. */
 let project: string
 
 beforeAll(async () => {
   projects = await Projects.create()
-  tarball = await packCheckout(projects.directory)
+  ;({ full: tarball, tasks: tasksTarball } = await packCheckout(projects.directory))
   project = await projects.install('from-file', ['--ignore-scripts', tarball])
 }, 900_000)
 
@@ -146,6 +148,14 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
     const { stdout } = await projects.run(project, process.execPath, ['program.js'], env)
     expect(stdout.trim()).toBe('5 function http://127.0.0.1/prefix/api/v1/dags/a%2Fb')
   })
+}, 300_000)
+
+test('a loader without support for ES modules gets the library and the test kit', () =>
+  checkCommonJs(projects, project))
+
+test('the tasks-only package is small, and its worker runs and reloads TypeScript tasks', async () => {
+  const folder = await projects.install('tasks-only', ['--ignore-scripts', tasksTarball])
+  await checkTasksPackage(projects, folder)
 }, 300_000)
 
 test('a caller that esbuild bundles with plain flags runs, and is small', () =>

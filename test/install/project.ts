@@ -65,10 +65,14 @@ export class Projects {
   }
 }
 
-/** The package as `npm run pack` makes it. */
-export async function packCheckout(destination: string): Promise<string> {
+/** The packages as `npm run pack` makes them. */
+export async function packCheckout(destination: string): Promise<{ full: string; tasks: string }> {
   await execute('npm', ['run', 'pack', '--', destination], { cwd: root, maxBuffer: 1 << 26 })
-  const file = (await readdir(destination)).find((name) => name.endsWith('.tgz'))
-  if (file === undefined) throw new Error(`npm run pack left no package in ${destination}`)
-  return join(destination, file)
+  const files = await readdir(destination)
+  const find = (pattern: RegExp): string => {
+    const file = files.find((name) => pattern.test(name))
+    if (file === undefined) throw new Error(`npm run pack left no ${pattern} in ${destination}`)
+    return join(destination, file)
+  }
+  return { full: find(/^celeriac-\d.*\.tgz$/), tasks: find(/^celeriac-tasks-.*\.tgz$/) }
 }

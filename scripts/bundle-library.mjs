@@ -1,0 +1,142 @@
+// Joins the compiled task library into a few files: ES modules for the tasks-only package, and CommonJS for loaders such as
+// Jest's. What they contain follows from the imports of their entries. Run it after `importByPath`.
+import { build } from 'esbuild'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
+import { dirname, join, resolve } from 'node:path'
+import { adaptModule, keepClassNames, pathFrom } from './bundle-cli.mjs'
+import { root } from './install.mjs'
+
+/** Users share zod with us, and can update the network libraries. zstd reads a file of its own. */
+export const installed = /^(zod|amqplib|ioredis|pg|@bokuweb\/zstd-wasm)(\/|$)/
+/** Tasks never load these, and each has a large tree of imports. They must be imported on demand. */
+const platform = [
+  /^apps\/cli\/dist\/commands\//,
+  /^apps\/scheduler\//,
+  /^apps\/worker\/dist\/operator-executors\.js$/,
+  /^packages\/store\/dist\/(index|pglite-database)\.js$/,
+  /^packages\/(dag\/dist\/index|runtime\/dist\/read-manifest)\.js$/,
+  /^@aws-sdk\//,
+]
+/** Only the command and its children export spans, and they always run from the ES modules. */
+const exporters = /^packages\/runtime\/dist\/tracing\/(export-spans|register-sdk)\.js$/
+const shared = {
+  absWorkingDir: root,
+  bundle: true,
+  metafile: true,
+  platform: 'node',
+  target: 'node20.19',
+  tsconfigRaw: '{}',
+  minifyWhitespace: true,
+  lineLimit: 200,
+  legalComments: 'eof',
+  logLevel: 'warning',
+}
+const isOurs = (file) => !pathFrom(root, file).includes('node_modules/')
+
+/**
+ * Writes ES modules that share their chunks, so that a worker and the user's tasks get the same classes and state.
+ * @param {Record<string, string>} entryPoints compiled files, by the name that each gets
+ * @param {string} outdir
+ * @returns {Promise<Packages>}
+ */
+export async function bundleModules(entryPoints, outdir) {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const setup = (plugin) => {
+    leaveOut(plugin, platform)
+    // The version and the migrations are the only files that are read from outside the bundle's folder.
+    plugin.onLoad({ filter: /cli.dist.version\.js$/ }, () => ({
+      contents: `export const cliVersion = '${version}'`,
+    }))
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => ({
+      contents: keepClassNames(readFileSync(path, 'utf8')).replace("'../../migrations'", "'../migrations'"),
+    }))
+    // An ES module has no `require` for the CommonJS libraries in it, and other bundlers cannot follow one that we create.
+    plugin.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
+      kind === 'require-call' && isBuiltin(path) ? { path, namespace: 'required' } : null,
+    )
+    plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }))
+  }
+  const plugins = [{ name: 'celeriac', setup }]
+  const result = await build({
+    ...shared,
+    entryPoints,
+    outdir,
+    format: 'esm',
+    splitting: true,
+    write: false,
+    plugins,
+  })
+  mkdirSync(outdir, { recursive: true })
+  // Minifying drops this comment, without which webpack warns of every import of a computed name.
+  for (const { path, text } of result.outputFiles)
+    writeFileSync(path, text.replaceAll(/\bimport\((\w+)\)/g, 'import(/* webpackIgnore: true */ $1)'))
+  return listPackages(result)
+}
+
+/**
+ * Writes one CommonJS file, whose members `main` and `testing` load the two entries. Modules keep their own locations, so
+ * children and threads start from the ES modules.
+ * @param {{ main: string, testing: string }} entries
+ * @param {string} outfile
+ * @param {string} [modulesFolder] the folder of all ES modules, if they were bundled too
+ * @returns {Promise<Packages>}
+ */
+export async function bundleCommonJs({ main, testing }, outfile, modulesFolder) {
+  const setup = (plugin) => {
+    leaveOut(plugin, [...platform, exporters])
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
+      const text = keepClassNames(readFileSync(path, 'utf8'))
+      const location = modulesFolder === undefined ? path : join(modulesFolder, 'index.js')
+      return { contents: isOurs(path) ? adaptModule(text, pathFrom(dirname(outfile), location)) : text }
+    })
+  }
+  const contents = Object.entries({ main, testing })
+    .map(([name, file]) => `exports.${name} = () => require(${JSON.stringify(file)})`)
+    .join('\n')
+  return listPackages(
+    await build({
+      ...shared,
+      stdin: { contents, resolveDir: root },
+      outfile,
+      format: 'cjs',
+      // Jest allows `import()` only with a flag.
+      supported: { 'dynamic-import': false },
+      banner: { js: '"use strict";const __bundleFolder = __dirname;' },
+      plugins: [{ name: 'celeriac', setup }],
+    }),
+  )
+}
+
+/** Keeps the installed packages external, and replaces the platform with a module that says where to find it. */
+function leaveOut(plugin, absent) {
+  plugin.onResolve({ filter: installed }, () => ({ external: true }))
+  plugin.onResolve({ filter: /./ }, ({ path, kind, resolveDir }) => {
+    if (kind !== 'dynamic-import') return null
+    const file = path.startsWith('.') ? pathFrom(root, resolve(resolveDir, path)) : path
+    return absent.some((pattern) => pattern.test(file)) ? { path: 'platform', namespace: 'absent' } : null
+  })
+  plugin.onLoad({ filter: /./, namespace: 'absent' }, () => ({
+    resolveDir: root,
+    contents: `import { AppError } from './packages/core/dist/index.js'
+      throw new AppError('CONFIG_INVALID', 'operators, the scheduler and the embedded database are not in the tasks-only package', {
+        details: { next: 'give a worker --import with your tasks, or migrate --database-url; for anything else, install the full package' },
+      })`,
+  }))
+}
+
+/** @typedef {{ imported: string[], inlined: string[] }} Packages the names of the former, and the folders of the latter */
+function listPackages({ metafile, warnings }) {
+  if (warnings.length > 0) throw new Error('the bundle might not behave like its modules')
+  const outputs = Object.values(metafile.outputs)
+  return {
+    imported: outputs
+      .flatMap(({ imports }) => imports)
+      .flatMap(({ path }) => installed.exec(path)?.[1] ?? []),
+    inlined: outputs
+      .flatMap(({ inputs }) => Object.keys(inputs))
+      .flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []),
+  }
+}

@@ -1,0 +1,83 @@
+// Lays out the tasks-only package. It is named `celeriac` too, so imports stay the same when a project moves to the full one.
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
+import { bundleCommonJs, bundleModules } from './bundle-library.mjs'
+import { copyDeclarations } from './copy-declarations.mjs'
+import { root } from './install.mjs'
+
+const subpaths = { '.': 'index', './testing': 'testing' }
+const command = 'apps/cli/dist/tasks-only-main.js'
+
+/**
+ * @param {string} directory empty
+ * @param {any} full the manifest of the full package
+ */
+export async function writeTasksPackage(directory, full) {
+  const compiled = (subpath) => join(root, full.exports[subpath].default)
+  const entries = { main: compiled('.'), testing: compiled('./testing') }
+  const dist = join(directory, 'dist')
+  const { imported, inlined } = await bundleModules(
+    { index: entries.main, testing: entries.testing, cli: command, ...findThreadEntries() },
+    dist,
+  )
+  await bundleCommonJs(entries, join(directory, 'packages/tasks/dist/library.cjs'), dist)
+  const declarations = Object.keys(subpaths).map((subpath) => join(root, full.exports[subpath].types))
+  imported.push(...copyDeclarations(declarations, directory))
+  writeFileSync(
+    join(directory, 'THIRD-PARTY-LICENSES'),
+    [...new Set(inlined)].toSorted().map(readLicense).join('\n'),
+  )
+  for (const file of ['LICENSE', ...Object.keys(subpaths).map((subpath) => full.exports[subpath].require)])
+    cpSync(join(root, file), join(directory, file))
+  cpSync(join(root, 'packages/store/migrations'), join(directory, 'migrations'), {
+    recursive: true,
+    filter: (path) => basename(path) !== 'meta',
+  })
+  writeFileSync(join(directory, 'celeriac.js'), "#!/usr/bin/env node\nimport './dist/cli.js'\n")
+  const manifest = describePackage(full, new Set(imported))
+  writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+}
+
+function describePackage(full, imported) {
+  const { name, version, license, type, engines, main, types, peerDependencies } = full
+  const exports = Object.entries(subpaths).map(([subpath, entry]) => {
+    const file = `./dist/${entry}.js`
+    return [subpath, { ...full.exports[subpath], 'module-sync': file, module: file, default: file }]
+  })
+  return {
+    name,
+    version,
+    description: "A distributed task queue that speaks Celery's wire protocol (the tasks-only package)",
+    license,
+    type,
+    engines,
+    bin: { celeriac: 'celeriac.js' },
+    main,
+    types,
+    typesVersions: { '*': { testing: full.typesVersions['*'].testing } },
+    exports: { ...Object.fromEntries(exports), './package.json': './package.json' },
+    dependencies: Object.fromEntries(
+      Object.entries(full.dependencies).filter(([each]) => imported.has(each)),
+    ),
+    peerDependencies,
+    // Only TypeScript projects need Node's types, and they have them.
+    peerDependenciesMeta: { '@types/node': { optional: true } },
+  }
+}
+
+/** The queue starts its children and threads from files named `*-main`, which it looks for beside itself. */
+function findThreadEntries() {
+  const files = readdirSync(join(root, 'packages/queue/src'), { recursive: true, encoding: 'utf8' })
+  return Object.fromEntries(
+    files
+      .filter((file) => file.endsWith('-main.ts'))
+      .map((file) => [basename(file, '.ts'), join(root, 'packages/queue/dist', file.replace(/ts$/, 'js'))]),
+  )
+}
+
+function readLicense(folder) {
+  const read = (name) => readFileSync(join(root, folder, name), 'utf8')
+  const { name, version, license } = JSON.parse(read('package.json'))
+  const texts = readdirSync(join(root, folder)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
+  return [`=== ${name} ${version} (${license})\n`, ...texts.map(read)].join('\n')
+}
