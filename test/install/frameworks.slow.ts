@@ -71,7 +71,7 @@ const nest = {
 
     test('the kit runs a task', async () => {
       const queue = await createTestQueue(app)
-      expect((await queue.run(add, [{ x: 2, y: 3 }])).result).toEqual({ sum: 5 })
+      expect((await queue.run(add, { x: 2, y: 3 })).result).toEqual({ sum: 5 })
     })`,
   'src/redis.spec.ts': `
     import { Test } from '@nestjs/testing'

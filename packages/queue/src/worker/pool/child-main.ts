@@ -57,7 +57,7 @@ function onFrame(frame: ToChild): void {
 async function load({ modules, relaysSpans }: Extract<ToChild, { kind: 'load' }>): Promise<void> {
   try {
     if (relaysSpans) await startChildTracing((span) => send({ kind: 'span', span: JSON.stringify(span) }))
-    inheritTsx()
+    await inheritTsx()
     app = await loadTaskApp(modules)
     await app.hooks?.start({ name: null })
     send({ kind: 'ready' })
