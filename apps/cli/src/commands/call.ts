@@ -32,7 +32,7 @@ const priorityOption = (text: string): number => {
 
 /** Loaded when it is needed: most calls need no database. */
 const openResultStore: OpenResultStore = async (options) =>
-  (await import('@celeriac/store/queue')).createPgTaskResultStore(options)
+  (await import('@celeriac/store/task-results')).createPgTaskResultStore(options)
 
 export const callCommand: AddCommands = (program, cli) => {
   withSettings(withJson(program.command('call')), callConfigSchema)
