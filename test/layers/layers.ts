@@ -47,7 +47,7 @@ const reserved: [module: RegExp, importers: string[], reason: string][] = [
   [/^amqplib$/, ['packages/broker/'], 'drivers stay behind their ports'],
   [/^express$/, ['apps/'], 'only apps serve HTTP routes'],
   [
-    /^@celeriac\/store$/,
+    /^@celeriac\/store(\/(migrate|task-results))?$/,
     ['apps/scheduler/', 'apps/cli/'],
     'workers need no database, and other packages use the Store port',
   ],
