@@ -16,6 +16,7 @@ import { until } from '../support/until.ts'
 import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
+import { takeOverLimitedCalls } from './limited-calls.ts'
 import { command, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
@@ -179,6 +180,10 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   )
   await takeOverWaitingTask(old, env, start)
   log('a new worker has answered a call that waited in the old queue')
+  if (hasWorkflows(old)) {
+    await takeOverLimitedCalls(old, env, start)
+    log('a new worker has ended the limited calls that an old one left waiting')
+  }
   await restartOld(old, env, start)
   await secondWorker.stop()
   await secondScheduler.stop()

@@ -1,7 +1,6 @@
 import type { MetricsOf } from '@celeriac/runtime'
 
 const waitReasons = ['unique', 'debounce', 'concurrency', 'rate', 'store_unreachable'] as const
-export type WaitReason = (typeof waitReasons)[number]
 
 /** Metrics of task limits; the reference page lists the same (test-synced). @internal */
 export const taskLimitMetricTable = {

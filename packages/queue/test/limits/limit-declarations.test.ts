@@ -26,6 +26,7 @@ describe('declaring limits', () => {
     [{ rate: { limit: '10 per second' } }, 'rate.limit'],
     [{ rate: { limit: '0/s' } }, 'rate.limit'],
     [{ unique: { for: 1 }, debounce: { wait: 1 } }, 'debounce'],
+    [{ debounce: { wait: 2, maxWait: 1 } }, 'debounce.maxWait'],
     [{ rate: { limit: 1 }, takesFailure: true }, 'takesFailure'],
   ])('rejects %j', (options, path) => {
     const app = createApp()
@@ -38,6 +39,17 @@ describe('declaring limits', () => {
     expect(() => declare(createApp({ backend }), limited)).toThrow(problem('limitStore', 'redis://'))
     expect(declare(createApp({ backend, limitStore: redis }), limited).name).toBe('job')
     expect(declare(createApp({ backend, broker: redis }), limited).name).toBe('job')
+  })
+
+  it.each([
+    [broker, {}, 'only Redis'],
+    [redis, { concurrency: { max: 2, ordered: true } }, 'max: 1'],
+    [redis, { unique: { for: 0 } }, 'unique'],
+    [redis, { acksLate: false }, 'acksLate'],
+    [redis, { rateLimit: '1/s' }, 'rateLimit'],
+  ])('rejects an order that %s cannot keep with %j', (url, options, text) => {
+    const ordered = { concurrency: { max: 1, ordered: true }, ...options }
+    expect(() => declare(createApp({ broker: url }), ordered)).toThrow(problem('concurrency.ordered', text))
   })
 
   it('rejects a limit store that is not one', () => {

@@ -1,6 +1,7 @@
 import { parseRedisUrl } from '@celeriac/broker'
 import { createPgTaskLimitStore } from '@celeriac/store'
 import { createTestDatabase, useTestRedis } from '@celeriac/testkit'
+import { expect, it, onTestFinished } from 'vitest'
 import { RedisLimitStore } from '../../src/limits/redis-limit-store.ts'
 import { exerciseLimitStore } from './exercise-limit-store.ts'
 import { exerciseLineStore } from './exercise-line-store.ts'
@@ -27,3 +28,43 @@ exerciseLimitStore('Redis', openRedis)
 exerciseLineStore('Redis', openRedis)
 exerciseLimitStore('PostgreSQL', openPostgres)
 exerciseLineStore('PostgreSQL', openPostgres)
+
+it.each(['calls', 'messages', 'leaders', 'followers:g', 'queue:q ids', 'queue:q ready', 'queue:q line:a=k'])(
+  'a copy finds its call in Redis again, or learns that it is lost, when %s was evicted',
+  async (evicted) => {
+    const redis = await useTestRedis()
+    onTestFinished(() => redis.close())
+    const store = new RedisLimitStore(parseRedisUrl(redis.url).server, redis.keyPrefix)
+    await store.start()
+    onTestFinished(() => store.stop())
+    const exchange = (more) =>
+      store.exchangeCalls({
+        ...{ queue: 'q', token: crypto.randomUUID(), rules: { a: 9 }, leaseMs: 600_000 },
+        ...{ releases: [], ends: [], entries: [], slots: 0, reviews: 0, ...more },
+      })
+    const ids = ['1', '2', '3']
+    const place = { line: 'a=k', group: 'g', delayMs: 0, rank: 0, note: '' }
+    const entries = ids.map((id) => ({
+      ...place,
+      id,
+      generation: 0,
+      priority: 0,
+      message: id,
+      hasCopy: true,
+    }))
+    const { now: storedAt } = await exchange({ entries })
+    expect(await redis.client.del(`${redis.keyPrefix}celeriac-limit:${evicted}`)).toBe(1)
+
+    const states = await store.checkCopies(ids.map((id) => ({ id, storedAt })))
+    await exchange({ entries: entries.filter((_, index) => states[index] === 'lost') })
+    const ran: string[] = []
+    for (let { claims } = await exchange({ slots: 9 }); claims.length > 0;) {
+      ran.push(...claims.map(({ message }) => message))
+      ;({ claims } = await exchange({
+        slots: 9,
+        ends: claims.map(({ id, holder }) => ({ id, holder, outcome: 'ended' })),
+      }))
+    }
+    expect(ran).toEqual(ids)
+  },
+)

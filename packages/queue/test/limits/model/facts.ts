@@ -39,6 +39,7 @@ export interface Run {
   readonly notBefore: number
   outcome?: 'succeed' | 'fail' | 'retry' | 'lost'
   endTurn?: number
+  endedAt?: number
 }
 
 /** Calls with the same lane share that limit. */

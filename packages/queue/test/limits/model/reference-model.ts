@@ -60,7 +60,7 @@ export class ReferenceModel {
   /** The test is about to let the handler end. */
   end(run: Run, outcome: Run['outcome'], now: number): void {
     this.#noteBlocked(now)
-    Object.assign(run, { outcome, endTurn: ++this.#turn })
+    Object.assign(run, { outcome, endTurn: ++this.#turn, endedAt: now })
     if (outcome === 'lost') run.call.doubts++
   }
 

@@ -16,7 +16,10 @@ export function* checkUniqueStart(call: Call, peers: readonly Call[]): Generator
     if (run.outcome === 'retry') yield `unique: ${other.id} holds the key while it waits for its retry`
     if (run.outcome !== 'succeed' && run.outcome !== 'fail') continue
     if (call.parent !== undefined) continue
-    if (call.madeTurn < run.endTurn) yield `unique: it was made before ${run.token} ended, and must share it`
+    // A call's time is rounded down, so one from the millisecond of the end is known to be earlier only if it was in its line.
+    const isKnownEarlier = call.madeTo < run.endedAt || call.filedTurn < run.endTurn
+    if (call.madeTurn < run.endTurn && isKnownEarlier)
+      yield `unique: it was made before ${run.token} ended, and must share it`
     // The next holder starts a new period, which its failure ends.
     const isLatest = peers.every(({ runs }) => runs.every(({ startTurn }) => startTurn <= run.startTurn))
     if (isLatest && run.outcome === 'succeed' && call.madeTo + slackMs < other.madeFrom + forMs)
