@@ -6,6 +6,7 @@ import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
 import { createLimitStore, type StoreAddress } from './store-address.ts'
+import type { OpenedLimitStore } from './store-link.ts'
 import { entryPrefixOf } from './stored-call.ts'
 import { RecordLimitStore } from './stores/record-limit-store.ts'
 import {
@@ -24,12 +25,6 @@ export interface AppLimitsOptions extends LimitStoreOptions {
   readonly prefix?: string
   readonly keyPrefix?: string
   readonly clock?: Clock
-}
-
-export interface OpenedLimitStore {
-  readonly store: TaskLineStore
-  /** False for a store that others share, which its owner stops. */
-  readonly isOwned: boolean
 }
 
 const defaultLeaseS = 30

@@ -1,8 +1,7 @@
 import { WorkerLostError } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
 import { silentLogger, sleep } from '@celeriac/runtime'
-import { failureOf, type HandlerOutcome } from '../worker/plain/handler-outcome.ts'
-import type { HeldTasks } from '../worker/plain/held-tasks.ts'
+import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
 import { CallIntake } from './call-intake.ts'
@@ -11,32 +10,13 @@ import { KeyRecords } from './key-records.ts'
 import { LeaseThread } from './lease-thread.ts'
 import { LimitedCall } from './limited-call.ts'
 import { LimitedRun, releaseTurn, type RunDeps, type Turn } from './limited-run.ts'
-import { LineFeed, type FeedHost, type Filing } from './line-feed.ts'
-import type { TaskLimitMetrics } from './metrics.ts'
+import type { LimiterHost } from './limiter-host.ts'
+import { LineFeed, type Filing } from './line-feed.ts'
 import { markerHeader, QueueMarkers } from './queue-markers.ts'
-import { SafetyCopies, type CopiesHost } from './safety-copies.ts'
+import { SafetyCopies } from './safety-copies.ts'
 import { StoreLink } from './store-link.ts'
 import { entryPrefixOf, StoredCall } from './stored-call.ts'
 import { isRateKey, parseLine } from './stores/line-text.ts'
-
-/** The worker, as its limits need it. */
-export interface LimiterHost extends CopiesHost, Pick<FeedHost, 'isTaking' | 'pump' | 'returnSlots'> {
-  readonly held: HeldTasks
-  readonly metrics: TaskLimitMetrics
-  queues(): readonly string[]
-  isStopping(): boolean
-  /** Reads and checks a delivery as if it came from the broker. */
-  receive(delivery: Delivery): void
-  /** Executes a task in one of the slots that the feeds hold. */
-  start(task: PlainTask): void
-  /** Frees the task's slot. */
-  free(task: PlainTask): void
-  /** Returns a task that has not started to where it came from. */
-  giveBack(task: PlainTask): void
-  hasSecrets(task: PlainTask): boolean
-  /** Ends a task that has not run, as if its handler had had this outcome. */
-  answer(task: PlainTask, outcome: HandlerOutcome): void
-}
 
 /** A turn that is used later than this would crowd the next ones, so the call waits for another. */
 const staleTurnMs = 250

@@ -1,7 +1,12 @@
 import { AppError, type Clock, type Instant, type TaskLineStore } from '@celeriac/core'
 import { within, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
-import type { OpenedLimitStore } from './app-limits.ts'
+
+export interface OpenedLimitStore {
+  readonly store: TaskLineStore
+  /** False for a store that others share, which its owner stops. */
+  readonly isOwned: boolean
+}
 
 /** A task holds its slot while it asks the store, so a silent store must be noticed soon. */
 const replyTimeoutMs = 3_000

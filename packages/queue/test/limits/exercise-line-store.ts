@@ -29,21 +29,27 @@ export function exerciseLineStore(name: string, open: () => Promise<LimitStoreFi
         id: own + id,
         line: lineOf(keys),
         group: group && own + group,
-        ...{
-          delayMs: 0,
-          rank: 0,
-          note: `"ü" ${id}`,
-          generation: 0,
-          priority: 0,
-          message: id,
-          hasCopy: false,
-        },
+        delayMs: 0,
+        rank: 0,
+        note: `"ü" ${id}`,
+        generation: 0,
+        priority: 0,
+        message: id,
+        hasCopy: false,
         ...rest,
       })
       const exchange = (request: Partial<LineExchange> = {}) =>
         store.exchangeCalls({
-          ...{ queue: own, token: randomUUID(), rules, leaseMs: long, releases: [], ends: [], entries: [] },
-          ...{ slots: 0, reviews: 0, ...request },
+          queue: own,
+          token: randomUUID(),
+          rules,
+          leaseMs: long,
+          releases: [],
+          ends: [],
+          entries: [],
+          slots: 0,
+          reviews: 0,
+          ...request,
         })
       const end = (claims, outcome = 'ended') => ({
         ends: claims.map(({ id, holder }) => ({ id, holder, outcome })),

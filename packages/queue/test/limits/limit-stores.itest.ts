@@ -39,8 +39,16 @@ it.each(['calls', 'messages', 'leaders', 'followers:g', 'queue:q ids', 'queue:q 
     onTestFinished(() => store.stop())
     const exchange = (more) =>
       store.exchangeCalls({
-        ...{ queue: 'q', token: crypto.randomUUID(), rules: { a: 9 }, leaseMs: 600_000 },
-        ...{ releases: [], ends: [], entries: [], slots: 0, reviews: 0, ...more },
+        queue: 'q',
+        token: crypto.randomUUID(),
+        rules: { a: 9 },
+        leaseMs: 600_000,
+        releases: [],
+        ends: [],
+        entries: [],
+        slots: 0,
+        reviews: 0,
+        ...more,
       })
     const ids = ['1', '2', '3']
     const place = { line: 'a=k', group: 'g', delayMs: 0, rank: 0, note: '' }

@@ -136,7 +136,7 @@ export class MemoryExchange {
 
   /** Until when the key is left to a queue that has waited longer. A queue without a free worker soon loses that right. */
   #findYield(key: string): number {
-    for (const { name, score } of [...(this.#state.waiters.get(key)?.sorted ?? [])]) {
+    for (const { name, score } of this.#state.waiters.get(key)?.sorted.slice() ?? []) {
       if (name === this.#request.queue || score > this.#now - lineTiming.sliceMs) break
       const { due } = openQueue(this.#state, name)
       if (!due.byName.has(key)) continue

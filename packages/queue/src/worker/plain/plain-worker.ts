@@ -1,5 +1,5 @@
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { AppError, ConsumeOptions, Delivery, JsonObject } from '@celeriac/core'
+import type { AppError, Delivery, JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
@@ -7,10 +7,8 @@ import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
-import type { Room } from '../delivery/paced-consumer.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { returnUnstarted } from '../delivery/redelivery.ts'
-import { SlotConsumer } from '../delivery/slot-consumer.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { WorkerNode } from '../node/worker-node.ts'
@@ -50,7 +48,7 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  * - A task is known by its id and its number of retries, and runs once at a time. A repeated delivery is attached to it,
  *   or answered when the task has ended here or the result backend knows its end.
  */
-export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOptions> {
+export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly held = new HeldTasks(this.options.worker, this.options.revoked)
   readonly revocations = new StoredRevocations(this.options)
   readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
@@ -63,9 +61,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   readonly #pools = new Map(
     [new InlinePool(), ...(this.options.pools ?? [])].map((pool) => [pool.isolation, pool]),
   )
-  readonly #queueSlots = new QueueSlots(this.options.queueConcurrency)
-  readonly #pausedQueues = new Set<string>()
-  #isLimitersTurn = false
   readonly #postponed = new PostponedTasks()
   readonly #quarantine =
     this.options.quarantine && new Quarantine(this.options.quarantine, this.options, this.options.app)
@@ -103,14 +98,10 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
       metrics: this.options.limitMetrics,
       queues: () => this.queues,
       isStopping: () => this.isStopping,
-      isTaking: (queue) => this.isTaking && this.subscriptions.has(queue) && !this.#pausedQueues.has(queue),
-      receive: (delivery) => super.onDelivery(delivery),
+      isTaking: (queue) => this.isServing(queue),
+      receive: (delivery) => this.receive(delivery),
+      returnSlots: (queue, count) => this.returnSlots(queue, count),
       pump: () => this.pump(),
-      returnSlots: (queue, count) => {
-        this.lent -= count
-        this.#queueSlots.add(queue, -count)
-        this.pump()
-      },
       start: (received) => {
         received.state = 'active'
         this.occupy(received)
@@ -132,15 +123,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
   /** At most so many deliveries are held per queue. */
   get prefetch(): number {
     return this.concurrency * (this.options.prefetchMultiplier ?? 4)
-  }
-
-  get startable(): number {
-    return this.limiter?.startable ?? 0
-  }
-
-  /** A paused queue needs no consumer. */
-  override get isConsuming(): boolean {
-    return [...this.subscriptions].every(([queue, { isActive }]) => isActive || this.#pausedQueues.has(queue))
   }
 
   get pids(): readonly number[] {
@@ -171,21 +153,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     await this.limiter?.addQueue(queue)
   }
 
-  /** Starts no task of a paused queue, and gives back those that wait. It may be called before the queue is added. */
-  async setPaused(queue: string, isPaused: boolean): Promise<void> {
-    if (isPaused === this.#pausedQueues.has(queue)) return
-    if (isPaused) this.#pausedQueues.add(queue)
-    else this.#pausedQueues.delete(queue)
-    const adjusted = this.adjusted()
-    if (isPaused) this.giveBackWaiting((task) => task.queue === queue)
-    this.limiter?.poll()
-    await adjusted
-  }
-
-  override async stopTaking(): Promise<void> {
-    await Promise.all([super.stopTaking(), this.limiter?.stopTaking()])
-  }
-
   /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
@@ -205,45 +172,6 @@ export class PlainWorker extends SlotConsumer<TaskCall, PlainTask, PlainWorkerOp
     this.pump()
     await Promise.all([...this.#pools.values()].map((pool) => pool.resize(this.concurrency)))
     await this.adjusted()
-  }
-
-  protected room(queue: string): Room {
-    if (this.#pausedQueues.has(queue)) return null
-    const slots = Math.min(this.concurrency, this.#queueSlots.limitOf(queue))
-    return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) }
-  }
-
-  protected override orderIntake(queue: string): ConsumeOptions['whenFiled'] {
-    return this.limiter?.orderIntake(queue)
-  }
-
-  protected override onDelivery(delivery: Delivery): void {
-    if (!this.isTaking || this.#pausedQueues.has(delivery.queue)) this.giveBack(delivery)
-    else if (this.limiter?.intercept(delivery) !== true) super.onDelivery(delivery)
-  }
-
-  /** Limited tasks and the others get free slots in turn, so that neither starves. */
-  protected override fillSlot(): boolean {
-    const { hasRoom } = this.#queueSlots
-    this.#isLimitersTurn = !this.#isLimitersTurn
-    if (!this.#isLimitersTurn && super.fillSlot(hasRoom)) return true
-    const queue = this.limiter?.takeSlot(hasRoom) ?? null
-    if (queue === null) return super.fillSlot(hasRoom)
-    this.#isLimitersTurn = true
-    this.lent += 1
-    this.#queueSlots.add(queue, 1)
-    return true
-  }
-
-  protected override occupy(received: PlainTask): void {
-    this.#queueSlots.add(received.queue, 1)
-    super.occupy(received)
-  }
-
-  protected override free(received: PlainTask): void {
-    if (this.#queueSlots.isUsed && this.executing.get(received) !== undefined)
-      this.#queueSlots.add(received.queue, -1)
-    super.free(received)
   }
 
   protected read(delivery: Delivery): TaskCall {
