@@ -7,7 +7,7 @@ import { decodeOutcome } from './key-records.ts'
 import { decide, type Outcome, type Verdict } from './key-state.ts'
 import type { LimitedCall } from './limited-call.ts'
 import type { RunDeps } from './limited-run.ts'
-import type { LimiterHost } from './limiter.ts'
+import type { LimiterHost } from './limiter-host.ts'
 import type { Filing, LineFeed } from './line-feed.ts'
 import type { SafetyCopies } from './safety-copies.ts'
 import { entryPrefixOf } from './stored-call.ts'
@@ -102,6 +102,9 @@ export class CallIntake {
     }
     const { merge } = limits
     const verdict = await this.decide(call, merge, false)
+    // A retry must first take the place that the store holds for it, so that its followers get the answer too.
+    if (verdict.kind === 'answer' && stored === undefined && (call.note.entry?.generation ?? 0) > 0)
+      return () => this.#put(call, call.findPlace(0))
     if (verdict.kind === 'answer') return () => this.answer(call, merge, verdict.outcome)
     if (verdict.kind === 'wait') return () => this.#put(call, call.findPlace(verdict.waitMs))
     if (verdict.kind !== 'line' || !verdict.mayHaveRivals) return () => this.#put(call, call.findPlace())

@@ -7,7 +7,9 @@ import { rank, rankIn, unrank, unrankIn } from './ranking.ts'
 
 /** Frees a lease or an unused turn, and wakes the key's gate in every queue. */
 export function release(state: LimitState, key: string, holder: string, now: number): void {
-  if (state.turns.get(key)?.holder === holder) state.turns.delete(key)
+  const turn = state.turns.get(key)
+  if (turn?.holder === holder)
+    state.turns.set(key, { ...turn, expiresAt: turn.expiresAt - turn.intervalMs, holder: '' })
   state.leases.get(key)?.ends.delete(holder)
   for (const queue of state.waiters.get(key)?.byName.keys() ?? []) wakeGate(state, queue, key, now)
 }
@@ -134,7 +136,7 @@ export class MemoryExchange {
 
   /** Until when the key is left to a queue that has waited longer. A queue without a free worker soon loses that right. */
   #findYield(key: string): number {
-    for (const { name, score } of [...(this.#state.waiters.get(key)?.sorted ?? [])]) {
+    for (const { name, score } of this.#state.waiters.get(key)?.sorted.slice() ?? []) {
       if (name === this.#request.queue || score > this.#now - lineTiming.sliceMs) break
       const { due } = openQueue(this.#state, name)
       if (!due.byName.has(key)) continue

@@ -16,7 +16,10 @@ export function* checkUniqueStart(call: Call, peers: readonly Call[]): Generator
     if (run.outcome === 'retry') yield `unique: ${other.id} holds the key while it waits for its retry`
     if (run.outcome !== 'succeed' && run.outcome !== 'fail') continue
     if (call.parent !== undefined) continue
-    if (call.madeTurn < run.endTurn) yield `unique: it was made before ${run.token} ended, and must share it`
+    // A call's time is rounded down, so one from the millisecond of the end is known to be earlier only if it was in its line.
+    const isKnownEarlier = call.madeTo < run.endedAt || call.filedTurn < run.endTurn
+    if (call.madeTurn < run.endTurn && isKnownEarlier)
+      yield `unique: it was made before ${run.token} ended, and must share it`
     // The next holder starts a new period, which its failure ends.
     const isLatest = peers.every(({ runs }) => runs.every(({ startTurn }) => startTurn <= run.startTurn))
     if (isLatest && run.outcome === 'succeed' && call.madeTo + slackMs < other.madeFrom + forMs)
@@ -71,18 +74,27 @@ export function* checkDebouncedStart(call: Call, peers: readonly Call[], at: num
   const later = peers.filter(({ madeTurn }) => madeTurn > call.madeTurn)
   if (call.isSuperseded && later.every(({ revocation }) => revocation === undefined))
     yield 'debounce: it is not the last call of its burst'
+  const newer = later.filter(
+    ({ madeTurn, answer, runs }) => madeTurn > call.filedTurn && runs.some((run) => run === answer?.run),
+  )
+  if (newer.length > 0 && call.runs.length === 0 && call.doubts === 0)
+    yield `debounce: old arguments run after those of ${ids(newer)}`
 }
 
 export function* checkDebouncedAnswer(call: Call, run: Run): Generator<string> {
   if (run.call.madeTurn < call.madeTurn) yield `debounce: ${run.token} is the run of an earlier call`
 }
 
-/** Applies once every call has ended. */
+/**
+ * Applies once every call has ended. A burst that is held up may be answered by a later one instead, so this needs a clock
+ * on which only the model's own reasons hold a call up.
+ */
 export function* checkBurstRan(call: Call, peers: readonly Call[]): Generator<string> {
   const rest = chainOf(call, peers).filter(
     ({ madeTurn, madeFrom }) =>
       madeTurn >= call.madeTurn && madeFrom <= call.madeTo + maxWaitMsOf(call) + slackMs,
   )
+  if (call.limits.rate || rest.some(({ blockedUntil, madeFrom }) => blockedUntil > madeFrom)) return
   if (
     rest.every(
       ({ runs, revocation, doubts }) => runs.length === 0 && revocation === undefined && doubts === 0,
