@@ -51,8 +51,14 @@ test('every migration says whether it is compatible or breaking, and is in the j
 })
 
 test('every table and column of the schema is in a migration', () => {
-  const { schemaMigrations: _bootstrap, datasetsIdSequence, taskResultsChangeSequence, ...tables } = schema
-  for (const { seqName } of [datasetsIdSequence, taskResultsChangeSequence])
+  const {
+    schemaMigrations: _bootstrap,
+    datasetsIdSequence,
+    taskResultsChangeSequence,
+    taskLineTicks,
+    ...tables
+  } = schema
+  for (const { seqName } of [datasetsIdSequence, taskResultsChangeSequence, taskLineTicks])
     expect(allSql).toContain(`"${seqName ?? ''}"`)
   for (const table of Object.values(tables)) {
     const { name, columns, checks, indexes, foreignKeys } = getTableConfig(table)

@@ -135,7 +135,11 @@ export class AppLimits {
 
   /** Deletes the calls of a queue that wait in the store, and returns their number. */
   purge(queue: string): Promise<number> {
-    return this.#askStore((store) => store.purgeCalls(queue))
+    return this.#askStore((store) => store.purgeCalls(queue)).catch((error: unknown) => {
+      // The store of an application without limited tasks may never have been set up for them.
+      if (this.isUsed) throw error
+      return 0
+    })
   }
 
   /** Has a worker look at these stored calls at once, so that revoked ones end without waiting for their turn. */

@@ -1,6 +1,6 @@
 import type { Clock, LimitRecord, RecordSwap } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
-import { createLimitState, removeExpired } from './stores/memory-state.ts'
+import { createLimitState, removeExpired, type StoredCall } from './stores/memory-state.ts'
 import { PlainLimitStore, type StateChange } from './stores/plain-limit-store.ts'
 
 interface StoredRecord {
@@ -45,6 +45,11 @@ export class MemoryLimitStore extends PlainLimitStore {
   async watchCalls(listener: () => void): Promise<() => void> {
     this.#listeners.add(listener)
     return () => void this.#listeners.delete(listener)
+  }
+
+  /** The calls that are stored and not claimed, oldest first. */
+  listWaiting(): readonly Readonly<StoredCall>[] {
+    return [...this.#state.calls.values()].filter(({ holder }) => holder === null)
   }
 
   protected async change<Result>(

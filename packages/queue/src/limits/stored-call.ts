@@ -37,6 +37,11 @@ export function encodeMessage(delivery: Delivery): string {
   })
 }
 
+export function decodeMessage(text: string): Message {
+  const message = JSON.parse(text) as Omit<Message, 'body'> & { readonly body: string }
+  return { ...message, body: Buffer.from(message.body, 'base64') }
+}
+
 export interface ClaimHost {
   readonly queue: string
   end(end: ClaimEnd, isReview: boolean): void
@@ -67,7 +72,7 @@ export class StoredCall {
     deps: LeaseDeps,
   ) {
     const { id, holder, generation, returns } = claim
-    const message = JSON.parse(claim.message) as Omit<Message, 'body'> & { readonly body: string }
+    const message = decodeMessage(claim.message)
     this.claim = claim
     this.note = JSON.parse(claim.note) as CallNote
     this.#host = host
@@ -88,7 +93,6 @@ export class StoredCall {
     this.delivery = {
       ...message,
       headers: { ...message.headers, [noteHeader]: JSON.stringify(travelling) },
-      body: Buffer.from(message.body, 'base64'),
       queue: host.queue,
       redelivered: message.redelivered || returns > 0,
       deliveryCount: message.deliveryCount + returns,

@@ -85,6 +85,7 @@ export class TestQueue {
     const inWorker = worker.held.all().filter(({ isWaiting }) => isWaiting)
     return [
       ...inWorker.map(({ call, queue }) => ({ call, queues: [queue], dueAt: clock.now() })),
+      ...this.#rig.listLimited(),
       ...broker.held,
     ]
       .toSorted((left, right) => left.dueAt - right.dueAt)

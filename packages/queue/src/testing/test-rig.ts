@@ -1,5 +1,5 @@
 import { buildTopology, isRedisUrl, parseRedisUrl } from '@celeriac/broker'
-import { createMessageCodec, defined, ResultTimeoutError, serializerNames } from '@celeriac/celery'
+import { createMessageCodec, defined, readTask, ResultTimeoutError, serializerNames } from '@celeriac/celery'
 import { AppError, type OutgoingMessage } from '@celeriac/core'
 import { createMetrics, silentLogger, type Logger } from '@celeriac/runtime'
 import { queueDeclaration, type CeleriacOptions } from '../app/app-options.ts'
@@ -8,6 +8,9 @@ import { declareWorkerTopology } from '../app/embedded-worker.ts'
 import type { EmbeddedWorker } from '../app/embedded-worker-options.ts'
 import { testSeam, type Substitutes } from '../app/test-seam.ts'
 import { Destinations } from '../destinations.ts'
+import type { CallNote } from '../limits/call-note.ts'
+import { MemoryLimitStore } from '../limits/memory-limit-store.ts'
+import { decodeMessage } from '../limits/stored-call.ts'
 import { MemoryResults } from '../result/memory/memory-results.ts'
 import type { PlainWorker } from '../worker/plain/plain-worker.ts'
 import type { RegisteredTask, TaskRegistry } from '../worker/plain/registered-task.ts'
@@ -16,7 +19,7 @@ import type { WorkerOptions } from '../worker/worker-options.ts'
 import { AttemptLog } from './attempt-log.ts'
 import { Driver, list } from './driver.ts'
 import { TestBackend } from './test-backend.ts'
-import { TestBroker } from './test-broker.ts'
+import { TestBroker, type HeldCall } from './test-broker.ts'
 import { TestClock } from './test-clock.ts'
 
 export interface TestQueueOptions {
@@ -43,6 +46,8 @@ export interface TestRig {
   readonly worker: PlainWorker
   readonly declared: TaskRegistry
   readonly stubs: Map<string, RegisteredTask>
+  /** The calls that wait for a limit. */
+  listLimited(): readonly HeldCall[]
   stop(): Promise<void>
 }
 
@@ -87,6 +92,17 @@ export async function startRig(
   await connection.start()
   await declareWorkerTopology(connection, topology)
 
+  const limitStore = new MemoryLimitStore({ clock })
+  const listLimited = (): readonly HeldCall[] =>
+    limitStore
+      .listWaiting()
+      // Such a call only holds the place of its retry, which is at the broker.
+      .filter(({ note }) => (JSON.parse(note) as CallNote).awayUntil === undefined)
+      .map(({ message: text, queue, dueAt }) => {
+        const message = decodeMessage(text)
+        const call = readTask(message, codec.decodeBody(message))
+        return { call, queues: [queue], dueAt: Math.max(dueAt, clock.now()) }
+      })
   const results = new MemoryResults()
   const createBackend = (): TestBackend =>
     new TestBackend({
@@ -115,7 +131,7 @@ export async function startRig(
       ...original,
       broker: connection,
       backend: storesNothing ? 'disabled://' : createBackend(),
-      limitStore: 'memory://',
+      limitStore,
       history: false,
       clock,
       logger,
@@ -169,7 +185,7 @@ export async function startRig(
     await stop()
     throw error
   })
-  return { clock, broker, log, driver, worker: plain, declared: taskApp.tasks, stubs, stop }
+  return { clock, broker, log, driver, worker: plain, declared: taskApp.tasks, stubs, listLimited, stop }
 }
 
 /** A handler simply waits. Anyone else runs the queue until the results are there, or nothing else would. */

@@ -173,10 +173,7 @@ function queueCommands({ consumers: { plain }, pauses, app }: ControlledNode): C
     },
     purge_limited: async (given) => {
       const { queue } = queueSchema.parse(given)
-      if (app?.limits === undefined) return { purged: 0 }
-      // The store of an application without limited tasks may never have been set up for them.
-      const failed = app.limits.isUsed ? null : 0
-      return { purged: await app.limits.purge(queue).catch(() => failed) }
+      return { purged: app?.limits === undefined ? 0 : await app.limits.purge(queue).catch(() => null) }
     },
   }
 }
