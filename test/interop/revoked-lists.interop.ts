@@ -30,7 +30,7 @@ const stockCelery = (name: string): Promise<StockCelery> =>
   StockCelery.start(['-c', '1', '-n', name, '-Q', `${interop.prefix}elsewhere`], interop.env)
 
 test('a revoked task stays revoked when the workers of each kind start anew, one after the other', async () => {
-  const { env, prefix, worker } = interop
+  const { env, prefix, redis, worker } = interop
   const { control } = app
   const [soon, later] = ['revoked-soon', 'revoked-later']
   await control.revoke([soon, later], { ...one, reply: true })
@@ -42,11 +42,13 @@ test('a revoked task stays revoked when the workers of each kind start anew, one
     expect([...(atCelery.get('stock@test') ?? [])].toSorted(), celery.output).toEqual([later, soon])
     // … and ours, which has forgotten it, from Celery.
     await worker.stop()
+    expect(await redis.client.del(`${redis.keyPrefix}${prefix}celeriac-revocations`)).toBe(1)
+    // A revocation without a time covers the calls that were made before a worker heard of it.
+    const result = await app.sendTask('tasks.add', [1, 2], {}, { taskId: soon })
+    const delayed = await app.sendTask('tasks.add', [1, 2], {}, { taskId: later, countdown: 1 })
     const anew = await CeleriacWorker.start(['--name', nodeName, '-Q', `${prefix}celery`], env)
     try {
-      const result = await app.sendTask('tasks.add', [1, 2], {}, { taskId: soon })
       await expect(result.get({ timeout: 60 })).rejects.toMatchObject({ name: 'TaskRevokedError' })
-      const delayed = await app.sendTask('tasks.add', [1, 2], {}, { taskId: later, countdown: 1 })
       await expect(delayed.get({ timeout: 60 })).rejects.toMatchObject({ name: 'TaskRevokedError' })
     } finally {
       await anew.stop()

@@ -9,7 +9,6 @@ export const queueUseCases = {
         dags: 'every DAG is read',
         dag_versions: 'the newest version of every DAG is read',
         schedules: 'every schedule is read',
-        task_calls: 'it is empty here',
       },
       sorts: 'the executors and queues of one DAG',
       pages: 10_000,

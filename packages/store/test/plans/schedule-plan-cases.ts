@@ -38,6 +38,10 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
   await sql(`
     insert into task_results (task_id, status, meta, change, stored_at)
     select md5('result' || n)::uuid::text, 'SUCCESS', '{}', n, now() from generate_series(1, 50000) n`)
+  await sql(`
+    insert into task_calls (task_id, changed_at, state, has_ended, name, reports)
+    select md5('call' || n)::uuid::text, now() - n * interval '1 s', 'succeeded', true, 'task', '[]'
+    from generate_series(1, 20000) n`)
   // A thousand entries follow two data sets each, and have seen news of the first. Five have new events.
   await sql(`
     update schedules set spec = jsonb_build_object('after', jsonb_build_array(
@@ -52,7 +56,7 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
     insert into schedule_blockers (schedule_id, due_at, dag_id, parameters)
     select md5('schedule' || n)::uuid, now(), md5('dag' || n)::uuid, '{}' from generate_series(1000, 2999) n`)
   await sql('analyze schedule_events, schedule_blockers')
-  await sql('analyze schedules, schedule_firings, scheduled_tasks, task_results')
+  await sql('analyze schedules, schedule_firings, scheduled_tasks, task_results, task_calls')
 }
 
 interface Case {
