@@ -168,6 +168,33 @@ describe('a line', () => {
     expect([dead.length, runs]).toEqual([1, 2])
   })
 
+  it('parks a stored call that has been lost with too many workers, and lets its key go on', async () => {
+    const { app, limitStore, task, ran, pass, startWorker } = await setUp({ rate: { limit: '1/m' } })
+    const { worker } = await startWorker()
+    const results = await app.applyMany(range(3).map((n) => task.si(n)))
+    await pass(500)
+    await worker.stop()
+    const idle = {
+      queue: 'celery',
+      rules: {},
+      leaseMs: 1_000,
+      releases: [],
+      ends: [],
+      entries: [],
+      reviews: 0,
+    }
+    for (const round of range(21)) {
+      await pass(1_000, 1_000)
+      const { claims } = await limitStore.exchangeCalls({ ...idle, token: `lost-${round}`, slots: 1 })
+      expect(claims).toMatchObject([{ returns: round }])
+    }
+    await pass(1_000, 1_000)
+    const { broker } = await startWorker()
+    await pass(40_000, 1_000)
+    expect([ran, await results[1].status()]).toEqual([[0, 2], 'FAILURE'])
+    expect(await broker.depths(['celeriac.dead-letter'])).toMatchObject([{ messages: 1 }])
+  })
+
   it('takes over the calls that a worker of 0.3 has sent back to wait', async () => {
     const { createApp, clock, ran, pass, startWorker } = await setUp({ debounce: { key: oneKey, wait: 1 } })
     const [stranger, results] = [await createApp(), []]

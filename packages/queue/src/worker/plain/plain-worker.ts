@@ -1,5 +1,6 @@
+import { parkMalformed } from '@celeriac/broker'
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
-import type { AppError, Delivery, JsonObject } from '@celeriac/core'
+import { AppError, type Delivery, type JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
@@ -23,7 +24,7 @@ import { failParked } from './parked-calls.ts'
 import { attemptOf, type PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 import { PostponedTasks } from './postponed-tasks.ts'
-import { Quarantine } from './quarantine.ts'
+import { defaultDeliveryLimit, Quarantine } from './quarantine.ts'
 import { QueueSlots } from './queue-slots.ts'
 import { RateLimits } from './rate-limit.ts'
 import type { TaskRegistry } from './registered-task.ts'
@@ -99,7 +100,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       queues: () => this.queues,
       isStopping: () => this.isStopping,
       isTaking: (queue) => this.isServing(queue),
-      receive: (delivery) => this.receive(delivery),
+      receive: (delivery) => this.#receiveFromLimiter(delivery),
       returnSlots: (queue, count) => this.returnSlots(queue, count),
       pump: () => this.pump(),
       start: (received) => {
@@ -205,6 +206,20 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
         else this.giveBack(delivery)
       }),
     )
+  }
+
+  /** The broker does not see the returns of a stored call, so its queue's delivery limit is applied here. */
+  #receiveFromLimiter(delivery: Delivery): void {
+    const { app, broker, topology, logger } = this.options
+    const { deliveryLimit = defaultDeliveryLimit, deadLetter } =
+      app.queueDeclarations?.get(delivery.queue)?.queues?.[0] ?? {}
+    if ((StoredCall.of(delivery)?.claim.returns ?? 0) <= deliveryLimit) return this.receive(delivery)
+    const error = new AppError('TASK_WORKER_LOST', 'the message was delivered too often')
+    const park = async (): Promise<void> => {
+      if (deadLetter === undefined) await parkMalformed(broker, topology, delivery, error, logger)
+      else delivery.reject()
+    }
+    this.track(this.onPoison(delivery, error).then(park))
   }
 
   #onRepeated(delivery: Delivery, { task, id }: TaskCall): void {

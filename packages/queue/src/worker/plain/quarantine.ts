@@ -33,7 +33,7 @@ const crashesHeader = 'celeriac_crashes'
 /** A task returns with every other that its worker held, so one or two returns prove nothing. */
 const suspiciousReturns = 3
 /** RabbitMQ 4 applies this limit to quorum queues that have none. */
-const defaultDeliveryLimit = 20
+export const defaultDeliveryLimit = 20
 /** After this many rescues the delivery limit applies, in case a task kills workers even from a child process. */
 const mostRescues = 5
 const mostChildren = 4
