@@ -221,6 +221,7 @@ test('purge drops what waits', async () => {
   const again = await run(['purge', celeryQueue, '-f'])
   expect(again.out).toMatch(/ 0$/)
   expect(again.err).toContain('delayed and rate-limited calls remain')
+  expect(again.err).toContain('no worker answered')
 })
 
 test('parked messages are listed without their bodies, and sent back to their queue', async () => {

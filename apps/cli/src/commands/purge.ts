@@ -29,17 +29,23 @@ export const purgeCommand: AddCommands = (program, { io }) => {
         throw usageFault(
           `this permanently deletes the messages in ${queues.join(', ')}; pass --force to confirm`,
         )
+      let hasWorkers = true
       const purged = await withTaskApp({ ...flags }, (app) =>
         Promise.all(
-          [...new Set(queues)].map(async (queue) => ({
-            queue,
-            messages: (await app.purge([queue])) + (await app.queue(queue).purgeLimited()),
-          })),
+          [...new Set(queues)].map(async (queue) => {
+            const [messages, limited] = [await app.purge([queue]), await app.queue(queue).purgeLimited()]
+            hasWorkers &&= limited !== null
+            return { queue, messages: messages + (limited ?? 0) }
+          }),
         ),
       )
       printResult(io, flags, { queues: purged }, () => renderTable(columns, purged, io))
       const url = requireBrokerUrl(await readSettings(taskClientConfigSchema, { ...flags }))
       if (flags.json !== true && !isRedisUrl(url))
         io.err('delayed and rate-limited calls remain in RabbitMQ and will run; revoke them to prevent that')
+      if (flags.json !== true && !hasWorkers)
+        io.err(
+          "no worker answered, so calls that wait in the application's limit store may remain; call app.purge() to delete those",
+        )
     })
 }

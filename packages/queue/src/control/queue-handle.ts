@@ -101,15 +101,15 @@ export class QueueHandle {
     await (await this.#deps.broker()).endDelay?.(this.name, taskId)
   }
 
-  /** Has the workers delete the calls that wait in their limit store, and returns the number. @internal */
-  async purgeLimited(): Promise<number> {
+  /** Has the workers delete the calls that wait in their limit store, and returns the number, or null if none answers. @internal */
+  async purgeLimited(): Promise<number | null> {
     const counts = (await this.#ask('purge_limited', purgedSchema)).map(({ purged }) => purged)
     if (counts.includes(null))
       throw new AppError(
         'STORE_UNAVAILABLE',
         'a worker cannot reach its limit store, so limited calls may remain; purge again when it is back',
       )
-    return sum(counts.map((each) => each ?? 0))
+    return counts.length === 0 ? null : sum(counts.map((each) => each ?? 0))
   }
 
   async #ask<Answer>(method: string, schema: z.ZodType<Answer>): Promise<Answer[]> {

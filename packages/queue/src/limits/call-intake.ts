@@ -13,7 +13,7 @@ import type { SafetyCopies } from './safety-copies.ts'
 import { entryPrefixOf } from './stored-call.ts'
 import type { MergeLimit } from './task-limits.ts'
 
-const storeBackoff = { firstMs: 2_000, longestMs: 30_000 }
+const storeBackoff = { firstMs: 2_000, longestMs: 20_000 }
 /** The quarantine suspects a task from this many returns. */
 const suspiciousReturns = 3
 

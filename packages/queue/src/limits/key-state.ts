@@ -133,7 +133,8 @@ function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arri
 
 function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: Visit): boolean {
   const { arrivedAt, order, isUnordered } = position
-  if (visit.isRedelivered && last.id === visit.note.id) return true
+  // A program can use an id again, so only the time tells a repeat of the call that ran from a later call.
+  if (visit.isRedelivered && last.id === visit.note.id && last.order === order) return true
   if (limit.kind === 'debounce') return !isUnordered && arrivedAt < last.startedAt && order <= last.order
   if (visit.note.isFollowUp === true) return arrivedAt < last.startedAt && taskIdOf(last) !== visit.parentId
   if (arrivedAt < last.endedAt || (!isUnordered && order <= (last.coversSentAt ?? 0))) return true

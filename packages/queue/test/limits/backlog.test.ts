@@ -195,6 +195,28 @@ describe('a line', () => {
     expect(await broker.depths(['celeriac.dead-letter'])).toMatchObject([{ messages: 1 }])
   })
 
+  it.each([
+    ['unique', { unique: { key: oneKey, for: 0 } }, 2_000, false],
+    ['debounced', { debounce: { key: oneKey, wait: 0.1 } }, 2_000, false],
+    ['replacing', { concurrency: { max: 1 } }, 300, true],
+  ])(
+    'runs a %s call again whose worker was lost, although an earlier call had its id',
+    async (_, limits, gapMs, replace) => {
+      const { app, pass, work, startWorker } = await limitedApp()
+      const started: number[] = []
+      const task = app.task('job', numbered, ([n]) => (started.push(n), work(1_000)), limits)
+      const { worker } = await startWorker()
+      await task.applyAsync({ args: [1], taskId: 'asset' })
+      await pass(gapMs)
+      await task.applyAsync({ args: [2], taskId: 'asset', replace })
+      while (started.length < 2) await pass(100)
+      await worker.abort()
+      await startWorker()
+      await pass(35_000, 1_000)
+      expect(started).toEqual([1, 2, 2])
+    },
+  )
+
   it('takes over the calls that a worker of 0.3 has sent back to wait', async () => {
     const { createApp, clock, ran, pass, startWorker } = await setUp({ debounce: { key: oneKey, wait: 1 } })
     const [stranger, results] = [await createApp(), []]

@@ -149,7 +149,7 @@ export async function purgeQueue({ queue, broker }: PurgeQueueBody, fleet: Fleet
   const messages = await (queue === topology.deadLetter ? site.parked.purge() : site.broker.purge(queue))
   const limited = queue === topology.deadLetter ? 0 : await createHandle(queue, site, fleet).purgeLimited()
   if (queue !== topology.deadLetter) await reportPurge(site.broker, topology.prefix, [queue])
-  return { queue, broker, messages: messages + limited }
+  return { queue, broker, messages: messages + (limited ?? 0) }
 }
 
 export const createHandle = (queue: string, { broker, control }: Site, { deps }: Fleet): QueueHandle =>

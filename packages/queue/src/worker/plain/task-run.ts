@@ -15,7 +15,7 @@ import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from 
 import { hidePrivateResult } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
-import { madeAt } from '../../revocation/call-time.ts'
+import { madeAt, replacesHeader } from '../../revocation/call-time.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
@@ -189,7 +189,8 @@ export class TaskRun implements JobHost {
   /** Does what is left to do when the end of the task is stored already. Resolves with null when the task has to run. */
   async repeatStoredEnd(): Promise<'ack' | 'requeue' | null> {
     const { app, writer, history } = this.#deps
-    if (!isSharedBackend(app.backend)) return null
+    // The call that it has replaced may have been running, and stored its end under the same id.
+    if (!isSharedBackend(app.backend) || replacesHeader in this.#received.call.headers) return null
     const { id } = this.#received
     const steps = this.#steps()
     try {
