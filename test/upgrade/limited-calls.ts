@@ -34,7 +34,7 @@ export async function takeOverLimitedCalls(
     const values = await Promise.all(
       calls.map((results) => Promise.all(results.map((result) => result.get({ timeout: 240 })))),
     )
-    expect(values).toEqual([numbers, [2, 2, 2], [0, 0, 0]])
+    expect(values, JSON.stringify(values)).toEqual([numbers, [2, 2, 2], [0, 0, 0]])
     await newWorker.stop()
   } finally {
     await app.stop()

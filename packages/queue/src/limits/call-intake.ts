@@ -106,7 +106,9 @@ export class CallIntake {
     if (verdict.kind === 'answer' && stored === undefined && (call.note.entry?.generation ?? 0) > 0)
       return () => this.#put(call, call.findPlace(0))
     if (verdict.kind === 'answer') return () => this.answer(call, merge, verdict.outcome)
-    if (verdict.kind === 'wait') return () => this.#put(call, call.findPlace(verdict.waitMs))
+    if (verdict.kind === 'wait')
+      return () =>
+        this.#put(call, { ...call.findPlace(verdict.waitMs), ...(verdict.isAside && { group: '' }) })
     if (verdict.kind !== 'line' || !verdict.mayHaveRivals) return () => this.#put(call, call.findPlace())
     // Only the leader of a burst looks ahead, and a call learns that it leads by being reviewed.
     const delayMs = stored === undefined ? 0 : await markers.waitForBacklog(call)

@@ -42,8 +42,8 @@ interface Burst {
 export interface KeyState {
   /** Grows with every write, so that events within one tick of the store's clock keep their order. */
   readonly writtenAt: number
-  /** Only workers of 0.3 set it. */
-  readonly owner: null
+  /** Only workers of 0.3 set it: the call that runs next, which waits at the broker until its deadline at the latest. */
+  readonly owner: { readonly id: string; readonly order: number; readonly deadline: number } | null
   /** The latest run that ended with a result. */
   readonly last: EndedRun | null
   /** The burst that further debounced calls can join. */
@@ -71,7 +71,8 @@ export interface Visit {
 export type Verdict =
   | { readonly kind: 'run'; readonly run: Run }
   | { readonly kind: 'answer'; readonly outcome: Outcome }
-  | { readonly kind: 'wait'; readonly waitMs: number }
+  /** With `isAside`, it stays out of its group, which a call that is still at the broker must lead. */
+  | { readonly kind: 'wait'; readonly waitMs: number; readonly isAside?: true }
   /** It may wait for its other limits. With `mayHaveRivals`, a later call of its burst may still be in the queue. */
   | { readonly kind: 'line'; readonly mayHaveRivals: boolean }
 
@@ -111,6 +112,12 @@ export function decide(limit: MergeLimit, before: KeyState, visit: Visit, now: n
   const { last } = before
   if (last !== null && answers(limit, last, position, { ...visit, note }))
     return { state: before, note, verdict: { kind: 'answer', outcome: last } }
+  const { owner } = before
+  const isRival =
+    owner !== null && owner.id !== note.id && (limit.kind === 'unique' || owner.order > position.order)
+  if (isRival && now < owner.deadline && !visit.isStarting)
+    return { state: before, note, verdict: { kind: 'wait', waitMs: settleMs, isAside: true } }
+  if (visit.isStarting && owner?.id === note.id) return decide(limit, { ...before, owner: null }, visit, now)
   if (limit.kind === 'debounce') return decideDebounced(limit, before, { ...visit, note }, position, now)
   if (!visit.isStarting) return { state: before, note, verdict: { kind: 'line', mayHaveRivals: false } }
   const state = write(before, { startedId: visit.taskId }, now, now)

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { noteHeader } from '../../src/limits/call-note.ts'
 import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
+import { resolveLimits } from '../../src/limits/task-limits.ts'
 import { Reject } from '../../src/index.ts'
 import { limitedApp } from './limited-app.ts'
 
@@ -231,6 +232,36 @@ describe('a line', () => {
     }
     await startWorker()
     await pass(2_000)
+    expect([await valuesOf(results), ran]).toEqual([[2, 2], [2]])
+  })
+
+  it.each([
+    ['unique', { unique: { key: oneKey, for: 0 } }],
+    ['debounced', { debounce: { key: oneKey, wait: 1 } }],
+  ])('lets a %s call follow one that a worker of 0.3 has chosen to run', async (_, limits) => {
+    const { task, createApp, limitStore, clock, ran, pass, startWorker } = await setUp(limits)
+    const positionOf = (n: number) => ({
+      arrivedAt: clock.now() - 9_000 + n,
+      order: clock.now() - 9_000 + n,
+      isUnordered: false,
+    })
+    const owner = { id: 'old-2/0', ...positionOf(2), dueAt: clock.now(), deadline: clock.now() + 90_000 }
+    const { key } = resolveLimits(task.declaration, { args: [1], kwargs: {} }, '').merge
+    const value = JSON.stringify({ writtenAt: 0, owner, last: null, isFollowed: true })
+    await limitStore.swapRecord({ key, expected: null, value, keepMs: 600_000 })
+    const stranger = await createApp()
+    const send = (n: number, countdown: number) => {
+      const note = JSON.stringify({ id: `old-${n}/0`, waits: 1, position: positionOf(n), missed: null })
+      return stranger.sendTask(
+        'job',
+        [n],
+        {},
+        { taskId: `old-${n}`, countdown, headers: { [noteHeader]: note } },
+      )
+    }
+    await startWorker()
+    const results = [await send(1, 0), await send(2, 5)]
+    await pass(10_000)
     expect([await valuesOf(results), ran]).toEqual([[2, 2], [2]])
   })
 
