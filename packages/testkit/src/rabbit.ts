@@ -59,9 +59,10 @@ export async function useTestRabbit(): Promise<TestRabbit> {
     close: async () => {
       const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: topology.prefix })
       await remove({
-        queues: [...topology.queues, ...queues, historyQueue(topology), historyEventQueue(topology)].map(
-          ({ name }) => name,
-        ),
+        queues: [...topology.queues, ...queues, historyQueue(topology), historyEventQueue(topology)]
+          .map(({ name }) => name)
+          // Workers with limited tasks declare it.
+          .concat(`${topology.prefix}celeriac.copies.celery`),
         exchanges: [...topology.exchanges, ...exchanges].map(({ name }) => name),
       })
       await connection.close()

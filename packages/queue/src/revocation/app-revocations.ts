@@ -68,10 +68,22 @@ export class AppRevocations {
     return this.#storeThen(
       async () => {
         await this.#store(ids, at, false)
-        if (isSharedBackend(backend)) await recordRevocations(await startedBackend.get(), ids, at)
+        if (isSharedBackend(backend) && backend.openRevocations === undefined)
+          await recordRevocations(await startedBackend.get(), ids, at)
       },
       () => broadcast({ revoked_at: at }),
     )
+  }
+
+  /** Writes the records that workers of 0.3 read. Call it before `revoke`, so that they cover no later call. Never rejects. */
+  async recordForOlderWorkers(ids: readonly string[]): Promise<void> {
+    const { backend, startedBackend } = this.#connections
+    if (!isSharedBackend(backend) || backend.openRevocations === undefined) return
+    try {
+      await recordRevocations(await startedBackend.get(), ids, this.#clock.now())
+    } catch (err) {
+      this.#logger.debug({ err }, 'a revocation was not stored for older workers')
+    }
   }
 
   /**
