@@ -1,4 +1,4 @@
-/** What the reference model knows of calls and runs. Times are milliseconds. `…Turn` is a position in the order of all events. */
+/** The calls and runs of the reference model. Times are milliseconds. `…Turn` is a position in the order of all events. */
 import type { CallSpec, TaskSpec } from './scenario.ts'
 
 export interface Call extends CallSpec {

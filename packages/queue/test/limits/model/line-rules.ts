@@ -42,7 +42,7 @@ export const findAhead = (call: Call, calls: readonly Call[], workers: number): 
       (other.urgency - call.urgency || call.madeTurn - (workers > 1 ? other.filedTurn : other.madeTurn)) > 0,
   )
 
-/** Of the runs that could not start before some time, the nth starts at least n - 1 intervals after it, however busy the machine is. */
+/** Among the runs that could not start before some time, the nth starts at least n - 1 intervals after it, however busy the machine is. */
 export function* checkRate(run: Run, peers: readonly Call[]): Generator<string> {
   const intervalMs = 1_000 / run.call.limits.rate.limit
   const runs = [...peers.flatMap((call) => call.runs), run].filter(

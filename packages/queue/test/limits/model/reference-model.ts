@@ -1,5 +1,5 @@
 /**
- * The reference model. It is told what the test did and saw. It collects in `faults` what must never happen (safety), and
+ * The reference model. It receives what the test did and saw. It collects in `faults` what must never happen (safety), and
  * `findOwed` lists what must happen next without a further step of the test (progress).
  */
 import { ids, isOpen, isWaiting, laneOf, type Call, type Run } from './facts.ts'
