@@ -81,13 +81,20 @@ export const partsOfType = (type: ParameterType): readonly string[] =>
 /** Returns undefined if the run has no such value. */
 export function referredValue(
   { scope, name, part }: Reference,
-  { id, context, trigger, isDraft }: RunOrigin & { readonly id: string; readonly context?: RunContext },
+  {
+    id,
+    context,
+    trigger,
+    isDraft,
+    isDryRun,
+  }: RunOrigin & { readonly id: string; readonly context?: RunContext },
 ): JsonValue | undefined {
   if (isLateReference({ scope, name })) return undefined
   if (scope === 'run' && name === 'id') return id
   if (scope === 'run' && name === 'trigger') return trigger ?? 'hand'
   if (scope === 'run' && name === 'is_backfill') return trigger === 'backfill'
   if (scope === 'run' && name === 'is_draft') return isDraft === true
+  if (scope === 'run' && name === 'is_dry_run') return isDryRun === true
   const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters
   const whole = part === undefined ? name : name.slice(0, -part.length - 1)
   const value = values !== undefined && Object.hasOwn(values, whole) ? values[whole] : undefined

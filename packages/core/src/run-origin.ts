@@ -7,6 +7,8 @@ export interface RunOrigin {
   readonly trigger?: Exclude<RunTrigger, 'hand'>
   /** A trial run: it notifies nobody and does not move aliases unless asked to. */
   readonly isDraft?: true
+  /** A draft that also skips the operators that have effects outside the run. Implies `isDraft`. */
+  readonly isDryRun?: true
   /**
    * Whether its deployments move aliases. If absent, the database decides when it registers each version
    * (`hold_model_version`), because only there can two runs of one model be compared without a race.
@@ -33,6 +35,7 @@ export const runFactTypes = {
   trigger: 'string',
   is_backfill: 'boolean',
   is_draft: 'boolean',
+  is_dry_run: 'boolean',
 } as const
 
 export const isRunFact = (name: string): name is keyof typeof runFactTypes =>

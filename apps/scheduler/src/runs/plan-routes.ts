@@ -19,6 +19,7 @@ import { documentBody } from '../dags/document-body.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { withExactParameters } from '../http/exact-parameters.ts'
+import { trialOf } from './trial.ts'
 
 export const selectionErrors = [
   'NOT_FOUND_OPERATOR',
@@ -77,7 +78,7 @@ async function planned(run: SelectedRun, request: SelectionRequest, deps: RunPla
   const selection = selectionOf(request) ?? {}
   const plan = await planSelection(
     deps.newId(),
-    { ...run, replaces: request.replaces, ...(request.draft === true && { isDraft: true }) },
+    { ...run, replaces: request.replaces, ...trialOf(request) },
     selection,
     deps,
   )

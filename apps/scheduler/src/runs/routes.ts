@@ -39,6 +39,7 @@ import { countsFor, revisionHeader, runFor } from '../http/api-revision.ts'
 import { requireRunId } from './operator-task.ts'
 import { dagParams, runParams } from '../http/path-params.ts'
 import { withExactParameters } from '../http/exact-parameters.ts'
+import { trialOf } from './trial.ts'
 
 const submitted = { description: 'The run was accepted', schema: submittedRunSchema, location: 'The run' }
 
@@ -80,7 +81,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
         query.name,
         deps,
         {
-          isDraft: query.draft === true,
+          isDraft: trialOf(query).isDraft === true,
           idempotencyKey,
           baseVersion: query.base_version,
           codeGate: openCodeGate({ caller, address }, deps),
@@ -210,7 +211,7 @@ async function submit(
   const submission = {
     ...asked,
     replaces: request.replaces,
-    ...(request.draft === true && { isDraft: true as const }),
+    ...trialOf(request),
     ...(request.move_aliases === true && { movesAliases: true }),
   }
   const { head, isNew, sourceId } = selection
@@ -224,6 +225,7 @@ async function submit(
       is_new: isNew,
       operator_count: submission.dag.plan.operators.length,
       ...(head.isDraft && { is_draft: true }),
+      ...(head.isDryRun && { is_dry_run: true }),
       ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
       ...told,
     },

@@ -14,6 +14,8 @@ const aboutCache = 'False: operators ignore the cache and overwrite its entries.
 
 const aboutDraft =
   'True: a draft run. It does not change the newest version, the schedules or any alias, and notifies nobody.'
+const aboutDryRun =
+  'True: a draft run that also skips writes, commands, HTTP calls, plain tasks and deployments, and reports what they would have done.'
 const aboutAliases =
   'True: deployments move their aliases even in a draft, or in a run for an older due time.'
 
@@ -34,12 +36,14 @@ export const selectionFields = {
     ),
   cache: z.boolean().optional().describe(aboutCache),
   draft: z.boolean().optional().describe(aboutDraft),
+  dry_run: z.boolean().optional().describe(aboutDryRun),
   move_aliases: z.boolean().optional().describe(aboutAliases),
 }
 export const selectionQueryFields = {
   ...selectionFields,
   cache: flagSchema.optional().describe(aboutCache),
   draft: flagSchema.optional().describe(aboutDraft),
+  dry_run: flagSchema.optional().describe(aboutDryRun),
   move_aliases: flagSchema.optional().describe(aboutAliases),
 }
 export type SelectionRequest = z.output<z.ZodObject<typeof selectionFields>>

@@ -24,6 +24,7 @@ export const runSummarySchema = named(
       .optional()
       .describe('Present when a schedule or a backfill started the run, or its document has parameters.'),
     is_draft: z.boolean().optional().describe('Present for a draft run.'),
+    is_dry_run: z.boolean().optional().describe('Present for a dry run, which is also a draft.'),
     is_partial: partialField,
     is_backfill: z.boolean().optional().describe('Present for a backfill run; with `counts=true`.'),
     superseded_by: z

@@ -69,6 +69,7 @@ export const submittedRunSchema = named(
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
     is_draft: z.boolean().optional().describe('Present for a draft run.'),
+    is_dry_run: z.boolean().optional().describe('Present for a dry run, which is also a draft.'),
     changed_schedules: changedSchedulesField,
     reuse: z
       .object({ run_id: z.string(), due_at: instantSchema.nullable() })
@@ -185,6 +186,7 @@ export const runSchema = named(
       ),
     trigger: z.enum(runTriggers).optional().describe('What started the run.'),
     is_draft: z.boolean().optional().describe('Present for a draft run.'),
+    is_dry_run: z.boolean().optional().describe('Present for a dry run, which is also a draft.'),
     is_partial: partialField,
     ignores_cache: z.literal(true).optional().describe('Present when it was submitted with `cache: false`.'),
     trace_id: z.string().optional().describe('Present when the run has a sampled OpenTelemetry trace.'),

@@ -139,9 +139,10 @@ export interface ListedDag extends DagListItem {
 export interface RunSummary extends Pick<RunHead, 'parent'> {
   /** Present when the run exceeded its timeout. */
   readonly isTimedOut?: true
-  /** Only `listRuns` sets these three. A record has them in its head. */
+  /** Only `listRuns` sets these four. A record has them in its head. */
   readonly dueAt?: string
   readonly isDraft?: true
+  readonly isDryRun?: true
   readonly isPartial?: true
   readonly id: string
   readonly dagId: string

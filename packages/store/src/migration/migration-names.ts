@@ -39,4 +39,5 @@ export const migrationNames: readonly string[] = [
   '0036_replacement_runs',
   '0037_outdated_versions',
   '0038_task_lines',
+  '0039_dry_runs',
 ]

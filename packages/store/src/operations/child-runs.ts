@@ -24,11 +24,12 @@ const insertChildren: Statement = {
     ), inserted as (
       insert into runs (
         id, dag_id, dag_version, datasets, context, pool, priority, state, version, created_at, admitted_at,
-        partition, submitted_by, request_id, trace_context, is_draft, moves_aliases, backfill_id, selection, parent_id, parent
+        partition, submitted_by, request_id, trace_context, is_draft, is_dry_run, moves_aliases, backfill_id, selection,
+        parent_id, parent
       )
       select c.id, c."dagId", c."dagVersion", c.datasets, c.context, c.pool, c.priority, 'queued', 1, now(),
         case when c.max_active_runs is null then now() end,
-        r.partition, r.submitted_by, r.request_id, r.trace_context, r.is_draft, r.moves_aliases, r.backfill_id,
+        r.partition, r.submitted_by, r.request_id, r.trace_context, r.is_draft, r.is_dry_run, r.moves_aliases, r.backfill_id,
         case when r.selection -> 'cache' = 'false' then '{"cache": false}'::jsonb end, r.id,
         c.parent || jsonb_strip_nulls(jsonb_build_object(
           'trigger', ${triggerOfRun},

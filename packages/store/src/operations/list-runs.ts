@@ -99,6 +99,7 @@ async function select(
         stop: runs.stop,
         dueAt: sql<string | null>`${runs.context} ->> 'due_at'`,
         isDraft: runs.isDraft,
+        isDryRun: runs.isDryRun,
         selection: runs.selection,
       })
       .from(runs)
@@ -107,13 +108,14 @@ async function select(
       .orderBy(...(idPrefix === undefined ? [...leading, runs.createdAt, runs.id] : [runs.id]).map(desc))
       .limit(limit),
   )
-  return rows.map(({ parent, stop, dueAt, isDraft, selection, ...run }) =>
+  return rows.map(({ parent, stop, dueAt, isDraft, isDryRun, selection, ...run }) =>
     Object.assign(
       run,
       parent && { parent: toRunParent(parent) },
       stop?.isTimeout && { isTimedOut: stop.isTimeout },
       dueAt !== null && { dueAt },
       isDraft && { isDraft },
+      isDryRun && { isDryRun },
       (selection?.from ?? selection?.to ?? selection?.only) !== undefined && { isPartial: true },
     ),
   )

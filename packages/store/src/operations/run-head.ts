@@ -26,7 +26,7 @@ export const runHeadColumns = `
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
   round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
-  ${triggerOfRun} as trigger, r.is_draft, r.moves_aliases, r.trace_context, r.stop, r.parent`
+  ${triggerOfRun} as trigger, r.is_draft, r.is_dry_run, r.moves_aliases, r.trace_context, r.stop, r.parent`
 
 export interface RunHeadRow {
   readonly id: string
@@ -36,6 +36,7 @@ export interface RunHeadRow {
   readonly trigger: RunTrigger
   readonly parent: StoredParent | null
   readonly is_draft: boolean
+  readonly is_dry_run: boolean
   readonly moves_aliases: boolean | null
   readonly dag_version: number
   readonly partition: number
@@ -73,6 +74,7 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.trigger !== 'hand' && { trigger: row.trigger }),
   ...(row.parent !== null && { parent: toRunParent(row.parent) }),
   ...(row.is_draft && { isDraft: true }),
+  ...(row.is_dry_run && { isDryRun: true }),
   ...(row.moves_aliases !== null && { movesAliases: row.moves_aliases }),
   ...(row.request_id !== null && { requestId: row.request_id }),
   ...(row.trace_context !== null && { trace: row.trace_context }),

@@ -49,6 +49,8 @@ export const runs = pgTable(
     /** Shared by the runs of one backfill request, and by their children. */
     backfillId: uuid('backfill_id'),
     isDraft: boolean('is_draft').notNull().default(false),
+    /** A dry run is also a draft. */
+    isDryRun: boolean('is_dry_run').notNull().default(false),
     /** Null leaves the decision to the trigger `hold_model_version`. */
     movesAliases: boolean('moves_aliases'),
     /** Set for a run that events started: how many such runs lead up to it, itself included. */

@@ -105,7 +105,7 @@ export function exerciseChildAdmission(use: () => StoreUnderTest): void {
   test('descendants inherit the origin of a backfill, and are none of their own DAG', async () => {
     const { store } = use()
     const dag = await register(store)
-    const origin = { isDraft: true, movesAliases: true, requestId: 'request' } as const
+    const origin = { isDraft: true, isDryRun: true, movesAliases: true, requestId: 'request' } as const
     const selection = { cache: false, from: ['op-1'] } as const
     const { head } = await store.createRun({
       ...newRun(await register(store)),

@@ -31,6 +31,7 @@ export const listedRunView = (run: RunSummary, annotations: RunAnnotations | und
   ...runSummaryView(run),
   ...(run.dueAt !== undefined && { due_at: run.dueAt }),
   ...(run.isDraft && { is_draft: true }),
+  ...(run.isDryRun && { is_dry_run: true }),
   ...(run.isPartial && { is_partial: true }),
   ...(annotations !== undefined && annotations.tags.length > 0 && { tags: annotations.tags }),
 })

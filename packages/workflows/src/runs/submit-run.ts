@@ -82,6 +82,7 @@ export async function submitRun(
     backfillId: submission.backfillId,
     replacement: submission.replacement,
     ...(submission.isDraft && { isDraft: true }),
+    ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
     idempotencyKey,
     submittedBy,
@@ -150,7 +151,9 @@ function requireSameRequest(head: RunHead, submission: Submission): void {
   const isSamePart = isDeepStrictEqual(head.selection, submission.part?.selection)
   const isSameTurn = head.pool === submission.pool && head.priority === submission.priority
   const isSameEffect =
-    head.isDraft === submission.isDraft && (head.movesAliases === true) === (submission.movesAliases === true)
+    head.isDraft === submission.isDraft &&
+    head.isDryRun === submission.isDryRun &&
+    (head.movesAliases === true) === (submission.movesAliases === true)
   if (isSameDag && isSameTurn && isSameEffect && isSamePart && asksForSameValues(head, submission)) return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },

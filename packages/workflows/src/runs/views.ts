@@ -54,6 +54,7 @@ export function runView(run: RunRecord | RunOutline, attempts: readonly AttemptR
     ...(models.length > 0 && { models }),
     trigger: run.head.trigger ?? 'hand',
     ...(run.head.isDraft && { is_draft: true }),
+    ...(run.head.isDryRun && { is_dry_run: true }),
     ...((from ?? to ?? only) !== undefined && { is_partial: true }),
     ...(cache === false && { ignores_cache: true }),
     pool: run.head.pool ?? run.plan.pool,

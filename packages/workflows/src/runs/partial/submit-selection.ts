@@ -23,6 +23,7 @@ export interface SelectedRun {
   readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
   readonly parameters?: JsonObject | undefined
   readonly isDraft?: true
+  readonly isDryRun?: true
   /** The id of the finished run that this one stands in for. It is also the source of outputs. */
   readonly replaces?: string | undefined
 }
@@ -34,12 +35,16 @@ export async function planSelection(
   selection: RunSelection,
   deps: Deps,
 ): Promise<RunPlan & { readonly replaced: GridRun | null }> {
-  const { dag, parameters, isDraft, replaces } = run
+  const { dag, parameters, isDraft, isDryRun, replaces } = run
   if (replaces !== undefined && replaces !== selection.reuse)
     throw new AppError('VALIDATION_BODY_INVALID', 'reuse and replaces must name the same run')
   const replaced = replaces === undefined ? null : await findReplacedRun(replaces, run, deps)
   const trigger = replaced?.trigger ?? 'hand'
-  const origin = { ...(isDraft && { isDraft }), ...(trigger !== 'hand' && { trigger }) }
+  const origin = {
+    ...(isDraft && { isDraft }),
+    ...(isDryRun && { isDryRun }),
+    ...(trigger !== 'hand' && { trigger }),
+  }
   const planned = await planRun(
     {
       dagId: dag.dagId,
