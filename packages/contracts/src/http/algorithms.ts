@@ -36,6 +36,10 @@ export const algorithmSchema = named(
     description: z.string(),
     cn_description: z.string(),
     executor: z.string(),
+    effects: z
+      .array(z.string())
+      .optional()
+      .describe('What it changes outside its run. Absent if it does not say.'),
     inputs: z.array(inputSchema),
     outputs: z.array(outputSchema),
     params: jsonObjectSchema.describe('The JSON Schema of the parameters.'),

@@ -1,4 +1,4 @@
-import type { JsonObject } from '@celeriac/core'
+import { effectKinds, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
 /** What may flow through a port. A Model wired to a Table port stands for the table it was fitted on. */
@@ -70,6 +70,8 @@ export const manifestSchema = z.strictObject({
   cn_description: text,
   executor: z.enum(['local', 'dc', 'predict']),
   deterministic: z.boolean(),
+  /** What it changes outside its run. If this is absent, a dry run assumes that it changes something. */
+  effects: z.array(z.enum(effectKinds)).optional(),
   /** Left out of listings unless all algorithms are asked for. */
   hidden: z.boolean().default(false),
   inputs: z.array(inputPort).refine(isNumberedFromZero, numbering),

@@ -118,7 +118,7 @@ def _extended(manifest: dict[str, Any], directory: Path) -> dict[str, Any]:
     base = json.loads((directory / f"{name}.json").read_bytes())
     if "extends" in base:
         raise ValueError(f"extends: {name} extends another manifest itself")
-    return _patched(base, {"plain_name": None, **manifest, "extends": None})
+    return _patched(base, {"plain_name": None, "effects": None, **manifest, "extends": None})
 
 
 def _patched(base: Any, patch: Any) -> Any:
