@@ -55,7 +55,7 @@ class Server:
     def reset(self, workspace):
         self.workspace = workspace
         for name in self.tables() - {"celeriac_writes"}:
-            self.sql('DROP TABLE "{}"'.format(name.replace('"', '""')))
+            self.sql('DROP TABLE "{}"'.format(name.replace('"', '""')) + " CASCADE" * (self.kind == "postgresql"))
         if self.tables():
             self.sql("DELETE FROM celeriac_writes")
 

@@ -225,7 +225,7 @@ def test_a_query_cannot_write(db):
     db.sql("CREATE TABLE t (id int)", "INSERT INTO t VALUES (1)")
     bodies = {
         "postgresql": "LANGUAGE sql AS 'DELETE FROM t; SELECT 1'",
-        "mysql": "BEGIN DELETE FROM t; RETURN 1; END",
+        "mysql": "DETERMINISTIC BEGIN DELETE FROM t; RETURN 1; END",
     }
     if db.kind in bodies:
         db.sql(f"CREATE FUNCTION wipe() RETURNS int {bodies[db.kind]}")

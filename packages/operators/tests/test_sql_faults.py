@@ -117,7 +117,7 @@ def test_a_cancel_just_after_the_query_was_sent_stops_it(db, monkeypatch):
 
     def send_and_cancel(session, data):
         send(session, data)
-        if b"EXECUTE celeriac" in data:
+        if b"endless" in data:
             wait_for(lambda: running(db, "endless"))
             raise Cancelled
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import math
 from datetime import UTC, date, datetime, time
 from decimal import Decimal
@@ -232,3 +233,49 @@ def test_a_rerun_replaces_again_and_a_late_attempt_does_not_undo_it(db):
     db.write({"n": [2]}, mode="replace", task=attempt(3, "4.0.500"))
     db.write({"n": [1]}, mode="replace", task=attempt(2))
     assert db.sql("SELECT * FROM t") == [(2,)]
+
+
+def test_a_replace_reports_the_rows_that_it_deleted_and_warns_if_none_take_their_place(db, t):
+    result = db.write({"id": [3], "name": ["c"]}, mode="replace")
+    assert (result["metrics"], warnings_of(result)) == ({"rows": 1, "deleted_rows": 2}, [])
+    result = db.write(pa.table({"id": pa.array([], pa.int64())}), mode="replace", where="id = 3")
+    assert result["metrics"] == {"rows": 0, "deleted_rows": 1}
+    assert 'deleted 1 rows of table "t" and wrote none' in warnings_of(result)[0]
+
+
+def returned(db, frame):
+    code = f"import pandas as pd\ndef run(inputs, params):\n    return pd.DataFrame({frame})"
+    return db.workspace.run("algo_local_python", {"code": code, "inputs": []}).out()
+
+
+def test_a_frame_without_rows_and_columns_is_a_day_without_rows(db, t):
+    empty = returned(db, "[]")
+    db.write(empty, mode="upsert", keys=["id"])
+    db.write(empty)
+    assert t() == OLD
+    db.write(empty, mode="replace", where="id = 1")
+    assert t() == OLD[1:]
+    assert "is not created" in warnings_of(db.write(empty, table="u"))[0]
+    assert "u" not in db.tables()
+
+
+def test_dicts_and_lists_are_written_as_the_json_that_they_were(db):
+    docs = [{"a": 1, "tags": ['客"']}, {"b": 2**53 + 1}, None, {"a": 0.5}]
+    rows = returned(db, {"id": [1, 2, 3, 4], "doc": docs, "ids": [[1], [], None, [2, None]]})
+    kind = "jsonb" if db.kind == "postgresql" else "json"
+    db.sql(f"CREATE TABLE t (id int, doc {kind}, ids {kind})")
+    for table in ("t", "created"):
+        db.write(rows, table=table)
+        found = db.read(f"SELECT doc, ids FROM {table} ORDER BY id").columns()
+        parsed = {name: [cell and json.loads(cell) for cell in cells] for name, cells in found.items()}
+        assert parsed == {"doc": docs, "ids": [[1], [], None, [2, None]]}
+
+
+@only("postgresql")
+def test_lists_fill_arrays_and_arrow_values_keep_their_digits_in_json(db):
+    db.sql("CREATE TABLE t (tags text[], doc json)")
+    kind = pa.map_(pa.string(), pa.struct({"p": pa.decimal128(30, 2), "d": pa.date32(), "x": pa.float64()}))
+    doc = [("k", {"p": Decimal("12345678901234567890.10"), "d": date(2026, 3, 1), "x": math.nan})]
+    db.write(pa.table({"tags": [['a"\\,', None, "NULL"]], "doc": pa.array([doc], kind)}))
+    text = '{"k": {"p": 12345678901234567890.10, "d": "2026-03-01", "x": null}}'
+    assert db.sql("SELECT tags, doc::text FROM t") == [(['a"\\,', None, "NULL"], text)]

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from ..connections import DATABASE_KINDS, find_connection
 from ..context import Context
-from ..databases import open_database
+from ..databases import open_operator_database
 from ..databases.reading import read_table
 from ..databases.statement import Statement
 
 
 def run(ctx: Context) -> None:
-    with open_database(find_connection(ctx, "connection", DATABASE_KINDS), is_writing=False) as database:
+    with open_operator_database(ctx, is_writing=False) as database:
         query = Statement("query", ctx.params["query"], ctx.params["parameters"], database.syntax)
         query.require_query()
         read_table(ctx, database, query)

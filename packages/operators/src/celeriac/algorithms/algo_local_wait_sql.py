@@ -7,9 +7,8 @@ import decimal
 import re
 from typing import Any
 
-from ..connections import DATABASE_KINDS, find_connection
 from ..context import Context
-from ..databases import open_database
+from ..databases import open_operator_database
 from ..databases.reading import read_first_row
 from ..databases.statement import Statement
 from ..errors import InvalidInput
@@ -22,8 +21,8 @@ DATE = re.compile(r"\d{4}-\d\d-\d\d([ t]\d\d:\d\d.*)?")
 
 
 def run(ctx: Context) -> None:
-    connection = find_connection(ctx, "connection", DATABASE_KINDS)
-    with open_database(connection, is_writing=False) as database:
+    with open_operator_database(ctx, is_writing=False) as database:
+        connection = database.connection
         query = Statement("query", ctx.params["query"], ctx.params["parameters"], database.syntax)
         query.require_query()
         row = read_first_row(ctx, database, query)

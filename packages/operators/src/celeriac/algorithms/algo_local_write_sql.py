@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from ..connections import DATABASE_KINDS, find_connection
 from ..context import Context
-from ..databases import open_database
+from ..databases import open_operator_database
 from ..databases.statement import Statement
 from ..databases.target import parse_table_name
 from ..databases.writing import TableWrite
@@ -12,7 +11,7 @@ from ..databases.writing import TableWrite
 
 def run(ctx: Context) -> None:
     name, where, rows = parse_table_name(ctx.params["table"]), ctx.params["where"], ctx.table(0).rows
-    with open_database(find_connection(ctx, "connection", DATABASE_KINDS), is_writing=True) as database:
+    with open_operator_database(ctx, is_writing=True) as database:
         condition = None if where is None else Statement("where", where, ctx.params["parameters"], database.syntax)
         TableWrite(ctx, database, name, condition).run()
     ctx.pass_on(0, ctx.reference(0), rows)

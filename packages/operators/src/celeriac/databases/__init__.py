@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import TYPE_CHECKING
 
-from ..connections import Connection
+from ..connections import DATABASE_KINDS, Connection, find_connection
 from .database import Database
+
+if TYPE_CHECKING:
+    from ..context import Context
 
 CONNECT_TIMEOUT_S = 30
 
@@ -17,6 +21,7 @@ def open_database(
 ) -> Iterator[Database]:
     """Connects, and turns the driver's errors into ours. Whatever is not committed at the end is rolled back."""
     database = _create_database(connection)
+    database.is_writing = is_writing
     with database.explaining():
         database.connect(timeout_s, is_writing=is_writing)
     try:
@@ -28,6 +33,15 @@ def open_database(
         raise
     finally:
         database.close()
+
+
+@contextmanager
+def open_operator_database(ctx: Context, *, is_writing: bool) -> Iterator[Database]:
+    """Opens the database that the operator's parameter `connection` names."""
+    with open_database(find_connection(ctx, "connection", DATABASE_KINDS), is_writing=is_writing) as database:
+        for option in database.list_ignored_options():
+            ctx.warn("sql_option_ignored", f'connection "{database.connection.name}": {option}')
+        yield database
 
 
 def check(connection: Connection, timeout_s: float) -> str:

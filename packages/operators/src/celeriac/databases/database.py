@@ -41,6 +41,9 @@ class Database(ABC):
     name_quote = '"'
     placeholder = "%s"
     table_options = ""
+    # Between the columns of an INSERT and its SELECT.
+    insert_options = ""
+    is_writing = False
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
@@ -70,6 +73,10 @@ class Database(ABC):
         """Runs `start WHERE condition`."""
 
     @abstractmethod
+    def count_changed_rows(self) -> int:
+        """The rows that the last statement inserted, updated or deleted."""
+
+    @abstractmethod
     def select(self, query: Statement) -> AbstractContextManager[Result]:
         """Streams the result in parts. Equal results have equal parts, so their files have equal hashes."""
 
@@ -82,8 +89,8 @@ class Database(ABC):
         """Begins a transaction, and waits until no other session of Celeriac writes to the table."""
 
     @abstractmethod
-    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
-        """The SQL type of a new column."""
+    def column_type(self, kind: pa.DataType, *, keys: int) -> str:
+        """The SQL type of a new column. `keys` is the number of columns in its primary key, or 0 outside of it."""
 
     @abstractmethod
     def check_values(self, values: pa.Array, column: TargetColumn) -> None:
@@ -97,11 +104,19 @@ class Database(ABC):
     def create_stage(self, table: Target, select: str) -> str:
         """Creates a temporary table like the result of `select`, and returns its quoted name."""
 
+    def list_ignored_options(self) -> list[str]:
+        """Describes the options of the URL that have no effect here, but would change values in other programs."""
+        return []
+
+    def find_respelt_key(self, table: str, stage: str, keys: list[str], match: str) -> tuple[str, str] | None:
+        """A text key of the stage, and the different one of the table that its collation takes for the same."""
+        return None
+
     def commit(self) -> None:
         self.execute("COMMIT")
 
     @contextmanager
-    def creating(self, table: Target, definition: str) -> Iterator[None]:
+    def creating(self, table: Target, definition: str, *, has_key: bool) -> Iterator[None]:
         """Creates a table that stays only if the block succeeds and the transaction is committed."""
         self.execute(f"CREATE TABLE {self.quote_table(table)} ({definition}){self.table_options}")
         yield

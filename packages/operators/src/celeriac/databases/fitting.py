@@ -76,7 +76,7 @@ def _convert(values: pa.Array, column: TargetColumn) -> pa.Array:
     if kind is None:
         return values
     if pa.types.is_temporal(kind):
-        return _convert_time(values, kind, SECOND_DIGITS if column.limit is None else column.limit)
+        return _convert_time(values, kind, SECOND_DIGITS if column.limit is None else column.limit, column.zone)
     if is_numeric(kind):
         return _convert_number(values, kind)
     values = pc.cast(values, kind)
@@ -111,10 +111,10 @@ def _convert_number(values: pa.Array, kind: pa.DataType) -> pa.Array:
     return converted
 
 
-def _convert_time(values: pa.Array, kind: pa.DataType, digits: int) -> pa.Array:
-    """A time without a zone counts as UTC, and a column without a zone gets UTC."""
+def _convert_time(values: pa.Array, kind: pa.DataType, digits: int, zone: str | None) -> pa.Array:
+    """A time without a zone counts as UTC, and a column without a zone gets UTC, unless it has a `zone`."""
     if pa.types.is_string(values.type):
-        values = _parse_times(values, kind)
+        values = _parse_times(values, kind, zone)
     given = values.type
     if pa.types.is_time(given) and pa.types.is_duration(kind):
         values = pc.cast(pc.cast(values, pa.time64("us")), pa.int64())
@@ -126,6 +126,8 @@ def _convert_time(values: pa.Array, kind: pa.DataType, digits: int) -> pa.Array:
         return _convert_reversibly(pc.local_timestamp(values) if is_zoned else values, kind)
     if pa.types.is_time(kind) and not pa.types.is_time(given):
         raise pa.ArrowNotImplementedError
+    if pa.types.is_timestamp(given) and given.tz is not None and zone is not None:
+        values = _to_local(values, zone)
     converted = pc.cast(values, kind)
     if digits < SECOND_DIGITS:
         micros, step = pc.cast(converted, pa.int64()), 10 ** (SECOND_DIGITS - digits)
@@ -134,13 +136,17 @@ def _convert_time(values: pa.Array, kind: pa.DataType, digits: int) -> pa.Array:
     return converted
 
 
-def _parse_times(texts: pa.Array, kind: pa.DataType) -> pa.Array:
+def _parse_times(texts: pa.Array, kind: pa.DataType, zone: str | None) -> pa.Array:
     if pa.types.is_time(kind) or pa.types.is_duration(kind):
         return parse_text(texts, pa.time64("us"))
     has_zone = pc.match_substring_regex(texts, r":\d\d(\.\d+)?(Z|[+-][\d:]+)$")
     missing = pa.scalar(None, pa.string())
-    zoned = pc.cast(pc.cast(pc.if_else(has_zone, texts, missing), INSTANT), NAIVE)
+    zoned = _to_local(pc.cast(pc.if_else(has_zone, texts, missing), INSTANT), zone)
     return pc.coalesce(zoned, pc.cast(pc.if_else(has_zone, missing, texts), NAIVE))
+
+
+def _to_local(instants: pa.Array, zone: str | None) -> pa.Array:
+    return pc.local_timestamp(pc.cast(instants, pa.timestamp("us", zone))) if zone else pc.cast(instants, NAIVE)
 
 
 def _convert_reversibly(values: pa.Array, kind: pa.DataType) -> pa.Array:

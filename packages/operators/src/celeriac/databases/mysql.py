@@ -1,11 +1,13 @@
-"""MySQL and MariaDB through PyMySQL. The user's SQL is prepared by the server, so it never holds a value."""
+"""MySQL and MariaDB through PyMySQL."""
 
 from __future__ import annotations
 
 import hashlib
+import itertools
 import re
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
+from functools import cached_property
 from typing import Any
 
 import pyarrow as pa
@@ -18,7 +20,7 @@ from ..compat import zip
 from ..errors import InvalidInput, OperatorError
 from . import mysql_types as types
 from .database import Database, Fault, Result, split_into_parts
-from .mysql_settings import read_settings
+from .mysql_settings import list_ignored_options, read_settings, read_time_zone
 from .statement import Statement, Syntax, without_zone
 from .target import TableName, Target, TargetColumn, group_keys
 
@@ -28,10 +30,16 @@ LOCK_WAIT_S = 86_400
 # Full disks, exhausted resources, shutdowns, network errors, lock timeouts, deadlocks and killed statements.
 TRANSIENT_CODES = {1021, 1037, 1040, 1041, 1047, 1053, 1114, *range(1158, 1162), 1203, 1205, 1213, 1226, 1317, 1927}
 TRANSIENT_CODES |= {1969, 2002, 2003, 2006, 2013, 3024, 4031}
+READ_ONLY_CODES = (1290, 1792, 1836)
+PRIMARY_KEY_REQUIRED = (1173, 3750)
+UNKNOWN_TIME_ZONE = 1298
+ROW_NUMBER = "celeriac_row BIGINT AUTO_INCREMENT PRIMARY KEY"
+NEEDS_ESCAPES = re.compile(r"""['"`\\\x00-\x1f]|\*/""")
 WRITING_MODES = "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION"
+ESCAPED_STRING = r"'(?:[^'\\]|\\.|'')*+'"
 SYNTAX = Syntax(
     string=r"'(?:[^']|'')*+'",
-    escaped_string=r"'(?:[^'\\]|\\.|'')*+'|" + r'"(?:[^"\\]|\\.|"")*+"',
+    escaped_string=ESCAPED_STRING + r'|"(?:[^"\\]|\\.|"")*+"',
     quoted=r'`(?:[^`]|``)*+`|"(?:[^"]|"")*+"',
     comment=r"(?:--(?=\s|$)|#)[^\n]*|/\*.*?\*/",
 )
@@ -47,10 +55,12 @@ class Mysql(Database):
     table_options = " ENGINE = InnoDB DEFAULT CHARSET = utf8mb4"
     _lock: str | None = None
     _is_lost = False
+    _first_line = 1
+    _changed_rows = 0
     _session: Any
 
     def connect(self, timeout_s: float, *, is_writing: bool) -> None:
-        self._settings = read_settings(self.connection, timeout_s)
+        self._settings, self._zone = read_settings(self.connection, timeout_s), read_time_zone(self.connection)
         try:
             # Without decoders, every cell arrives as text or bytes. The read timeout covers a server that never greets.
             self._session = pymysql.connect(**self._settings, conv=ENCODERS, read_timeout=timeout_s, autocommit=True)
@@ -59,8 +69,11 @@ class Mysql(Database):
         self._session._read_timeout = None
         self._thread = self._session.thread_id()
         modes = self.execute("SELECT @@sql_mode")[0][0]
-        self.syntax = SYNTAX._replace(escaped_string="(?!)") if "NO_BACKSLASH_ESCAPES" in modes else SYNTAX
-        self.execute("SET time_zone = '+00:00', net_write_timeout = 600, sql_select_limit = 18446744073709551615")
+        self.syntax = SYNTAX._replace(escaped_string=ESCAPED_STRING) if "ANSI_QUOTES" in modes else SYNTAX
+        if "NO_BACKSLASH_ESCAPES" in modes:
+            self.syntax = SYNTAX._replace(escaped_string="(?!)")
+        limits = "net_write_timeout = 600, sql_select_limit = 18446744073709551615"
+        self.execute(f"SET time_zone = %s, {limits}", self._zone or "+00:00")
         if is_writing:
             self.execute(
                 "SET autocommit = 0, sql_safe_updates = 0, sql_mode = %s", f"{modes},{WRITING_MODES}".strip(",")
@@ -69,6 +82,9 @@ class Mysql(Database):
             # On the transaction alone, READ ONLY would end with the implicit commit of a DDL statement.
             self.execute("SET SESSION TRANSACTION READ ONLY")
             self.execute("START TRANSACTION")
+
+    def list_ignored_options(self) -> list[str]:
+        return list_ignored_options(self.connection)
 
     def interrupt(self) -> None:
         # A session that looks idle is killed too: a cancel can come between sending a statement and reading its answer.
@@ -96,39 +112,55 @@ class Mysql(Database):
         self._is_lost = code in (2006, 2013)
         line = None
         if match := re.search(r"to use (near .*) at line (\d+)$", message, re.DOTALL):
-            message, line = f"syntax error {match[1]}", int(match[2])
+            message, line = f"syntax error {match[1]}", self._first_line + int(match[2]) - 1
         elif statement is not None and (match := re.search(r"'([^']+)'|FUNCTION (\S+)", message)):
             line = statement.find_line(match[1] or match[2])
         # The server counts the rows of one statement, which is only a part of the table.
         message = re.sub(r" at row \d+$", "", message)
-        return Fault(message, code in TRANSIENT_CODES and "CERTIFICATE" not in message, line)
+        if code == UNKNOWN_TIME_ZONE:
+            message += "; load the server's time zone tables, or use an offset such as +08:00"
+        # After a failover, the server's name can briefly lead to the demoted one. 1290 also stands for other options.
+        is_demoted = self.is_writing and code in READ_ONLY_CODES and bool(re.search("(?i)read.only", message))
+        return Fault(message, is_demoted or (code in TRANSIENT_CODES and "CERTIFICATE" not in message), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
         cursor = self._session.cursor()
-        cursor.execute(sql, values or None)
+        self._changed_rows = cursor.execute(sql, values or None)
         return list(cursor.fetchall())
 
-    def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
-        return self.execute(self._prepare(f"{start} WHERE ({condition.render(' ? ')}\n)", condition.values))
+    def count_changed_rows(self) -> int:
+        return self._changed_rows
 
-    def _prepare(self, sql: str, values: list[Any]) -> str:
-        """Returns the statement that executes it."""
-        self.execute("PREPARE celeriac FROM %s", sql)
-        if not values:
-            return "EXECUTE celeriac"
-        names = [f"@celeriac_{index}" for index in range(len(values))]
-        self.execute(f"SET {', '.join(f'{name} = %s' for name in names)}", *map(without_zone, values))
-        return f"EXECUTE celeriac USING {', '.join(names)}"
+    def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
+        return self.execute(f"{start} WHERE ({self._render(condition)}\n)")
+
+    def _render(self, statement: Statement) -> str:
+        """Values become literals, because a prepared statement converts each to the type that its context suggests."""
+        tokens = list(itertools.dropwhile(lambda token: token.kind == "space", statement.tokens))
+        # The server counts lines from the first one that is not blank.
+        self._first_line = tokens[0].line
+        return "".join(f" {self._spell(token.value)} " if token.kind == "value" else token.text for token in tokens)
+
+    def _spell(self, value: Any) -> str:
+        value = without_zone(value, self._zone)
+        if isinstance(value, str) and NEEDS_ESCAPES.search(value):
+            # Digits stay a value in every SQL mode.
+            return f"_utf8mb4 X'{value.encode().hex()}'"
+        return str(self._session.escape(value))
 
     @contextmanager
     def select(self, query: Statement) -> Iterator[Result]:
         cursor = self._session.cursor(SSCursor)
         try:
-            cursor.execute(self._prepare(query.render(" ? "), query.values))
+            cursor.execute(self._render(query))
             # The public description lacks the flags and the character set.
-            fields = cursor._result.fields
-            columns = [types.result_column(field) for field in fields]
+            result, has_union = cursor._result, not {"union", "intersect", "except"}.isdisjoint(query.words)
+            columns = [types.result_column(field, self._zone, has_union=has_union) for field in result.fields]
             sent = [types.sent_type(column) for column in columns]
+            for index, kind in enumerate(sent):
+                if kind == pa.binary():
+                    # PyMySQL would decode a type that it does not know, such as VECTOR, as ASCII.
+                    result.converters[index] = (None, None)
             yield (
                 columns,
                 (
@@ -151,7 +183,9 @@ class Mysql(Database):
                 raise InvalidInput(f"{problem}; write to a table with ENGINE = InnoDB")
             table = self.quote_table(target)
             columns = [
-                types.target_column(column, _text(declared), nullable == "NO" and "auto_increment" not in extra)
+                types.target_column(
+                    column, _text(declared), nullable == "NO" and "auto_increment" not in extra, self._zone
+                )
                 for column, declared, nullable, _, _, extra in self.execute(f"SHOW COLUMNS FROM {table}")
             ]
             keys = [(row[2], row[4]) for row in self.execute(f"SHOW INDEX FROM {table}") if row[1] == "0"]
@@ -170,29 +204,50 @@ class Mysql(Database):
         self.execute("DO RELEASE_LOCK(%s)", self._lock)
 
     @contextmanager
-    def creating(self, table: Target, definition: str) -> Iterator[None]:
+    def creating(self, table: Target, definition: str, *, has_key: bool) -> Iterator[None]:
         """CREATE TABLE commits at once, so a failure must drop the table. A killed worker leaves it empty."""
-        with super().creating(table, definition):
-            try:
-                yield
-            except BaseException:
-                # Only this session holds the lock. From another one, the drop could hit a later attempt's rows.
-                with suppress(pymysql.MySQLError):
-                    self.execute("ROLLBACK")
-                    self.execute(f"DROP TABLE {self.quote_table(table)}")
+        create = f"CREATE TABLE {self.quote_table(table)}"
+        try:
+            self.execute(f"{create} ({definition}){self.table_options}")
+        except pymysql.MySQLError as error:
+            if error.args[0] not in PRIMARY_KEY_REQUIRED:
                 raise
+            problem = f"{table} cannot be created, because the server requires a primary key"
+            example = f"{create} ({ROW_NUMBER}, {definition}){self.table_options}"
+            raise InvalidInput(f"{problem}; use mode upsert, or create it first, such as: {example}") from None
+        try:
+            yield
+        except BaseException:
+            # Only this session holds the lock. From another one, the drop could hit a later attempt's rows.
+            with suppress(pymysql.MySQLError):
+                self.execute("ROLLBACK")
+                self.execute(f"DROP TABLE {self.quote_table(table)}")
+            raise
 
-    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
-        return types.column_type(kind, is_key=is_key)
+    def column_type(self, kind: pa.DataType, *, keys: int) -> str:
+        return types.column_type(kind, keys, self._key_collation)
+
+    @cached_property
+    def _key_collation(self) -> str:
+        """Other collations take keys that differ in case, accents or trailing blanks for the same."""
+        found = self.execute("SHOW COLLATION WHERE Collation IN ('utf8mb4_0900_bin', 'utf8mb4_nopad_bin')")
+        return str(found[0][0]) if found else "utf8mb4_bin"
+
+    def find_respelt_key(self, table: str, stage: str, keys: list[str], match: str) -> tuple[str, str] | None:
+        for key in keys:
+            pairs = f"SELECT s.{key}, t.{key} FROM {stage} AS s STRAIGHT_JOIN {table} AS t ON {match}"
+            for new, old in self.execute(f"{pairs} WHERE CAST(s.{key} AS BINARY) <> CAST(t.{key} AS BINARY) LIMIT 1"):
+                return new, old
+        return None
 
     def check_values(self, values: pa.Array, column: TargetColumn) -> None:
         if pa.types.is_floating(values.type) and pc.any(pc.invert(pc.is_finite(values))).as_py():
             raise ValueError("MySQL has no infinity")
 
     def create_stage(self, table: Target, select: str) -> str:
-        # Unlike other DDL, this does not commit.
+        # Unlike other DDL, this does not commit. A server may require a primary key even here.
         stage = f"{self.quote(table.schema)}.celeriac_stage"
-        self.execute(f"CREATE TEMPORARY TABLE {stage} AS {select}")
+        self.execute(f"CREATE TEMPORARY TABLE {stage} ({ROW_NUMBER}) AS {select}")
         return stage
 
     def update_from(self, table: str, stage: str, names: list[str], match: str) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import re
 import selectors
 from collections.abc import Iterable, Iterator
@@ -12,12 +11,13 @@ from typing import Any
 import psycopg
 import pyarrow as pa
 import pyarrow.compute as pc
-from psycopg.conninfo import conninfo_to_dict
 from psycopg.sql import Literal
 
 from ..errors import InvalidInput
 from . import postgresql_types as types
 from .database import PART_BYTES, Database, Fault, Part, Result
+from .postgresql_settings import read_settings
+from .receipts import RECEIPTS_TABLE
 from .result_columns import ResultColumn
 from .statement import Statement, Syntax
 from .target import Identifier, TableName, Target, TargetColumn, group_keys
@@ -25,8 +25,9 @@ from .target import Identifier, TableName, Target, TargetColumn, group_keys
 LONGEST_NAME_BYTES = 63
 CANCEL_TIMEOUT_S = 3
 SIGNAL_CHECK_S = 0.2
-# Lost connections, conflicts between transactions, exhausted resources, shutdowns, I/O errors and lock timeouts.
-TRANSIENT_STATES = ("08", "40", "53", "57", "58", "55P03")
+# Lost connections, conflicts between transactions, exhausted resources, shutdowns, I/O errors and timeouts.
+TRANSIENT_STATES = ("08", "40", "53", "57", "58", "55P03", "25P03", "25P04")
+READ_ONLY, NO_PRIVILEGE = "25006", "42501"
 # libpq reports no SQLSTATE for a failed login.
 REFUSED_LOGIN = re.compile(
     r"authentication failed|no password supplied|does not exist|pg_hba\.conf|permission denied|not permitted to log in"
@@ -45,8 +46,10 @@ UNIQUE_KEYS = """
     SELECT indexrelid, attname
     FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey[0:indnkeyatts - 1])
     WHERE indrelid = %s AND indisunique AND indisvalid AND indpred IS NULL AND indexprs IS NULL"""
+# COPY is refused under row-level security, and for a view without a trigger.
 TABLE = """
-    SELECT pg_class.oid, nspname, relname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+    SELECT pg_class.oid, nspname, relname, row_security_active(pg_class.oid) OR relkind = 'v' AND NOT relhastriggers
+    FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
     WHERE relname::text = %s AND coalesce(nspname::text = %s, pg_table_is_visible(pg_class.oid))"""
 
 
@@ -60,12 +63,14 @@ class Postgresql(Database):
         has_nested_comments=True,
     )
     driver_errors = (psycopg.Error,)
+    # COPY fills identity columns too.
+    insert_options = " OVERRIDING SYSTEM VALUE"
 
+    _receipts = RECEIPTS_TABLE
     _line_ends: tuple[tuple[int, int], ...] = ()
 
     def connect(self, timeout_s: float, *, is_writing: bool) -> None:
-        defaults = {"connect_timeout": math.ceil(timeout_s), "application_name": "celeriac", "keepalives_idle": 60}
-        settings: dict[str, Any] = defaults | conninfo_to_dict(self.connection.url) | {"client_encoding": "UTF8"}
+        settings = read_settings(self.connection.url, timeout_s)
         self._session = psycopg.connect(**settings, autocommit=True, prepare_threshold=None)
         if not is_writing:
             self._begin("READ ONLY")
@@ -101,11 +106,20 @@ class Postgresql(Database):
         lines = (line for end, line in self._line_ends if position <= end)
         line = next(lines, self._line_ends[-1][1]) if position and self._line_ends else None
         message = "; ".join(each.rstrip(".") for each in details if each)
-        return Fault(message, error.sqlstate.startswith(TRANSIENT_STATES), line)
+        if error.sqlstate == NO_PRIVILEGE and RECEIPTS_TABLE in message:
+            grant = f"GRANT SELECT, INSERT, DELETE ON {self._receipts} TO {self.quote(self._session.info.user)}"
+            message += f", which makes each write happen once; ask its owner for: {grant}"
+        # After a failover, the server's name can briefly lead to the demoted one.
+        is_demoted = error.sqlstate == READ_ONLY and self.is_writing
+        return Fault(message, is_demoted or error.sqlstate.startswith(TRANSIENT_STATES), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
-        cursor = self._session.execute(sql.encode(), values or None)
-        return cursor.fetchall() if cursor.description else []
+        self._cursor = self._session.execute(sql.encode(), values or None)
+        return self._cursor.fetchall() if self._cursor.description else []
+
+    def count_changed_rows(self) -> int:
+        is_change = (self._cursor.statusmessage or "").startswith(("INSERT", "UPDATE", "DELETE", "MERGE"))
+        return self._cursor.rowcount if is_change else 0
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
         return self.execute(self._compose(f"{start} WHERE (", condition, "\n)"))
@@ -170,9 +184,12 @@ class Postgresql(Database):
         schemas: list[str | None] = [*_spellings(name.schema)] if name.schema else [None]
         for schema in schemas:
             for table in _spellings(name.table):
-                for table_id, found_schema, found in self.execute(TABLE, table, schema):
+                for table_id, found_schema, found, needs_insert in self.execute(TABLE, table, schema):
                     columns = [types.target_column(*row) for row in self.execute(COLUMNS, table_id)]
-                    return Target(found_schema, found, columns, group_keys(self.execute(UNIQUE_KEYS, table_id)))
+                    if found == RECEIPTS_TABLE:
+                        self._receipts = f"{self.quote(found_schema)}.{found}"
+                    keys = group_keys(self.execute(UNIQUE_KEYS, table_id))
+                    return Target(found_schema, found, columns, keys, bool(needs_insert))
         for schema in schemas:
             exists = "SELECT nspname FROM pg_namespace WHERE nspname::text = coalesce(%s, current_schema())"
             for (found_schema,) in self.execute(exists, schema):
@@ -189,7 +206,15 @@ class Postgresql(Database):
             raise InvalidInput(f'PostgreSQL would cut the name "{name}" to {LONGEST_NAME_BYTES} bytes; shorten it')
         return super().quote(name)
 
-    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
+    @contextmanager
+    def creating(self, table: Target, definition: str, *, has_key: bool) -> Iterator[None]:
+        with super().creating(table, definition, has_key=has_key):
+            if not has_key:
+                # Otherwise a publication FOR ALL TABLES would make the table refuse DELETE.
+                self.execute(f"ALTER TABLE {self.quote_table(table)} REPLICA IDENTITY FULL")
+            yield
+
+    def column_type(self, kind: pa.DataType, *, keys: int) -> str:
         return types.column_type(kind)
 
     def check_values(self, values: pa.Array, column: TargetColumn) -> None:

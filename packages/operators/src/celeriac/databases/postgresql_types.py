@@ -80,6 +80,8 @@ def _size_of_numeric(modifier: int) -> tuple[int, int]:
 
 
 def column_type(kind: pa.DataType) -> str:
+    if pa.types.is_nested(kind):
+        return "jsonb"
     if pa.types.is_decimal(kind):
         return f"numeric({kind.precision}, {kind.scale})"
     if pa.types.is_timestamp(kind):

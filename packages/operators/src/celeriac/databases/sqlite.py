@@ -82,7 +82,11 @@ class Sqlite(Database):
         return Fault(str(error), _name_error(error).startswith(TRANSIENT_ERRORS), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
-        return self._session.execute(sql, values).fetchall()
+        self._cursor = self._session.execute(sql, values)
+        return self._cursor.fetchall()
+
+    def count_changed_rows(self) -> int:
+        return max(self._cursor.rowcount, 0)
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
         return self.execute(f"{start} WHERE ({self._render(condition, '?')}\n)", *self._bind(condition))
@@ -136,7 +140,7 @@ class Sqlite(Database):
                 self.execute(f"PRAGMA busy_timeout = {self._timeout_ms}")
                 return rows
 
-    def column_type(self, kind: pa.DataType, *, is_key: bool) -> str:
+    def column_type(self, kind: pa.DataType, *, keys: int) -> str:
         return types.column_type(kind)
 
     def check_values(self, values: pa.Array, column: TargetColumn) -> None:

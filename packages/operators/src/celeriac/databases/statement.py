@@ -7,6 +7,9 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+import pyarrow as pa
+import pyarrow.compute as pc
+
 from ..compat import compile_possessive, zip
 from ..errors import InvalidParams, did_you_mean
 
@@ -66,11 +69,9 @@ class Statement:
             raise self.invalid(f'parameters has "{unused[0]}", but there is no :{unused[0]} outside of quotes')
 
     @property
-    def values(self) -> list[Any]:
-        return [token.value for token in self.tokens if token.kind == "value"]
-
-    def render(self, placeholder: str) -> str:
-        return "".join(placeholder if token.kind == "value" else token.text for token in self.tokens)
+    def words(self) -> list[str]:
+        """The tokens in lower case, without spaces and comments."""
+        return [token.text.lower() for token in self._code]
 
     def require_query(self) -> None:
         """A read-only transaction does not stop every effect: MySQL's INTO OUTFILE still writes a file."""
@@ -176,7 +177,12 @@ def _end_of_nested_comment(text: str, start: int) -> int:
     return -1
 
 
-def without_zone(value: Any) -> Any:
-    """Rewrites an instant such as 2026-01-02T03:04:05.000Z as MySQL and SQLite write UTC, so that it compares."""
+def without_zone(value: Any, zone: str | None = None) -> Any:
+    """Rewrites an instant such as 2026-01-02T03:04:05.000Z as MySQL and SQLite write it, in `zone` or in UTC."""
     match = isinstance(value, str) and re.fullmatch(r"(\d{4}-\d\d-\d\d)T(\d\d:\d\d:\d\d)(?:\.0+|(\.\d+))?Z", value)
-    return f"{match[1]} {match[2]}{match[3] or ''}" if match else value
+    if not match:
+        return value
+    time = f"{match[1]} {match[2]}"
+    if zone is not None:
+        time = str(pc.local_timestamp(pa.scalar(f"{time}Z").cast(pa.timestamp("s", zone))).as_py())
+    return time + (match[3] or "")

@@ -28,6 +28,7 @@ class TargetColumn:
     """`type` holds the same values as the column, or is None if the column takes any value as it is.
 
     `limit` is the length of a text, or the digits of a second. `is_required` means that null is refused.
+    `zone` is the time zone of a column that stores times without one, if it is not UTC.
     """
 
     name: str
@@ -35,16 +36,18 @@ class TargetColumn:
     type: pa.DataType | None
     is_required: bool
     limit: int | None = None
+    zone: str | None = None
 
 
 @dataclass(frozen=True)
 class Target:
-    """A table that does not exist has no columns."""
+    """A table that does not exist has no columns. `needs_insert` means that it refuses the bulk load."""
 
     schema: str
     name: str
     columns: list[TargetColumn] = field(default_factory=list)
     unique_keys: list[set[str]] = field(default_factory=list)
+    needs_insert: bool = False
 
     def __str__(self) -> str:
         return f'table "{self.name}"'
