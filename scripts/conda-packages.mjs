@@ -11,6 +11,7 @@ import { findProgram } from './requirements.mjs'
 const sets = {
   minio: ['minio-server=2025.01.20'],
   rabbitmq: ['rabbitmq-server=4.2.5'],
+  mysql: ['mysql-server=9.6.0'],
   kubernetes: ['kubernetes-server=1.34.3', 'etcd=3.4.16', 'kubernetes-helm=4.2.0'],
   actionlint: ['actionlint=1.7.12'],
   python39: ['python=3.9.23'],
