@@ -16,6 +16,7 @@ import { until } from '../support/until.ts'
 import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
+import { leaveHeldModel } from './held-models.ts'
 import { takeOverLimitedCalls } from './limited-calls.ts'
 import { command, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
@@ -115,6 +116,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await untilOwned(oldScheduler, (owned) => owned === 8)
   const checkTaskCall = hasWorkflows(old) ? await leaveTaskCall(old, apiOf(oldScheduler), start) : null
   const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler)) : null
+  const checkHeldModel = hasWorkflows(old) ? await leaveHeldModel(apiOf(oldScheduler)) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -164,6 +166,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   log('no view was committed that the old worker could not read')
   await checkTaskCall?.(apiOf(secondScheduler))
   if (finishWaitingRun) submitted.push(...(await finishWaitingRun(apiOf(secondScheduler))))
+  if (checkHeldModel) submitted.push(...(await checkHeldModel(apiOf(secondScheduler))))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 

@@ -142,6 +142,11 @@ export const errorCodes = {
     false,
     'The model version is archived: it cannot be served or given an alias; restore it first.',
   ),
+  CONFLICT_MODEL_HELD: code(
+    409,
+    false,
+    'The model has only held versions, such as those of draft runs and backfills; promote one, or ask for it by its number.',
+  ),
   CONFLICT_MODEL_IN_USE: code(
     409,
     false,

@@ -2,6 +2,8 @@ import type { DagPlan, PlanOperator } from './plan.ts'
 import { isLateReference } from './run-context.ts'
 import { placeholdersIn, type Placeholder } from './template.ts'
 
+export const newestPlanFormat = 3
+
 /**
  * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know. The
  * database keeps such a scheduler from writing the runs of these plans.

@@ -127,7 +127,7 @@ export const stateLines = (state: ModelStateView | ModelRouteView): readonly str
   `${'model'.padEnd(10)}  ${state.name}, revision ${state.revision}`,
   ...('primary' in state
     ? [
-        `${'serves'.padEnd(10)}  ${state.primary === null ? 'nothing: all versions are archived' : shareText(state.primary)}`,
+        `${'serves'.padEnd(10)}  ${state.primary === null ? 'nothing: all versions are held or archived' : shareText(state.primary)}`,
       ]
     : []),
   `${'canary'.padEnd(10)}  ${shareText(state.canary)}`,

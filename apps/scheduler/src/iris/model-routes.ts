@@ -96,7 +96,13 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
         schema: z.string(),
       },
     },
-    errors: ['VALIDATION_ROW_INVALID', 'CONFLICT_MODEL_ARCHIVED', 'PREDICT_DEADLINE', 'PREDICT_SHED'],
+    errors: [
+      'VALIDATION_ROW_INVALID',
+      'CONFLICT_MODEL_ARCHIVED',
+      'CONFLICT_MODEL_HELD',
+      'PREDICT_DEADLINE',
+      'PREDICT_SHED',
+    ],
     isDirect: true,
     overload: (_given, { predictions }) => predictions.overload(irisModel),
     refuse: ({ query: { timeout }, headers }, { predictions }) =>

@@ -7,6 +7,7 @@ import type { ErrorForm } from '../http/error-form.ts'
 export const scoringErrors = [
   'NOT_FOUND_MODEL',
   'CONFLICT_MODEL_ARCHIVED',
+  'CONFLICT_MODEL_HELD',
   'VALIDATION_ROW_INVALID',
   'TASK_ARTIFACT_NOT_FOUND',
   'PREDICT_DEADLINE',

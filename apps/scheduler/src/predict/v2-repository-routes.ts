@@ -59,7 +59,12 @@ const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: stri
     params: v2ModelParams,
     body: repositoryBody(v2RepositoryBodySchema),
     answers: { 200: { description: 'The workers were notified', schema: v2RepositoryAnswerSchema } },
-    errors: ['NOT_FOUND_MODEL', 'BROKER_UNAVAILABLE', 'PREDICT_SHED'],
+    errors: [
+      'NOT_FOUND_MODEL',
+      ...(verb === 'load' ? (['CONFLICT_MODEL_HELD'] as const) : []),
+      'BROKER_UNAVAILABLE',
+      'PREDICT_SHED',
+    ],
     async handle({ params }, deps) {
       await deps.modelMemory[verb](params.name)
       return { status: 200, body: {} }

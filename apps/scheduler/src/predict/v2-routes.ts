@@ -87,7 +87,13 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       access: 'viewer',
       params,
       answers: { 200: { description: 'The model', schema: v2ModelSchema } },
-      errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
+      errors: [
+        'NOT_FOUND_MODEL',
+        'CONFLICT_MODEL_ARCHIVED',
+        'CONFLICT_MODEL_HELD',
+        'TASK_ARTIFACT_NOT_FOUND',
+        'PREDICT_SHED',
+      ],
       async handle({ params: place }, deps) {
         const { model, signature } = await deps.predictions.describe(addressOf(place))
         const { items } = await deps.store.listModelVersions({ name: model.name, limit: mostVersions })
@@ -114,7 +120,13 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       access: 'viewer',
       params,
       answers: { 200: { description: 'It can', schema: v2ModelReadySchema } },
-      errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED', 'TASK_ARTIFACT_NOT_FOUND', 'PREDICT_SHED'],
+      errors: [
+        'NOT_FOUND_MODEL',
+        'CONFLICT_MODEL_ARCHIVED',
+        'CONFLICT_MODEL_HELD',
+        'TASK_ARTIFACT_NOT_FOUND',
+        'PREDICT_SHED',
+      ],
       async handle({ params: place }, deps) {
         const { model } = await deps.predictions.describe(addressOf(place))
         await deps.modelHealth.require(model)

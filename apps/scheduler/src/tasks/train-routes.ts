@@ -70,6 +70,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     errors: [
       'NOT_FOUND_MODEL',
       'CONFLICT_MODEL_ARCHIVED',
+      'CONFLICT_MODEL_HELD',
       'VALIDATION_TRAINING_INVALID',
       'VALIDATION_DATASET_MISSING',
       'CONFLICT_DAG_SETTINGS',

@@ -54,6 +54,17 @@ test('a version that failed its serving check does not displace a sound one, and
   expect((await send('POST', at('checked', '/promote'), { version: 1 })).body).not.toHaveProperty('warnings')
 })
 
+test('a model that has only held versions has no route and scores no batch until one is promoted', async () => {
+  await deploy({ name: 'tried', alias: null, held: { alias: 'champion', reason: 'draft' } })
+  expect((await send('POST', at('tried', '/batch-predict'), { dataset: 1 })).body).toMatchObject({
+    code: 'CONFLICT_MODEL_HELD',
+    detail: expect.stringContaining('celeriac models promote tried --version 1'),
+  })
+  expect((await send('GET', at('tried', '/route'))).body.primary).toBeNull()
+  await send('POST', at('tried', '/promote'), { version: 1 })
+  expect((await send('GET', at('tried', '/route'))).body.primary.version).toBe(1)
+})
+
 test('a version that a run deploys as champion is in the changes, made by who submitted the run; it keeps its lineage', async () => {
   const lineage = {
     algorithm: 'algo_local_model_gbdt',

@@ -9,11 +9,16 @@ export interface ModelLine {
   readonly versions: number
 }
 
-/** The same rule as the server's: the champion, else the newest that is neither archived nor held back, else a held one. */
+const holdOf = ({ deployment }: Pick<ModelView, 'deployment'>) =>
+  deployment['held'] as { readonly reason?: string; readonly serves?: true } | null | undefined
+
+/** The same rule as the server's: the champion, else the newest that is neither archived nor held, else one that served before an upgrade. */
 const servingOf = (versions: readonly ModelView[]): ModelView | null =>
   versions.find(({ aliases }) => aliases.includes('champion')) ??
   versions.find(({ archived_at: archived, deployment }) => archived === null && !('held' in deployment)) ??
-  versions.find(({ archived_at: archived }) => archived === null) ??
+  versions.find(
+    ({ archived_at: archived, deployment }) => archived === null && holdOf({ deployment })?.serves,
+  ) ??
   null
 
 /** @param versions newest first, of any number of models; the lines keep that order */
@@ -39,4 +44,4 @@ export function deployedText({ deployment }: Pick<ModelView, 'deployment'>, key:
 
 /** The server holds back the versions that a trial run registers, and records that as the reason. */
 export const isFromTrial = ({ deployment }: Pick<ModelView, 'deployment'>): boolean =>
-  (deployment['held'] as { readonly reason?: string } | null | undefined)?.reason === 'draft'
+  holdOf({ deployment })?.reason === 'draft'

@@ -24,10 +24,15 @@ it('has one line for each model, with the version that answers', () => {
   ])
 })
 
-it('a held version answers only if the model has no other', () => {
+it('a held version does not answer, unless it did so before an upgrade', () => {
   const held = { deployment: { held: { reason: 'draft' } } }
-  const lines = modelLines([version('a', 2, held), version('a', 1), version('b', 1, held)])
-  expect(lines.map(({ serving }) => serving?.version)).toEqual([1, 1])
+  const lines = modelLines([
+    version('a', 2, held),
+    version('a', 1),
+    version('b', 1, held),
+    version('c', 1, { deployment: { held: { reason: 'draft', serves: true } } }),
+  ])
+  expect(lines.map(({ serving }) => serving?.version)).toEqual([1, undefined, 1])
 })
 
 it('only a version that is held back as a draft is marked as a trial', () => {

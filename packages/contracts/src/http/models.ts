@@ -127,7 +127,7 @@ export const modelRouteSchema = named(
     primary: shareSchema
       .nullable()
       .describe(
-        'The version that serves the remaining requests: the champion, otherwise the newest version that is not archived. Null if all are archived.',
+        'The version that serves the remaining requests: the champion, otherwise the newest version that is neither archived nor held. Null if there is none.',
       ),
   }),
 )

@@ -36,7 +36,7 @@ export interface ModelRoute {
   readonly name: string
   /** Grows with every change of the model's aliases, traffic and versions. */
   readonly revision: number
-  /** The champion, else the newest version that is not archived. */
+  /** The champion, else the newest version that is neither archived nor held. */
   readonly primary: ModelVersionRecord
   /** Answers this share instead of the primary. */
   readonly canary: { readonly version: ModelVersionRecord; readonly percent: number } | null
@@ -141,9 +141,10 @@ export interface ModelRegistry {
     readonly name: string
     readonly version?: number
     readonly alias?: string
+    readonly isArchived?: false
   }): Promise<ModelVersionRecord | null>
   findModel(name: string): Promise<ModelSummary | null>
-  /** Null: no such model, or all of its versions are archived. */
+  /** Null: no such model, or all of its versions are archived or held. */
   findModelRoute(name: string): Promise<ModelRoute | null>
   /** For caches: the revision of each of these models that exists. */
   listModelRevisions(names: readonly string[]): Promise<ReadonlyMap<string, number>>

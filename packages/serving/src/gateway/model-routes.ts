@@ -10,6 +10,8 @@
  */
 import {
   AppError,
+  findHeldVersion,
+  heldModelError,
   messageOf,
   type Clock,
   type Instant,
@@ -39,8 +41,10 @@ export interface VersionName {
 
 interface Entry {
   readonly revision: number
-  /** Null: every version is archived. */
+  /** Null: every version is archived or held. */
   readonly route: ModelRoute | null
+  /** Without a route, the version to suggest for promotion. */
+  readonly held: number | null
   /** Versions that were asked for by number or alias. */
   readonly named: Map<string, ModelVersionRecord>
 }
@@ -79,10 +83,11 @@ export class ModelRoutes {
     return slot.entry?.route ?? null
   }
 
-  /** Throws NOT_FOUND_MODEL; CONFLICT_MODEL_ARCHIVED when no version is left that may serve. */
+  /** Throws NOT_FOUND_MODEL; CONFLICT_MODEL_HELD or CONFLICT_MODEL_ARCHIVED when no version is left that may serve. */
   async routeOf(name: string): Promise<ModelRoute> {
-    const { route } = await this.#entry(name)
+    const { route, held } = await this.#entry(name)
     if (route !== null) return route
+    if (held !== null) throw heldModelError(name, held)
     throw new AppError('CONFLICT_MODEL_ARCHIVED', 'all versions of the model are archived', {
       details: { name },
     })
@@ -175,11 +180,12 @@ export class ModelRoutes {
       // The revision before what it counts: a change in between shows at the next comparison.
       const revision = (await registry.listModelRevisions([name])).get(name)
       const route = revision === undefined ? null : await registry.findModelRoute(name)
+      const held = revision === undefined || route !== null ? null : await findHeldVersion(name, registry)
       onRefresh?.(reason)
       if (revision === undefined) {
         slot.entry = null
         this.#slots.delete(name)
-      } else slot.entry = { revision: route?.revision ?? revision, route, named: new Map() }
+      } else slot.entry = { revision: route?.revision ?? revision, route, held, named: new Map() }
     } catch (error) {
       // Tried again by the next comparison, when the database is there: not by every request.
       slot.stale = slot.entry === null ? reason : slot.stale

@@ -134,6 +134,25 @@ test.each([
   expect(await predict(query)).toMatchObject({ route, model: { version } })
 })
 
+test('a model that has only held versions answers by number, and tells other requests how to promote one', async () => {
+  const registry: RouteReader = {
+    findModelRoute: async () => null,
+    listModelRevisions: async () => new Map([['model', 1]]),
+    findModelVersion: async () => second,
+  }
+  const routes = new ModelRoutes({
+    registry,
+    clock: systemClock,
+    logger: createLogger({ service: 'test', level: 'silent' }),
+  })
+  await expect(routes.routeOf('model')).rejects.toMatchObject({
+    code: 'CONFLICT_MODEL_HELD',
+    message: expect.stringContaining('celeriac models promote model --version 2'),
+  })
+  expect(await routes.versionOf('model', { version: 2 })).toBe(second)
+  routes.stop()
+})
+
 test('a named version that is archived is refused, one that does not exist is not found', async () => {
   const { predict } = setup()
   await expect(predict({ version: 3 })).rejects.toMatchObject({

@@ -40,4 +40,6 @@ export const migrationNames: readonly string[] = [
   '0037_outdated_versions',
   '0038_task_lines',
   '0039_dry_runs',
+  '0040_plan_format_3',
+  '0041_held_versions',
 ]

@@ -1,10 +1,17 @@
-import type { AttemptWrite, DeploymentWrite, EngineBatch, HeadWrite, TaskWrite } from '@celeriac/core'
+import {
+  newestPlanFormat,
+  type AttemptWrite,
+  type DeploymentWrite,
+  type EngineBatch,
+  type HeadWrite,
+  type TaskWrite,
+} from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
 import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
 
 /**
- * The engine's batch: one call of the SQL function `commit_batch` (migrations/0027_waits_and_items.sql), so one round trip
+ * The engine's batch: one call of the SQL function `commit_batch` (migrations/0040_plan_format_3.sql), so one round trip
  * and one transaction.
  *
  * Invariants: while the call runs it holds the partitions' rows FOR SHARE, so a takeover (`claimPartition`) waits for it,
@@ -31,7 +38,7 @@ import { storableJson } from '../storable-json.ts'
  */
 const statement: Statement = {
   name: 'commit_batch',
-  text: 'select commit_batch($1::int[], $2::int[], $3::json, $4, $5::json, $6, $7::json, $8::json, $9)',
+  text: 'select commit_batch($1::int[], $2::int[], $3::json, $4, $5::json, $6, $7::json, $8::json, $9, $10)',
 }
 
 /** SQLSTATEs that the function raises. */
@@ -51,6 +58,7 @@ export const commitBatch: Operation<'commitBatch'> = async (database, batch) => 
       jsonOrNull(attempts, attemptRow),
       jsonOrNull(deployments, deploymentRow),
       tasks.reduce((count, { isNew }) => count + Number(isNew === true), 0),
+      newestPlanFormat,
     ])
     return { kind: 'committed' }
   } catch (error) {

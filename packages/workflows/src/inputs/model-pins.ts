@@ -4,7 +4,13 @@
  * wait, the trigger `runs_pin_models` resolves them again, by the same rules, when it is admitted.
  */
 import type { RunView } from '@celeriac/contracts'
-import type { DagPlan, JsonObject, ModelRegistry, RunHead } from '@celeriac/core'
+import {
+  findHeldVersion,
+  type DagPlan,
+  type JsonObject,
+  type ModelRegistry,
+  type RunHead,
+} from '@celeriac/core'
 
 type Registry = Pick<ModelRegistry, 'findModelVersion' | 'findModelRoute'>
 
@@ -44,7 +50,11 @@ async function pinModel(reference: string, registry: Registry): Promise<JsonObje
     name === reference
       ? (await registry.findModelRoute(name))?.primary
       : await registry.findModelVersion({ name, ...named })
-  if (!found) return { problem: 'did not exist' }
+  if (!found) {
+    // A model that has only held versions counts as missing, so `if_missing: skip` covers it.
+    const held = name === reference ? await findHeldVersion(name, registry) : null
+    return { problem: 'did not exist', ...(held !== null && { held }) }
+  }
   if (found.archivedAt !== null) return { problem: 'was archived' }
   return { name: found.name, version: found.version, uri: found.uri }
 }

@@ -4,7 +4,14 @@ import {
   type ProblemView,
   type SubmittedTaskView,
 } from '@celeriac/contracts'
-import { AppError, type DatasetRecord, type JsonObject, type ModelVersionRecord } from '@celeriac/core'
+import {
+  AppError,
+  findHeldVersion,
+  heldModelError,
+  type DatasetRecord,
+  type JsonObject,
+  type ModelVersionRecord,
+} from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
 import type { SubmissionDeps } from '../runs/submit-run.ts'
@@ -23,7 +30,7 @@ export interface BatchPredict extends Requester {
 
 /**
  * Scores a data set with the version that is meant now. Throws NOT_FOUND_MODEL, CONFLICT_MODEL_ARCHIVED,
- * VALIDATION_TRAINING_INVALID with every problem, and what submitting a document may throw.
+ * CONFLICT_MODEL_HELD, VALIDATION_TRAINING_INVALID with every problem, and what submitting a document may throw.
  */
 export async function submitBatchPredict(
   { modelName, body, ...requester }: BatchPredict,
@@ -54,6 +61,8 @@ async function findVersion(
         ...(alias === undefined ? {} : { alias }),
       })
     : ((await store.findModelRoute(name))?.primary ?? null)
+  const held = found === null && !isNamed ? await findHeldVersion(name, store) : null
+  if (held !== null) throw heldModelError(name, held)
   if (found === null)
     throw new AppError('NOT_FOUND_MODEL', 'there is no such model or model version', {
       details: { name, version: version ?? null, alias: alias ?? null },

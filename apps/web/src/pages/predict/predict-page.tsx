@@ -64,33 +64,37 @@ export function PredictPage() {
             />
           </div>
           <Fault error={versions.error} onRetry={() => void versions.refetch()} />
-          <Loaded from={model}>
-            {(loaded) => (
-              <Tabs
-                key={`${loaded.name} ${loaded.version}`}
-                label={t('predict.title')}
-                value={way}
-                onChange={setWay}
-                tabs={[
-                  {
-                    id: 'row',
-                    title: t('predict.oneRow'),
-                    content: () => <OneRow model={loaded} version={pinned} />,
-                  },
-                  {
-                    id: 'rows',
-                    title: t('predict.pasted'),
-                    content: () => <PastedRows model={loaded} version={pinned} />,
-                  },
-                  {
-                    id: 'data',
-                    title: t('predict.whole'),
-                    content: () => <WholeDataset model={loaded} version={pinned} />,
-                  },
-                ]}
-              />
-            )}
-          </Loaded>
+          {line !== undefined && served === undefined ? (
+            <p>{t('predict.noneServes')}</p>
+          ) : (
+            <Loaded from={model}>
+              {(loaded) => (
+                <Tabs
+                  key={`${loaded.name} ${loaded.version}`}
+                  label={t('predict.title')}
+                  value={way}
+                  onChange={setWay}
+                  tabs={[
+                    {
+                      id: 'row',
+                      title: t('predict.oneRow'),
+                      content: () => <OneRow model={loaded} version={pinned} />,
+                    },
+                    {
+                      id: 'rows',
+                      title: t('predict.pasted'),
+                      content: () => <PastedRows model={loaded} version={pinned} />,
+                    },
+                    {
+                      id: 'data',
+                      title: t('predict.whole'),
+                      content: () => <WholeDataset model={loaded} version={pinned} />,
+                    },
+                  ]}
+                />
+              )}
+            </Loaded>
+          )}
         </>
       )}
     </Page>

@@ -14,6 +14,14 @@ def run(ctx: Context) -> None:
     pin = ctx.datasets.get(f"model:{reference}")
     if pin is None:
         raise ctx.invalid("model", "must be known when the run is created; use a constant or a parameter of the DAG")
+    if "held" in pin:
+        problem = f'the model "{reference}" had only held versions when this run started'
+        if ctx.params["if_missing"] == "skip":
+            ctx.skip(problem)
+        raise InvalidInput(
+            f"{problem}; name one, as in {reference}/{pin['held']}, "
+            f"or run `celeriac models promote {reference} --version {pin['held']}` and start a new run"
+        )
     if pin.get("problem") == "did not exist" and ctx.params["if_missing"] == "skip":
         ctx.skip(f'the model "{reference}" did not exist when this run started')
     if "problem" in pin:

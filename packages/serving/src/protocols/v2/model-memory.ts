@@ -1,9 +1,16 @@
 import type { Topology } from '@celeriac/broker'
 import { encodeModelChanged, type ModelChanged } from '@celeriac/contracts'
-import { AppError, type Broker, type ModelRegistry, type ModelVersionRecord } from '@celeriac/core'
+import {
+  AppError,
+  findHeldVersion,
+  heldModelError,
+  type Broker,
+  type ModelRegistry,
+  type ModelVersionRecord,
+} from '@celeriac/core'
 
 export interface ModelMemoryDeps {
-  readonly store: Pick<ModelRegistry, 'findModelRoute' | 'listModelVersions'>
+  readonly store: Pick<ModelRegistry, 'findModelRoute' | 'findModelVersion' | 'listModelVersions'>
   readonly broker: Pick<Broker, 'publish'>
   readonly topology: Pick<Topology, 'modelExchange'>
 }
@@ -19,10 +26,13 @@ export class ModelMemory {
     this.#deps = deps
   }
 
-  /** What serves the model now is loaded and warmed. Rejects with NOT_FOUND_MODEL; BROKER_UNAVAILABLE. */
+  /** What serves the model now is loaded and warmed. Rejects with NOT_FOUND_MODEL, CONFLICT_MODEL_HELD; BROKER_UNAVAILABLE. */
   async load(name: string): Promise<void> {
     const route = await this.#deps.store.findModelRoute(name)
-    if (route === null) throw noSuchModel(name)
+    if (route === null) {
+      const held = await findHeldVersion(name, this.#deps.store)
+      throw held === null ? noSuchModel(name) : heldModelError(name, held)
+    }
     const { revision, primary, canary, shadow } = route
     const serving = [primary, canary?.version, shadow?.version].filter((model) => model !== undefined)
     await this.#tell({ name, revision, load: serving.map(({ version, uri }) => ({ version, uri })) })

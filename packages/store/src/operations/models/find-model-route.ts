@@ -5,8 +5,8 @@ import { models, modelVersions } from '../../schema/index.ts'
 import { modelVersionColumns } from './model-versions.ts'
 
 /**
- * In one statement: a route never shows the champion of one moment beside the canary of another. Without a champion, a
- * version held back by `hold_model_version` serves only if the model has no other.
+ * In one statement: a route never shows the champion of one moment beside the canary of another. A held version serves
+ * only as the champion, or if the migration `held_versions` found it serving.
  */
 export const findModelRoute: Operation<'findModelRoute'> = async (database, name) => {
   const chosen = sql`lateral (
@@ -15,7 +15,7 @@ export const findModelRoute: Operation<'findModelRoute'> = async (database, name
       (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
         and v.deployment -> 'held' is null order by v.version desc limit 1),
       (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
-        order by v.version desc limit 1)
+        and v.deployment -> 'held' -> 'serves' is not null order by v.version desc limit 1)
     ) as version
     union all
     select t.role, t.percent, t.version from model_traffic t where t.name = ${models.name}

@@ -1,4 +1,4 @@
-import { and, desc, eq, lt, sql, type SQL } from 'drizzle-orm'
+import { and, desc, eq, isNull, lt, sql, type SQL } from 'drizzle-orm'
 import type { Operation, Statement } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMs, epochMsOrNull } from '../../schema/columns.ts'
@@ -25,7 +25,10 @@ export const modelVersionColumns = {
 }
 
 /** By version number, by alias, or (neither) the newest. With both, the version must bear the alias. */
-export const findModelVersion: Operation<'findModelVersion'> = async (database, { name, version, alias }) => {
+export const findModelVersion: Operation<'findModelVersion'> = async (
+  database,
+  { name, version, alias, isArchived },
+) => {
   const [found] = await database.query((db) =>
     db
       .select(modelVersionColumns)
@@ -35,6 +38,7 @@ export const findModelVersion: Operation<'findModelVersion'> = async (database, 
           eq(modelVersions.name, name),
           version === undefined ? undefined : eq(modelVersions.version, sql`${version}::bigint`),
           alias === undefined ? undefined : eq(modelVersions.version, versionOf(name, alias)),
+          isArchived === false ? isNull(modelVersions.archivedAt) : undefined,
         ),
       )
       .orderBy(desc(modelVersions.version))

@@ -1,0 +1,43 @@
+import { deepStrictEqual } from 'node:assert/strict'
+import type { ApiClient } from '../support/api-client.ts'
+
+const documentOf = (model: string): string => `
+name: tries-${model}
+dag:
+  operator_rels: { read: [train], train: [deploy] }
+  operator_details:
+    read: { algo_name: read_file, params: { data_id: 7 } }
+    train: { algo_name: linear_regression, params: { target: b } }
+    deploy: { algo_name: deploy, params: { name: ${model} } }
+`
+
+async function deployInDraft(api: ApiClient, model: string): Promise<string> {
+  const { id } = await api.json<{ id: string }>(
+    'POST',
+    '/api/v1/runs?draft=true',
+    documentOf(model),
+    'application/yaml',
+  )
+  await api.waitFor(id, ['succeeded'])
+  return id
+}
+
+async function findServedVersion(api: ApiClient, model: string): Promise<number | undefined> {
+  const { primary } = await api.json<{ primary: { version: number } | null }>(
+    'GET',
+    `/api/v1/models/${model}/route`,
+  )
+  return primary?.version
+}
+
+/** The old release serves the only version of a model although it is held. Returns the check for after the upgrade. */
+export async function leaveHeldModel(old: ApiClient): Promise<(now: ApiClient) => Promise<string[]>> {
+  const first = await deployInDraft(old, 'served')
+  deepStrictEqual(await findServedVersion(old, 'served'), 1)
+  return async (now) => {
+    const later = [await deployInDraft(now, 'served'), await deployInDraft(now, 'tried')]
+    deepStrictEqual(await findServedVersion(now, 'served'), 1, 'the version that served goes on serving')
+    deepStrictEqual(await findServedVersion(now, 'tried'), undefined, 'a new held version does not serve')
+    return [first, ...later]
+  }
+}
