@@ -1,3 +1,5 @@
+import type { JsonObject } from './json.ts'
+
 /** How often and how fast a failed attempt is tried again. */
 export interface RetryPolicy {
   /** Attempts after the first. 0 = never retry. */
@@ -26,4 +28,12 @@ export function retryDelayMs(policy: RetryPolicy, retry: number, draw: number): 
   const exponent = Math.min(Math.max(retry - 1, 0), 52)
   const delay = Math.min(policy.backoffMaxMs, policy.backoffMs * 2 ** exponent)
   return Math.max(1, Math.round(policy.jitter ? delay * (1 - draw) : delay))
+}
+
+const longestAskedDelayMs = 86_400_000
+
+/** The delay that the details of a failure ask for, as after a server's `Retry-After`. At most a day. */
+export function askedDelayMs(details: JsonObject | undefined): number {
+  const asked = details?.['retry_after_ms']
+  return typeof asked === 'number' && asked > 0 ? Math.min(Math.ceil(asked), longestAskedDelayMs) : 0
 }

@@ -3,7 +3,7 @@ import type { Effect, EndedAttempt, Fact } from './engine-event.ts'
 import { noItems, recountItem, withItems } from './items.ts'
 import type { Instant } from './json.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
-import { retryDelayMs } from './retry-policy.ts'
+import { askedDelayMs, retryDelayMs } from './retry-policy.ts'
 import {
   newOperatorTask,
   type FanOut,
@@ -174,7 +174,8 @@ export class RunDraft {
     else if (retryable && task.retries < retry.max) {
       const retries = task.retries + 1
       this.archive({ ...task, error })
-      const retryAt = this.ctx.now + retryDelayMs(retry, retries, this.ctx.draw)
+      const retryAt =
+        this.ctx.now + Math.max(retryDelayMs(retry, retries, this.ctx.draw), askedDelayMs(error.details))
       this.move(task, { state: 'retry_wait', error, retries, retryAt, progress: null })
     } else this.finish(task, 'failed', { error })
   }

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import email.utils
 import gzip
 import http.client
 import re
 import socket
 import ssl
+import time
 import urllib.error
 import urllib.request
 import zlib
@@ -98,6 +100,22 @@ def describe_status(status: int, where: str, elsewhere: str | None = None) -> st
     if status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
         return f"{message}; check the connection's credentials on the worker"
     return message
+
+
+def read_retry_after(response: http.client.HTTPResponse) -> dict[str, int]:
+    """The details that make the scheduler wait as long as the server asks before a retry."""
+    asked = response.headers.get("Retry-After", "").strip()
+    if re.fullmatch(r"[0-9]{1,9}(\.[0-9]+)?", asked):
+        return {"retry_after_ms": round(float(asked) * 1000)}
+    if (until := email.utils.parsedate_tz(asked)) is None:
+        return {}
+    # The server's clock may differ from ours.
+    now = email.utils.parsedate_tz(response.headers.get("Date", ""))
+    try:
+        seconds = email.utils.mktime_tz(until) - (email.utils.mktime_tz(now) if now else time.time())
+    except (ValueError, OverflowError):
+        return {}
+    return {"retry_after_ms": max(0, round(seconds * 1000))}
 
 
 @contextlib.contextmanager

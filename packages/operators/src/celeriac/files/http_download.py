@@ -27,6 +27,7 @@ from ..http_requests import (
     find_origin,
     find_redirect,
     naming_failures,
+    read_retry_after,
     send,
 )
 from . import file_system
@@ -66,7 +67,8 @@ def request_file(
         response.close()
         if (target := find_redirect(url, response)) is None:
             kind = InputFileMissing if status == 404 else OperatorError if status in RETRYABLE else InvalidInput
-            raise kind(describe_status(status, where, None if is_home else url), status=status)
+            message = describe_status(status, where, None if is_home else url)
+            raise kind(message, status=status, **read_retry_after(response))
         if urlsplit(target).scheme not in ("https", urlsplit(url).scheme):
             raise InvalidInput(
                 f"{where}: a redirect from {urlsplit(url).scheme} to {urlsplit(target).scheme} is refused"
