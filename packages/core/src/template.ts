@@ -1,3 +1,4 @@
+import { encodeInBody, encodingFault, type BodyEncoding } from './body-encoding.ts'
 import { stringifyExact } from './exact-json.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import { isLateReference, type Reference } from './run-context.ts'
@@ -20,6 +21,10 @@ export interface Placeholder extends Reference {
   readonly isForeign?: boolean
   /** The value begins an argument of a program, where a leading hyphen would make it an option. */
   readonly startsArgument?: true
+  /** The options that the author allows there. */
+  readonly options?: readonly string[]
+  /** The text is the body of an HTTP request. */
+  readonly encoding?: BodyEncoding
 }
 
 /** A text of an operator that refers to values of the run. It was taken apart when the document was read. */
@@ -52,7 +57,7 @@ const asText = (value: JsonValue): string => (typeof value === 'string' ? value 
 
 /** Says why the value would not stay a value at this place, or returns null if it would. */
 export function placementFault(placeholder: Placeholder, value: JsonValue): string | null {
-  const { place, isForeign, startsArgument } = placeholder
+  const { place, isForeign, startsArgument, options = [], encoding } = placeholder
   const misshapen = isLateReference(placeholder) ? shapeFault(place, value) : null
   if (misshapen !== null) return misshapen
   const items = itemsOf(value)
@@ -68,12 +73,14 @@ export function placementFault(placeholder: Placeholder, value: JsonValue): stri
     return "is part of a URL's host, so it can contain only letters, digits, dots, hyphens, underscores and a port"
   if (place === 'sql_value' && items.length === 0) return 'cannot be empty, because SQL has no empty list'
   // An empty value would leave the start of the argument to the text after it.
-  if (startsArgument && has(place === 'whole' ? /^-/ : /^(-|$)/))
-    return `begins an argument of a command, so it cannot ${place === 'whole' ? '' : 'be empty or '}start with "-"; write the option before it, as in --name=\${{ … }}`
+  const isOption = (text: string): boolean =>
+    (place === 'whole' ? /^-/ : /^(-|$)/).test(text) && !options.includes(text.split('=')[0] ?? '')
+  if (startsArgument && items.map(asText).some(isOption))
+    return `begins an argument of a command, so it cannot ${place === 'whole' ? '' : 'be empty or '}start with "-"; write the option before it, as in --name=\${{ … }}, or list it in allow_options`
   // Spark replaces ${…} even inside of a quoted text.
   if (isForeign === true && has(/['\\${}\p{Cc}]/u))
     return "is part of another system's SQL, so it cannot contain ', $, braces, a backslash or a control character"
-  return null
+  return encoding === undefined ? null : encodingFault(encoding, asText(value))
 }
 
 const placeNames = {
@@ -129,7 +136,11 @@ function filled({ parts }: Template, exactOf: ExactOf, keepsFloats: boolean): Ex
     return { value: complementOf(exactOf(first).value) }
   return {
     value: parts
-      .map((part) => (typeof part === 'string' ? part : written(part, exactOf(part), keepsFloats)))
+      .map((part) => {
+        if (typeof part === 'string') return part
+        const text = written(part, exactOf(part), keepsFloats)
+        return part.encoding === undefined ? text : encodeInBody(part.encoding, text)
+      })
       .join(''),
   }
 }

@@ -155,3 +155,40 @@ def test_a_body_that_does_not_fit_its_form_is_not_sent(call, server, content_typ
     with pytest.raises(InvalidParams, match="form"):
         call(answer(), method="POST", headers={"content-type": content_type}, body=body)
     assert server.requests == []
+
+
+def test_a_body_is_sent_in_the_charset_that_its_content_type_names(call, server):
+    for content_type, body in (("text/plain", "é"), ("application/x-www-form-urlencoded", {"a": "é"})):
+        call(answer(), method="POST", headers={"Content-Type": f'{content_type}; charset="ISO-8859-1"'}, body=body)
+    assert [request.body for request in server.requests] == [b"\xe9", b"a=%E9"]
+    with pytest.raises(InvalidParams, match="客"):
+        call(answer(), method="POST", headers={"Content-Type": "text/plain; charset=latin1"}, body="客")
+
+
+def test_a_body_that_was_not_encoded_for_its_content_type_gets_a_warning(call, server):
+    def warn(body, content_type=None, of_connection=None):
+        headers = {"Content-Type": of_connection} if of_connection else {}
+        api = {"kind": "http", "url": f"http://127.0.0.1:{server.server_port}", "headers": headers}
+        headers = {"content-type": content_type} if content_type else {}
+        result = call(answer(), method="POST", body=body, headers=headers, task={"connections": {"api": api}})
+        return "".join(warning["message"] for warning in result.get("warnings", []))
+
+    assert "repeat the Content-Type" in warn("a=R&D", of_connection=FORM)
+    assert "not valid JSON" in warn('{"a": ""x""}', "application/json")
+    assert "sent as JSON" in warn({"a": 1}, "text/xml")
+    assert warn("a=1", FORM, of_connection=FORM) == warn("{}", of_connection="application/json") == ""
+
+
+@pytest.mark.parametrize(
+    ("headers", "delay_ms"),
+    [
+        ({"Retry_After": "30"}, 30_000),
+        ({"Retry_After": "Sat, 31 Jan 2026 06:02:00 GMT", "Date": "Sat, 31 Jan 2026 06:00:00 GMT"}, 120_000),
+        ({"Retry_After": "soon"}, None),
+    ],
+)
+@pytest.mark.parametrize(("algorithm", "params"), [("http", {}), ("read_file", {"uri": "a.csv"})])
+def test_a_failure_passes_on_how_long_the_server_asks_to_wait(call, algorithm, params, headers, delay_ms):
+    with pytest.raises(OperatorError) as raised:
+        call(answer(429, **headers), algorithm=algorithm, **params)
+    assert raised.value.details.get("retry_after_ms") == delay_ms

@@ -3,6 +3,7 @@ import {
   AppError,
   isAppError,
   partOf,
+  placeholdersIn,
   planFormatOf,
   type DagPlan,
   type Parameter,
@@ -76,7 +77,10 @@ export function checkDocument(
     documentJson: JSON.stringify(parsed.document),
     planJson: JSON.stringify(parsed.plan),
     operatorCount: parsed.plan.operators.length,
-    contentHash: dependsOnForms(parsed.plan, rules.algorithms) ? hashWithForms(contentHash) : contentHash,
+    contentHash:
+      dependsOnForms(parsed.plan, rules.algorithms) || encodesBodies(parsed.plan)
+        ? hashWithForms(contentHash)
+        : contentHash,
     maxActiveRuns: parsed.maxActiveRuns,
     datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
     bundleUses: parsed.bundleUses ?? [],
@@ -163,8 +167,11 @@ export const hashOf = (source: string): string => createHash('sha256').update(so
 export const contentHashOf = (source: string, plan: DagPlan): string =>
   hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
 
-/** Release 0.3 stored the plan of the same source without forms. The digits that name a nameless DAG stay. */
+/** Release 0.3 stored the plan of the same source without forms and encodings. The digits that name a nameless DAG stay. */
 const hashWithForms = (hash: string): string => hash.slice(0, 12) + hashOf(`${hash}\0forms`).slice(12)
+
+const encodesBodies = ({ operators }: DagPlan): boolean =>
+  operators.flatMap(placeholdersIn).some(({ encoding }) => encoding !== undefined)
 
 function dependsOnForms(
   { operators, parameters = [], scheduleValues = {} }: DagPlan,

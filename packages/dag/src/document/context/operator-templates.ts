@@ -5,6 +5,7 @@ import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { aliasesOf, canonicalParamName, nestedAlgorithm } from '../../manifest/param-names.ts'
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import type { DocumentPath } from '../problems/document-path.ts'
+import { bodyLanguageOf, readMediaType } from './body-places.ts'
 import { mayHoldReference, warnOfNearMisses } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
 import { type Language, languageOf, leftAsWritten, readTemplate } from './read-template.ts'
@@ -67,7 +68,7 @@ export function findTemplates(source: TemplateSource, site: Omit<TemplateSite, '
 function readText(
   text: string,
   path: Template['path'],
-  { manifest, isProse }: TemplateSource,
+  { manifest, isProse, values }: TemplateSource,
   site: TemplateSite,
 ): { readonly language: Language; readonly parts: Template['parts'] } | null {
   const { scope, problems } = site
@@ -97,6 +98,9 @@ function readText(
     else if (language !== 'code' && lateBraces.test(text)) warn(leftAsWritten(text))
     return null
   }
+  const params = isObject(values['params']) ? values['params'] : {}
+  if (manifest?.algo_name === 'algo_local_http' && steps.length === 1 && steps[0] === 'body')
+    return { language, parts: readBody(text, readMediaType(params['headers']), site) }
   const parts = readTemplate(text, language, site)
   const late = placeholdersOf({ path, parts }).find(isLateReference)
   const isLoaded = manifest?.algo_name === 'algo_local_load_model' && steps[0] === 'model'
@@ -106,7 +110,22 @@ function readText(
   if (manifest?.algo_name === 'algo_local_http' && steps[0] === 'path')
     return { language, parts: placeInUrlPath(parts, site) }
   const isArgument = manifest?.params.properties[String(steps[0])]?.['x-arguments'] === true
-  return { language, parts: isArgument ? markArgumentStart(parts, site) : parts }
+  return { language, parts: isArgument ? markArgumentStart(parts, params['allow_options'], site) : parts }
+}
+
+function readBody(text: string, mediaType: string | null, site: TemplateSite): Template['parts'] {
+  const language = bodyLanguageOf(mediaType, text)
+  const parts = readTemplate(text, language ?? 'text', site)
+  const isFreeText = (part: Template['parts'][number]): boolean => {
+    if (typeof part === 'string' || part.place === 'whole') return false
+    const declared = isLateReference(part) ? null : site.scope.find(part)
+    return declared === null || (part.scope === 'parameters' && declared.type === 'string' && !declared.enum)
+  }
+  if (language === null && mediaType !== null && mediaType !== 'text/plain' && parts.some(isFreeText)) {
+    const message = `references are not encoded for ${mediaType}, so a value can change the structure of this body; use JSON, XML or a form, or build the whole body in a Python operator`
+    site.problems.add({ code: 'unencoded_reference', message, path: site.path })
+  }
+  return parts
 }
 
 /** A value within a request's path must not lead to another resource, unless the author has listed it in an enum. */
@@ -122,13 +141,18 @@ function placeInUrlPath(parts: Template['parts'], { scope }: TemplateSite): Temp
   })
 }
 
-/** A value must not turn an argument into an option, unless the author has listed it in an enum. */
-function markArgumentStart(parts: Template['parts'], { scope }: TemplateSite): Template['parts'] {
+/** A value must not turn an argument into an option, unless the author has listed it in an enum or in `allowed`. */
+function markArgumentStart(
+  parts: Template['parts'],
+  allowed: JsonValue | undefined,
+  { scope }: TemplateSite,
+): Template['parts'] {
+  const options = Array.isArray(allowed) ? allowed.filter((each) => typeof each === 'string') : []
   const firstText = parts.findIndex((part) => typeof part === 'string')
   return parts.map((part, at) =>
     typeof part === 'string' || (firstText >= 0 && at > firstText) || scope.find(part)?.enum !== undefined
       ? part
-      : { ...part, startsArgument: true },
+      : { ...part, startsArgument: true, ...(options.length > 0 && { options }) },
   )
 }
 

@@ -8,6 +8,7 @@ import {
   type Template,
 } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
+import { type BodyLanguage, placesInBody } from './body-places.ts'
 import type { ValueTerms } from './declared-parameters.ts'
 import { intendedReference } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
@@ -16,7 +17,7 @@ import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
 
 /** What a text is to the algorithm that reads it. `bound` is SQL whose values the algorithm binds itself, and `prose` holds no paths. */
-export type Language = 'text' | 'prose' | 'duckdb' | 'sql' | 'bound' | 'code'
+export type Language = 'text' | 'prose' | 'duckdb' | 'sql' | 'bound' | 'code' | BodyLanguage
 
 export function languageOf(schemas: readonly JsonObject[]): Language {
   const marked = schemas.find((schema) => schema['contentMediaType'] !== undefined)
@@ -35,8 +36,13 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
       fault: 'cannot be substituted into code; pass it to the code through its params',
     }))
   if (language === 'prose') return split(text, site, () => ({ place: 'text' }))
+  const written = text.split(braces).filter((_, index) => index % 2 === 0)
+  if (language === 'json' || language === 'form' || language === 'xml') {
+    const places = placesInBody(written, language)
+    return split(text, site, (_, position) => places[position] ?? { place: 'text' })
+  }
   if (language === 'text') {
-    const places = placesInText(text.split(braces).filter((_, index) => index % 2 === 0))
+    const places = placesInText(written)
     return split(text, site, ({ enum: choices }, position) => {
       const place = places[position] ?? 'text'
       // The author has seen each value of an enum, so such a value may be a pattern or lead to another folder.
@@ -44,10 +50,12 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
     })
   }
   if (language === 'bound')
-    return sqlTokens(text, true).flatMap((token) =>
+    return sqlTokens(text, true).flatMap((token, at, tokens) =>
       token.kind === 'comment' && !token.isDoubtful
         ? [token.text]
-        : split(token.text, site, (declaration) => placeInBoundSql(token, declaration)),
+        : split(token.text, site, (declaration) =>
+            placeInBoundSql(token, declaration, isCompared(tokens, at)),
+          ),
     )
   const isForeign = language === 'sql'
   const parts = sqlTokens(text, isForeign).flatMap((token) =>
@@ -58,12 +66,23 @@ export function readTemplate(text: string, language: Language, site: TemplateSit
   return joined(parts)
 }
 
+/** Whether the token stands alone after a comparison. In double quotes, MySQL users mean a text there. */
+function isCompared(tokens: readonly SqlToken[], at: number): boolean {
+  let before = at - 1
+  while (tokens[before]?.text.trim() === '') before--
+  return /^([=<>]|i?like)$/i.test(tokens[before]?.text ?? '') && tokens[at + 1]?.text !== '.'
+}
+
 /** The algorithm knows the dialect, so it checks the places that are doubtful here. */
-function placeInBoundSql({ kind, text, isDoubtful }: SqlToken, { type }: ValueTerms): Placement {
+function placeInBoundSql(
+  { kind, text, isDoubtful }: SqlToken,
+  { type }: ValueTerms,
+  isOperand: boolean,
+): Placement {
   if (isDoubtful) return { place: 'whole' }
-  if (kind === 'quoted')
+  if (text.startsWith('"') && isOperand)
     return {
-      fault: `would be a name in ${show(text)}, and a database binds only values; write it without quotes`,
+      fault: `would be the name of a column in ${show(text)}; write it without quotes to compare with its value, or put the column's table before it`,
     }
   if (type === 'list' && kind !== 'reference')
     return { fault: 'is a list; write it without quotes, as in IN (…)' }

@@ -3,14 +3,17 @@ import type { Placeholder } from '@celeriac/core'
 type Place = Placeholder['place']
 
 /** Stands for a reference while a text is taken apart. */
-const mark = '\uFFFC'
+export const mark = '\uFFFC'
+
+export const markReferences = (written: readonly string[]): string =>
+  written.map((piece) => piece.replaceAll(mark, '_')).join(mark)
 
 /**
  * Tells the place of each reference in a text that is no code, given what is written around the references. Nothing
  * declares the argument of a task to be a path, so every word with a slash counts as one.
  */
 export function placesInText(written: readonly string[]): Place[] {
-  const text = written.map((piece) => piece.replaceAll(mark, '_')).join(mark)
+  const text = markReferences(written)
   if (text === mark) return ['whole']
   // A text that begins with a path may be one with spaces in it.
   return (/^\S*[/\\]/.test(text) ? [text] : text.split(/\s/)).flatMap(placesInWord)

@@ -45,6 +45,9 @@ export const problemCodes = {
   plain_braces: warning(
     'A string contains `${{ … }}` that does not refer to a value of the run. It is left as written.',
   ),
+  unencoded_reference: warning(
+    'An HTTP body holds a reference, and Celeriac cannot encode values for its content type.',
+  ),
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
   unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),

@@ -255,7 +255,12 @@ describe('SQL for a database', () => {
     expect(params['parameters']).toEqual({ 'parameters.x': [1, 2] })
   })
 
-  test('cannot take a name from a reference', () => {
-    expect(refusal(withX(read(`SELECT * FROM "${x}"`)))).toContain('a database binds only values')
+  test('takes a name from a reference, unless it is more likely meant as a text', () => {
+    const query = `SELECT * FROM "t_${x}" AS t WHERE a = "${x}".b`
+    expect(submit(withX(read(query)), { x: 'a"b' }).params).toMatchObject({
+      query,
+      parameters: { 'parameters.x': 'a"b' },
+    })
+    expect(refusal(withX(read(`SELECT * FROM t WHERE a = "${x}"`)))).toContain('write it without quotes')
   })
 })

@@ -18,6 +18,7 @@ from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
 from ..foreign_values import format_value, offer_values, parse_json
+from ..http_bodies import encode_body, list_pairs
 from ..http_requests import (
     MOST_REDIRECTS,
     build_url,
@@ -26,12 +27,12 @@ from ..http_requests import (
     find_origin,
     find_redirect,
     naming_failures,
+    read_retry_after,
     send,
 )
 
 MOST_BODY_BYTES = 1 << 20
 SHOWN_BODY_CHARS = 500
-FORM_TYPE = "application/x-www-form-urlencoded"
 HEADER_NAME = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 # These frame the message, or make a proxy send it to another host or path.
 RESERVED_HEADER = re.compile(
@@ -55,7 +56,7 @@ def run(ctx: Context) -> None:
         said = " ".join(connection.redact(text).split())[:SHOWN_BODY_CHARS]
         message = describe_status(status, where) + (f"; the server said: {said}" if said else "")
         is_transient = status >= HTTPStatus.INTERNAL_SERVER_ERROR or status in (408, 429)
-        raise (OperatorError if is_transient else InvalidInput)(message, status=status)
+        raise (OperatorError if is_transient else InvalidInput)(message, status=status, **read_retry_after(response))
     print(describe_status(status, where))
     values: list[tuple[str, Any]] = [("status", status)]
     if fault is None:
@@ -67,51 +68,12 @@ def run(ctx: Context) -> None:
     storage.write_bytes(ctx.outputs.place("ran"), b"")
 
 
-def list_pairs(fields: dict[str, Any]) -> list[tuple[str, Any]]:
-    """A list repeats its name, and None leaves it out."""
-    lists = {name: value if isinstance(value, list) else [value] for name, value in fields.items()}
-    return [(name, each) for name, items in lists.items() for each in items if each is not None]
-
-
 def encode_query(ctx: Context, connection: Connection) -> str:
     for name in ctx.params["query"]:
         if name in connection.options:
             raise ctx.invalid("query", f'connection "{connection.name}" already sets the query parameter "{name}"')
     pairs = [(name, format_value(value)) for name, value in list_pairs(ctx.params["query"])]
     return urlencode(pairs, quote_via=quote)
-
-
-def encode_body(ctx: Context, content_type: str) -> tuple[bytes | None, dict[str, str]]:
-    body = ctx.params["body"]
-    if body is None:
-        return None, {}
-    if ctx.params["method"] in ("GET", "HEAD"):
-        raise ctx.invalid("body", f"a {ctx.params['method']} request has no body; set method to POST, or use query")
-    if isinstance(body, str):
-        return body.encode(), {"content-type": "text/plain; charset=utf-8"}
-    media_type = content_type.partition(";")[0].strip().lower()
-    if media_type == FORM_TYPE:
-        return encode_form(ctx, body), {}
-    if media_type == "multipart/form-data":
-        raise ctx.invalid("body", f"cannot be encoded as {media_type}; use {FORM_TYPE}, or write the body as text")
-    return json.dumps(body, ensure_ascii=False).encode(), {"content-type": "application/json"}
-
-
-def encode_form(ctx: Context, body: Any) -> bytes:
-    if not isinstance(body, dict):
-        raise ctx.invalid("body", "a form needs a mapping of its fields, or text that is already encoded")
-    pairs = list_pairs(body)
-    for name, value in pairs:
-        if isinstance(value, (dict, list)):
-            raise ctx.invalid("body", f'the form field "{name}" is nested; give each value its own field, or send JSON')
-    # A document keeps the spelling of a number only if it names the content type itself.
-    is_declared = any(name.lower() == "content-type" for name in ctx.params["headers"])
-    if not is_declared and (numbers := [name for name, value in pairs if type(value) in (int, float)]):
-        ctx.warn(
-            "number_in_form",
-            f'the form field "{numbers[0]}" is a number, so 007 would be sent as 7; write it in quotes',
-        )
-    return urlencode([(name, format_value(value)) for name, value in pairs]).encode()
 
 
 def read_headers(ctx: Context, connection: Connection) -> dict[str, str]:
@@ -124,7 +86,10 @@ def read_headers(ctx: Context, connection: Connection) -> dict[str, str]:
         folded = name.lower().replace("_", "-")
         if RESERVED_HEADER.fullmatch(folded):
             raise ctx.invalid("headers", f"a document cannot set {name}; if the server needs it, use the connection")
-        if folded in (own.lower().replace("_", "-") for own in connection.headers):
+        own = {key.lower().replace("_", "-"): text for key, text in connection.headers.items()}
+        # The document repeats the content type to have its references encoded for it.
+        is_repeated = folded == "content-type" and own.get(folded, "").split(";")[0] == str(value).split(";")[0]
+        if folded in own and not is_repeated:
             raise ctx.invalid("headers", f'connection "{connection.name}" already sets {name}')
         if re.search("[^ -~]", format_value(value)):
             raise ctx.invalid("headers", f"{name} can hold only printable ASCII, and no line break; encode its value")
