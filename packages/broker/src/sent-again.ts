@@ -9,7 +9,9 @@ type Headers = Readonly<Record<string, JsonValue>>
  * With that history RabbitMQ before 4.0.1 takes a second delay for a cycle and drops the message silently.
  */
 export const headersSentAgain = (headers: Headers = {}): Headers =>
-  Object.fromEntries(Object.entries(headers).filter(([name]) => !isBrokerHeader(name)))
+  Object.keys(headers).some(isBrokerHeader)
+    ? Object.fromEntries(Object.entries(headers).filter(([name]) => !isBrokerHeader(name)))
+    : { ...headers }
 
 /** Keeps that history, for a reader who learns from it where the message belongs. */
 export const headersWithDeaths = (headers: Headers = {}): Headers =>

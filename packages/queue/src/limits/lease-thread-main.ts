@@ -1,7 +1,7 @@
 /** The entry of a `LeaseThread`. */
 import { workerData } from 'node:worker_threads'
 import type { LeaseRequest, TaskLimitStore } from '@celeriac/core'
-import type { LeaseThreadData, Renewal, ToLeaseThread } from './lease-thread.ts'
+import type { LeaseThreadData, Renewal } from './lease-thread.ts'
 
 interface KeptLease {
   readonly name: string
@@ -56,20 +56,23 @@ async function releaseAgain({ request, renewal }: KeptLease): Promise<void> {
   await (await openStore()).releaseLease(request)
 }
 
-function receive(message: ToLeaseThread): void {
-  if (message.kind === 'drop') {
-    const lease = leases.get(message.name)
-    leases.delete(message.name)
+/** Reads a `ToLeaseThread`. */
+function receive(message: string): void {
+  const [holder = '', key = '', max, at] = message.split(' ')
+  const name = `${holder} ${key}`
+  if (max === undefined) {
+    const lease = leases.get(name)
+    leases.delete(name)
     if (lease?.renewal) releaseAgain(lease).catch(() => undefined)
     return
   }
-  const { name, request, at } = message
-  const times = { renewedAt: performance.now(), offsetMs: at - performance.now() }
+  const request = { holder, key, max: Number(max), leaseMs }
+  const times = { renewedAt: performance.now(), offsetMs: Number(at) - performance.now() }
   const lease = leases.get(name) ?? { name, request, renewal: null, isRenewing: false }
   leases.set(name, Object.assign(lease, times))
 }
 
-port.on('message', (messages: readonly ToLeaseThread[]) => messages.forEach(receive))
+port.on('message', (messages: string) => messages.split('\n').forEach(receive))
 
 setInterval(() => {
   for (const lease of leases.values())

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads'
 import type { Instant, LeaseRequest } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import { ChurnMap, type Logger } from '@celeriac/runtime'
 import type { StoreAddress } from './store-address.ts'
 
 export interface LeaseThreadData {
@@ -11,17 +11,16 @@ export interface LeaseThreadData {
   readonly port: MessagePort
 }
 
-/** `at` is by the worker's clock. */
-export type ToLeaseThread =
-  | { readonly kind: 'keep'; readonly name: string; readonly request: LeaseRequest; readonly at: Instant }
-  | { readonly kind: 'drop'; readonly name: string }
+/** A lease to keep, with the time by the worker's clock, or only the name of one to drop. Texts are the cheapest to post. */
+type ToLeaseThread = `${LeaseName} ${number} ${Instant}` | LeaseName
+type LeaseName = `${LeaseRequest['holder']} ${LeaseRequest['key']}`
 
 export interface Renewal {
   readonly name: string
   readonly askedAt: Instant
 }
 
-const nameOf = ({ key, holder }: LeaseRequest): string => `${holder} ${key}`
+const nameOf = ({ key, holder }: LeaseRequest): LeaseName => `${holder} ${key}`
 
 /**
  * Renews a worker's leases while a handler blocks its event loop. The thread starts with the first lease, and connects
@@ -30,7 +29,7 @@ const nameOf = ({ key, holder }: LeaseRequest): string => `${holder} ${key}`
 export class LeaseThread {
   readonly #settings: Omit<LeaseThreadData, 'port'>
   readonly #logger: Logger
-  readonly #listeners = new Map<string, (askedAt: Instant) => void>()
+  readonly #listeners = new ChurnMap<string, (askedAt: Instant) => void>()
   readonly #unsent: ToLeaseThread[] = []
   #port: MessagePort | null = null
   #thread: Worker | null = null
@@ -46,17 +45,19 @@ export class LeaseThread {
     if (this.#port === null && !this.#isStopped) this.#start()
     const name = nameOf(request)
     this.#listeners.set(name, onRenewed)
-    this.#send({ kind: 'keep', name, request, at })
+    this.#send(`${name} ${request.max} ${at}`)
   }
 
   drop(request: LeaseRequest): void {
     const name = nameOf(request)
-    if (this.#listeners.delete(name)) this.#send({ kind: 'drop', name })
+    if (!this.#listeners.has(name)) return
+    this.#listeners.delete(name)
+    this.#send(name)
   }
 
   /** Sends what has been reported. It must be called before a handler starts, because that may block. */
   readonly flush = (): void => {
-    if (this.#unsent.length > 0) this.#port?.postMessage(this.#unsent.splice(0))
+    if (this.#unsent.length > 0) this.#port?.postMessage(this.#unsent.splice(0).join('\n'))
   }
 
   /** Delivers the thread's renewals now. After a block, timers run before messages would arrive. */

@@ -1,4 +1,5 @@
 import type { Clock, Instant, LeaseRequest } from '@celeriac/core'
+import type { ChurnMap } from '@celeriac/runtime'
 import type { LeaseThread } from './lease-thread.ts'
 import type { StoreLink } from './store-link.ts'
 import type { LeaseLimit } from './task-limits.ts'
@@ -9,7 +10,7 @@ export interface LeaseDeps {
   readonly leaseMs: number
   readonly thread: LeaseThread | null
   /** All leases that the worker is renewing. */
-  readonly leases: Set<Lease>
+  readonly leases: ChurnMap<Lease, Lease>
   /** The worker does not stop before this work has ended. */
   track(work: Promise<unknown>): void
 }
@@ -51,7 +52,7 @@ export class Lease {
     this.#deps = deps
     this.#listener = listener
     this.#confirmedAt = askedAt
-    deps.leases.add(this)
+    deps.leases.set(this, this)
     this.#renewAfter(askedAt + leaseMs * timing.renew - clock.now())
   }
 

@@ -1,6 +1,6 @@
 import { WorkerLostError } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
-import { silentLogger, sleep } from '@celeriac/runtime'
+import { ChurnMap, silentLogger, sleep } from '@celeriac/runtime'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
@@ -59,7 +59,7 @@ export class Limiter {
       thread: address && new LeaseThread({ address, leaseMs }, host.logger),
       records: new KeyRecords(link),
       markers: new QueueMarkers(host, link),
-      leases: new Set(),
+      leases: new ChurnMap(),
     }
     this.#intake = new CallIntake(host, this.#deps, (queue) => this.#feedOf(queue))
   }
@@ -183,7 +183,7 @@ export class Limiter {
   /** A handler that is still running keeps its leases until they run out. */
   async close(): Promise<void> {
     this.#cancelLeftoverCheck?.()
-    for (const lease of this.#deps.leases) lease.stopRenewing()
+    for (const lease of this.#deps.leases.values()) lease.stopRenewing()
     for (const feed of this.#feeds.values()) feed.close()
     await Promise.all([this.#deps.thread?.stop(), this.#deps.link.close()])
   }

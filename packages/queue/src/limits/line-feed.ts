@@ -141,7 +141,7 @@ export class LineFeed {
         this.#isRequested = false
         this.#cancelTimer?.()
         const onSent = this.#onSent.splice(0)
-        await this.#exchange()
+        await this.#exchange(onSent.length > 0)
         for (const resolve of onSent) resolve()
         this.#isFilingInOrder = this.#filings.some(({ call }) => call.limits.orderKey !== null)
         if (!this.#isFilingInOrder) for (const resolve of this.#onFiled.splice(0)) resolve()
@@ -151,11 +151,11 @@ export class LineFeed {
     }
   }
 
-  async #exchange(): Promise<void> {
+  async #exchange(isFlushing: boolean): Promise<void> {
     const host = this.#host
     const isUp = host.link.isUp || (await host.link.check())
     const isTaking = host.isTaking(this.queue)
-    const filings = this.#takeFilings()
+    const filings = this.#takeFilings(isFlushing || !isTaking ? most.entries : this.#countToFile())
     const slots = this.#slots
     const request: LineExchange = {
       queue: this.queue,
@@ -179,20 +179,37 @@ export class LineFeed {
     host.returnSlots(this.queue, slots + spare)
   }
 
+  /**
+   * A call that arrives together with a slot need not be stored, which costs half as much. So while every exchange has
+   * slots, the other calls wait for the next one. Half the slots are left to stored calls that can start, so that the
+   * lines drain. An exchange without slots stores all calls, and a backlog of slow tasks still hides no key.
+   */
+  #countToFile(): number {
+    const count = Math.ceil(this.#slots / (this.#isReady ? 2 : 1))
+    const next = this.#filings.slice(0, count)
+    const lines = new Set(next.map(({ place }) => (place.group === '' ? place.line : '')))
+    // Calls of a group are always stored, and calls that share a line usually are.
+    return lines.has('') || lines.size * 2 <= next.length ? most.entries : count
+  }
+
   /** Calls that were revoked or given back meanwhile are left out. */
-  #takeFilings(): readonly Filing[] {
+  #takeFilings(limit: number): readonly Filing[] {
     const waiting = this.#filings.filter(({ call }) => call.task.state === 'scheduled')
     let count = 0
-    for (let bytes = 0; count < Math.min(waiting.length, most.entries) && bytes < lineTiming.bytes; count++)
+    for (let bytes = 0; count < Math.min(waiting.length, limit) && bytes < lineTiming.bytes; count++)
       bytes += waiting[count]?.call.task.deliveries[0].body.byteLength ?? 0
     this.#filings = waiting.splice(count)
     for (const filing of waiting) this.#host.onSent(filing)
     return waiting
   }
 
-  #entryOf({ call, place }: Filing): LineEntry {
+  #entryOf({ call, place: { line, delayMs, group, rank, note } }: Filing): LineEntry {
     return {
-      ...place,
+      line,
+      delayMs,
+      group,
+      rank,
+      note,
       id: call.entryId,
       generation: call.note.entry?.generation ?? 0,
       priority: call.priority,
@@ -220,7 +237,7 @@ export class LineFeed {
   #recover({ releases, ends }: LineExchange, filings: readonly Filing[], wasSent: boolean): void {
     this.#releases = [...releases, ...this.#releases]
     this.#ends = [...ends, ...this.#ends]
-    const unsent = wasSent ? [] : this.#takeFilings()
+    const unsent = wasSent ? [] : this.#takeFilings(most.entries)
     const kept = [...filings, ...unsent].filter((filing) => this.#host.onNotStored(filing, wasSent))
     this.#filings = [...kept, ...this.#filings]
     this.#isReady = false

@@ -85,7 +85,8 @@ type ScriptAnswer = Omit<LineAnswer, 'now' | 'claims'> & {
 }
 
 /** Writes the rank as text, and leaves out the message, which travels outside the JSON. */
-const forScript = (place: CallPlace): object => ({ ...place, rank: String(place.rank), message: undefined })
+const forScript = (place: CallPlace): object =>
+  Object.assign({}, place, { rank: String(place.rank), message: undefined })
 
 /** Task limits in Redis. Leases, turns and records have a time to live, so Redis cleans up by itself. */
 export class RedisLimitStore implements TaskLineStore {

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { headersSentAgain, identityOf } from '@celeriac/broker'
 import type { CallPlace, LineClaim, ClaimEnd, Delivery } from '@celeriac/core'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
@@ -7,39 +7,40 @@ import { Lease, type LeaseDeps } from './lease.ts'
 
 /** All stored calls of a task id begin with this, so that a revocation finds them. */
 export const entryPrefixOf = (taskId: string): string =>
-  createHash('sha256').update(taskId).digest('base64url').slice(0, 12)
+  hash('sha256', taskId, 'base64url').slice(0, 12)
 
 /** A message that is delivered twice gets the same id. Another call with the same task id gets its own. */
 export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): string {
-  const hash = createHash('sha256').update(JSON.stringify([key, name, queue, call.eta, readSentTime(call)]))
-  return entryPrefixOf(call.id) + hash.update(deliveries[0].body).digest('base64url').slice(0, 12)
+  const head = Buffer.from(JSON.stringify([key, name, queue, call.eta, readSentTime(call)]))
+  const digest = hash('sha256', Buffer.concat([head, deliveries[0].body]), 'base64url')
+  return entryPrefixOf(call.id) + digest.slice(0, 12)
 }
 
 type Message = Omit<Delivery, 'queue' | 'ack' | 'requeue' | 'giveBack' | 'reject'>
 
-/** The parts of a delivery that outlast it. */
-export const messageOf = (delivery: Delivery): Message => ({
-  ...identityOf(delivery),
-  ...(delivery.priority !== undefined && { priority: delivery.priority }),
-  headers: headersSentAgain(delivery.headers),
-  exchange: delivery.exchange,
-  routingKey: delivery.routingKey,
-  redelivered: delivery.redelivered,
-  deliveryCount: delivery.deliveryCount,
-  body: delivery.body,
-})
+/**
+ * The parts of a delivery that outlast it. This file extends objects with `Object.assign`, because V8 takes several times
+ * as long to add fields to a spread copy.
+ */
+export const messageOf = (delivery: Delivery): Message =>
+  Object.assign(identityOf(delivery), delivery.priority !== undefined && { priority: delivery.priority }, {
+    headers: headersSentAgain(delivery.headers),
+    exchange: delivery.exchange,
+    routingKey: delivery.routingKey,
+    redelivered: delivery.redelivered,
+    deliveryCount: delivery.deliveryCount,
+    body: delivery.body,
+  })
 
 export function encodeMessage(delivery: Delivery): string {
   const { buffer, byteOffset, byteLength } = delivery.body
-  return JSON.stringify({
-    ...messageOf(delivery),
-    body: Buffer.from(buffer, byteOffset, byteLength).toString('base64'),
-  })
+  const body = Buffer.from(buffer, byteOffset, byteLength).toString('base64')
+  return JSON.stringify(Object.assign(messageOf(delivery) as object, { body }))
 }
 
 export function decodeMessage(text: string): Message {
-  const message = JSON.parse(text) as Omit<Message, 'body'> & { readonly body: string }
-  return { ...message, body: Buffer.from(message.body, 'base64') }
+  const message = JSON.parse(text) as Omit<Message, 'body'> & { body: string | Uint8Array }
+  return Object.assign(message, { body: Buffer.from(message.body as string, 'base64') })
 }
 
 export interface ClaimHost {
@@ -49,7 +50,7 @@ export interface ClaimHost {
   reject(delivery: Delivery): Promise<boolean>
 }
 
-const storedCalls = new WeakMap<Delivery, StoredCall>()
+const storedCall = Symbol('stored call')
 const ignoresLoss = { onLost: (): void => {}, onExpired: (): void => {} }
 
 /** A call that this worker has claimed from the store. To the rest of the worker it is a delivery like any other. */
@@ -84,15 +85,13 @@ export class StoredCall {
       ignoresLoss,
     )
     // Any copy of this delivery may arrive before the claim ends, and must then not be taken for a repeat.
-    const travelling = {
-      ...this.note,
+    const travelling = Object.assign({}, this.note, {
       entry: { id, generation: generation + 1 },
       awayUntil: undefined,
       probe: undefined,
-    }
-    this.delivery = {
-      ...message,
-      headers: { ...message.headers, [noteHeader]: JSON.stringify(travelling) },
+    })
+    this.delivery = Object.assign(message, {
+      headers: Object.assign(message.headers ?? {}, { [noteHeader]: JSON.stringify(travelling) }),
       queue: host.queue,
       redelivered: message.redelivered || returns > 0,
       deliveryCount: message.deliveryCount + returns,
@@ -100,12 +99,13 @@ export class StoredCall {
       requeue: () => this.#settle({ outcome: this.hasStarted ? 'interrupted' : 'returned' }),
       giveBack: () => this.#settle({ outcome: 'returned' }),
       reject: () => this.#reject(),
-    }
-    storedCalls.set(this.delivery, this)
+      [storedCall]: this,
+    })
   }
 
   static of(delivery: Delivery): StoredCall | undefined {
-    return storedCalls.get(delivery)
+    const stored = (delivery as { readonly [storedCall]?: StoredCall })[storedCall]
+    return stored?.delivery === delivery ? stored : undefined
   }
 
   /** Lets the call wait in another place. */

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { encodeJson, type TaskCall, type TaskObject, type TaskValue } from '@celeriac/celery'
 import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
 import type { LimitKey, TaskLimitOptions } from './limit-options.ts'
@@ -54,7 +54,7 @@ const ruleNames = new WeakMap<LimitedDeclaration, { readonly concurrency: string
 
 function nameRules(task: LimitedDeclaration): { readonly concurrency: string; readonly rate: string } {
   const name = (kind: 'concurrency' | 'rate'): string =>
-    hash(JSON.stringify([kind, scopeOf(task, task.declared[kind]?.name)])).slice(0, 8)
+    digest(JSON.stringify([kind, scopeOf(task, task.declared[kind]?.name)])).slice(0, 8)
   const names = ruleNames.get(task) ?? { concurrency: name('concurrency'), rate: name('rate') }
   ruleNames.set(task, names)
   return names
@@ -71,7 +71,7 @@ export function describeRules(task: LimitedDeclaration): Readonly<Record<string,
   }
 }
 
-const hash = (text: string): string => createHash('sha256').update(text).digest('base64url')
+const digest = (text: string): string => hash('sha256', text, 'base64url')
 
 const scopeOf = (task: LimitedDeclaration, name: string | undefined): readonly string[] =>
   name === undefined ? ['task', task.name] : ['shared', name]
@@ -100,7 +100,7 @@ export function resolveLimits(
   ): string => {
     const value = key === undefined ? fallback() : checkKey(key(parsed), kind, task.name)
     const text = encodeJson([prefix, scopeOf(task, name), value], { nonFinite: 'write' })
-    return `${kind}:${hash(text).slice(0, 32)}`
+    return `${kind}:${digest(text).slice(0, 32)}`
   }
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
   const allArguments = (): unknown => sortKeys(task.check(args, kwargs))

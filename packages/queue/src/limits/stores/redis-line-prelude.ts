@@ -26,6 +26,7 @@ redis.call('DEL', KEYS[1] .. ':nothing')
 export const callsPrelude = String.raw`${clockPrelude}
 local call, prefix = redis.call, KEYS[1]
 local callsKey, messagesKey, leadersKey = prefix .. 'calls', prefix .. 'messages', prefix .. 'leaders'
+local nowText = text(now)
 local function keyOf(queue, name) return prefix .. 'queue:' .. queue .. ' ' .. name end
 local function first(key)
   local found = call('ZRANGE', key, 0, 0, 'WITHSCORES')
@@ -38,7 +39,7 @@ local function tick()
   ticks = (ticks or tonumber(call('GET', prefix .. 'ticks')) or math.floor(now) * 4) + 1
   return ticks
 end
-local function turnScore(priority) return priority * 2 ^ 45 + tick() end
+local function turnScore(priority) return string.format('%d', priority * 2 ^ 45 + tick()) end
 
 -- Calls are read once and written at the end. False stands for one that does not exist.
 local loaded, changed, newMessages = {}, {}, {}
@@ -51,11 +52,18 @@ local function find(id)
   return loaded[id]
 end
 local function findMember(member) return member and find(member:sub(13)) end
+-- One command for many values costs much less than many commands. Lua unpacks at most 8,000 values.
+local function callInBulk(command, key, values)
+  for from = 1, #values, 2000 do call(command, key, unpack(values, from, math.min(from + 1999, #values))) end
+end
 local function save()
+  local calls, messages = {}, {}
   for id in pairs(changed) do
-    if loaded[id] then call('HSET', callsKey, id, cjson.encode(loaded[id])) end
+    if loaded[id] then calls[#calls + 1], calls[#calls + 2] = id, cjson.encode(loaded[id]) end
   end
-  for id, message in pairs(newMessages) do call('HSET', messagesKey, id, message) end
+  for id, message in pairs(newMessages) do messages[#messages + 1], messages[#messages + 2] = id, message end
+  callInBulk('HSET', callsKey, calls)
+  callInBulk('HSET', messagesKey, messages)
   if ticks then call('SET', prefix .. 'ticks', string.format('%.0f', ticks)) end
 end
 
@@ -91,7 +99,7 @@ local function place(c)
   if c.line == '' then return call('ZADD', keyOf(c.queue, 'reviews'), c.dueAt, c.member) end
   local line = keyOf(c.queue, 'line:' .. c.line)
   call('ZADD', line, c.priority, c.member)
-  if call('ZRANGE', line, 0, 0)[1] == c.member then makeReady(c.queue, c.line, c.priority) end
+  if call('ZRANGE', line, '0', '0')[1] == c.member then makeReady(c.queue, c.line, c.priority) end
 end
 
 local function review(c)

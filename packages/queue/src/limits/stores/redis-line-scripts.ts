@@ -15,10 +15,22 @@ local reviews, claimed = keyOf(queue, 'reviews'), keyOf(queue, 'claimed')
 local claims, reply, bytes, fresh, unlisted = {}, { '' }, 0, {}, {}
 local function isRate(key) return key:sub(1, 5) == 'rate:' end
 
+local leaseEndText, liveText, leaseKeepText = text(now + leaseMs), '(' .. nowText, tostring(math.ceil(leaseMs) + 1)
+
+-- Most keys have no waiting line, and one command can tell. A key stays contested for the rest of the exchange.
+local contested, mayBeDue = {}, true
+local function isContested(key)
+  if contested[key] == nil then
+    contested[key] = call('EXISTS', prefix .. 'waiters:' .. key, keyOf(queue, 'gate:' .. key)) > 0
+  end
+  return contested[key]
+end
+
 local function wakeGate(name, key)
   if call('EXISTS', keyOf(name, 'gate:' .. key)) == 0 then return call('ZREM', prefix .. 'waiters:' .. key, name) end
   local at = tonumber(call('ZSCORE', keyOf(name, 'due'), key))
   if not at or at > now then call('ZADD', keyOf(name, 'due'), text(now - 0.001), key) end
+  mayBeDue = true
 end
 
 local function readTurn(key)
@@ -54,7 +66,9 @@ for _, each in ipairs(request.releases) do
       call('DEL', prefix .. key .. ':turn')
     end
   end
-  for _, name in ipairs(call('ZRANGE', prefix .. 'waiters:' .. key, 0, -1)) do wakeGate(name, key) end
+  if isContested(key) then
+    for _, name in ipairs(call('ZRANGE', prefix .. 'waiters:' .. key, '0', '-1')) do wakeGate(name, key) end
+  end
 end
 
 for _, each in ipairs(request.ends) do
@@ -62,7 +76,7 @@ for _, each in ipairs(request.ends) do
   if c and c.holder == each.holder then endClaim(c, each.outcome, each.place) end
 end
 
-for _, id in ipairs(call('ZRANGEBYSCORE', claimed, '-inf', text(now), 'LIMIT', 0, ${lineTiming.steps})) do
+for _, id in ipairs(call('ZRANGEBYSCORE', claimed, '-inf', nowText, 'LIMIT', 0, ${lineTiming.steps})) do
   local c = find(id)
   local leaseEnd = c and c.holder and call('ZSCORE', prefix .. 'claim:' .. c.holder, c.holder)
   if not c or not c.holder then call('ZREM', claimed, id)
@@ -70,30 +84,12 @@ for _, id in ipairs(call('ZRANGEBYSCORE', claimed, '-inf', text(now), 'LIMIT', 0
   else endClaim(c, c.isReview and 'returned' or 'interrupted') end
 end
 
-if #request.entries > 0 then call('SADD', prefix .. 'queues', queue) end
-for at, entry in ipairs(request.entries) do
-  local id, c = entry.id, find(entry.id)
-  if not c or c.generation < entry.generation or not (newMessages[id] or call('HEXISTS', messagesKey, id) == 1) then
-    if c then
-      lift(c)
-      call('ZREM', keyOf(c.queue, 'ids'), id)
-    else
-      c = { id = id, member = string.format('%012x', tick()) .. id, group = entry.group }
-      fresh[id] = entry.group == ''
-    end
-    moveTo(c, entry)
-    c.queue, c.generation, c.priority, c.hasCopy, c.returns = queue, entry.generation, entry.priority, entry.hasCopy, 0
-    loaded[id], changed[id], newMessages[id], unlisted[id] = c, true, ARGV[at + 2], true
-    place(c)
-  end
-end
-
 if call('EXISTS', due) == 1 or request.slots > 0 then
   local known = call('HMGET', keyOf(queue, 'rules'), 'text', 'changedAt')
   if known[1] ~= rulesText and now - (tonumber(known[2]) or 0) < ${lineTiming.rulesMs} then
     call('HSET', keyOf(queue, 'rules'), 'text', '')
   elseif known[1] ~= rulesText then
-    call('HSET', keyOf(queue, 'rules'), 'text', rulesText, 'changedAt', text(now))
+    call('HSET', keyOf(queue, 'rules'), 'text', rulesText, 'changedAt', nowText)
     call('ZUNIONSTORE', due, 1, due, 'WEIGHTS', 0)
   end
 end
@@ -109,7 +105,7 @@ local function claim(c, line, startInMs)
     if not message then return remove(c, false, true) end
     bytes = bytes + #message
     c.holder, c.isReview, changed[id] = holder, line == '', true
-    call('ZADD', claimed, text(now + leaseMs), id)
+    call('ZADD', claimed, leaseEndText, id)
   end
   claims[#claims + 1] = {
     id = id, holder = holder, line = line, group = c.group, note = c.note, generation = c.generation,
@@ -119,6 +115,7 @@ local function claim(c, line, startInMs)
 end
 
 local function findYield(key)
+  if not isContested(key) then return 0 end
   local waiters = call('ZRANGEBYSCORE', prefix .. 'waiters:' .. key, '-inf', text(now - ${lineTiming.sliceMs}))
   for _, name in ipairs(waiters) do
     if name == queue then break end
@@ -131,13 +128,15 @@ local function findYield(key)
   return 0
 end
 
+local holderCounts = {}
 local function findStop(line)
   for rule, key in line:gmatch('(%S+)=(%S+)') do
     local limit, untilAt = rules[rule], 0
     if limit then
       if isRate(key) then untilAt = findNextTurn(key, limit) - ${lineTiming.nearTurnMs}
-      elseif call('ZCOUNT', prefix .. key, '(' .. text(now), '+inf') >= limit then
-        untilAt = now + math.min(leaseMs / 4, ${lineTiming.recheckMs})
+      else
+        holderCounts[key] = holderCounts[key] or call('ZCOUNT', prefix .. key, liveText, '+inf')
+        if holderCounts[key] >= limit then untilAt = now + math.min(leaseMs / 4, ${lineTiming.recheckMs}) end
       end
       if untilAt <= now then untilAt = findYield(key) end
       if untilAt > now then return key, untilAt end
@@ -149,25 +148,74 @@ local function start(c, line)
   local holder, startAt = nextHolder(), now
   for rule, key in line:gmatch('(%S+)=(%S+)') do
     local limit, name = rules[rule], prefix .. key
-    call('ZREM', prefix .. 'waiters:' .. key, queue)
+    if isContested(key) then call('ZREM', prefix .. 'waiters:' .. key, queue) end
     if limit and isRate(key) then
       startAt = findNextTurn(key, limit)
       local keep = string.format('%.0f', startAt - now + limit + 1001)
       call('SET', name, text(startAt + limit), 'PX', keep)
       call('SET', name .. ':turn', string.format('%.17g ', limit) .. holder, 'PX', keep)
     elseif limit then
-      call('ZREMRANGEBYSCORE', name, '-inf', text(now))
-      call('ZADD', name, text(now + leaseMs), holder)
-      call('PEXPIRE', name, math.max(call('PTTL', name), math.ceil(leaseMs) + 1))
+      local isShared = holderCounts[key] > 0
+      holderCounts[key] = holderCounts[key] + 1
+      call('ZREMRANGEBYSCORE', name, '-inf', nowText)
+      call('ZADD', name, leaseEndText, holder)
+      if not isShared or call('PTTL', name) <= leaseMs then call('PEXPIRE', name, leaseKeepText) end
     end
   end
   c.isPinned = true
   claim(c, line, startAt - now)
 end
 
+local function add(entry, message)
+  local id, c = entry.id, find(entry.id)
+  if c and c.generation >= entry.generation and (newMessages[id] or call('HEXISTS', messagesKey, id) == 1) then return end
+  if c then
+    lift(c)
+    call('ZREM', keyOf(c.queue, 'ids'), id)
+  else
+    c = { id = id, member = string.format('%012x', tick()) .. id, group = entry.group }
+    fresh[id] = entry.group == ''
+  end
+  moveTo(c, entry)
+  c.queue, c.generation, c.priority, c.hasCopy, c.returns = queue, entry.generation, entry.priority, entry.hasCopy, 0
+  loaded[id], changed[id], newMessages[id], unlisted[id] = c, true, message, true
+  place(c)
+end
+
+-- If the entries are all that can start, the loop below would start them in this order. They then skip their lines.
+local function canSkipLines()
+  local entries, lines, ids = request.entries, {}, {}
+  if #entries == 0 or #entries > request.slots or call('EXISTS', ready) == 1 then return false end
+  if call('ZCOUNT', due, '-inf', nowText) > 0 then return false end
+  for at, each in ipairs(entries) do
+    if each.group ~= '' or each.line == '' or each.priority ~= entries[1].priority then return false end
+    if lines[each.line] or lines[each.id] then return false end
+    lines[each.line], lines[each.id], lines[at], ids[at] = true, true, keyOf(queue, 'line:' .. each.line), each.id
+    for key in each.line:gmatch('=(%S+)') do
+      if isContested(key) then return false end
+    end
+  end
+  for at, json in ipairs(call('HMGET', callsKey, unpack(ids))) do
+    if json then return false end
+    loaded[ids[at]] = false
+  end
+  return call('EXISTS', unpack(lines)) == 0
+end
+
+local isSkipping = canSkipLines()
+if #request.entries > 0 then call('SADD', prefix .. 'queues', queue) end
+for at, entry in ipairs(request.entries) do
+  if isSkipping and not findStop(entry.line) then
+    fresh[entry.id], entry.returns = true, 0
+    start(entry, entry.line)
+  else add(entry, ARGV[at + 2]) end
+end
+
 local steps = ${lineTiming.steps}
 while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
-  for _, key in ipairs(call('ZRANGEBYSCORE', due, '-inf', text(now), 'LIMIT', 0, steps)) do
+  local dueKeys = mayBeDue and call('ZRANGEBYSCORE', due, '-inf', nowText, 'LIMIT', 0, steps) or {}
+  mayBeDue = #dueKeys >= steps
+  for _, key in ipairs(dueKeys) do
     call('ZREM', due, key)
     local line = call('ZPOPMIN', keyOf(queue, 'gate:' .. key))
     if line[1] then call('ZADD', ready, line[2], line[1]) end
@@ -178,12 +226,13 @@ while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
   local line, stop, untilAt = popped[1]
   if not line then break end
   local lineKey = keyOf(queue, 'line:' .. line)
-  local heads = call('ZRANGE', lineKey, 0, 1, 'WITHSCORES')
+  local heads = call('ZRANGE', lineKey, '0', '1', 'WITHSCORES')
   if heads[1] then stop, untilAt = findStop(line) end
   if stop then
     call('ZADD', keyOf(queue, 'gate:' .. stop), popped[2], line)
     call('ZADD', due, text(untilAt), stop)
-    call('ZADD', prefix .. 'waiters:' .. stop, 'NX', text(now), queue)
+    call('ZADD', prefix .. 'waiters:' .. stop, 'NX', nowText, queue)
+    contested[stop], mayBeDue = true, mayBeDue or untilAt < now + 0.001
   elseif heads[1] then
     call('ZREM', lineKey, heads[1])
     if heads[3] then call('ZADD', ready, turnScore(tonumber(heads[4])), line) end
@@ -191,20 +240,22 @@ while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
     if c and c.member == heads[1] and not c.holder then start(c, line) end
   end
   for key in line:gmatch('=(%S+)') do
-    if key ~= stop then wakeGate(queue, key) end
+    if key ~= stop and isContested(key) then wakeGate(queue, key) end
   end
 end
 
-for _, member in ipairs(call('ZRANGEBYSCORE', reviews, '-inf', text(now), 'LIMIT', 0, request.reviews)) do
+for _, member in ipairs(call('ZRANGEBYSCORE', reviews, '-inf', nowText, 'LIMIT', 0, request.reviews)) do
   if bytes >= ${lineTiming.bytes} then break end
   call('ZREM', reviews, member)
   local c = findMember(member)
   if c and c.member == member and not c.holder then claim(c, '', 0) end
 end
 
+local listed = {}
 for id in pairs(unlisted) do
-  if loaded[id] then call('ZADD', keyOf(queue, 'ids'), 0, id) end
+  if loaded[id] then listed[#listed + 1], listed[#listed + 2] = '0', id end
 end
+callInBulk('ZADD', keyOf(queue, 'ids'), listed)
 save()
 
 local function untilFirst(...)
@@ -213,7 +264,7 @@ local function untilFirst(...)
   return earliest == math.huge and cjson.null or math.max(0, earliest - now)
 end
 reply[1] = cjson.encode({
-  now = text(now), claims = #claims > 0 and claims or nil, waiting = countWaiting(queue),
+  now = nowText, claims = #claims > 0 and claims or nil, waiting = countWaiting(queue),
   readyInMs = call('EXISTS', ready) == 1 and 0 or untilFirst(due), reviewInMs = untilFirst(reviews, claimed),
 })
 return reply`
@@ -256,7 +307,7 @@ const checkCopies = `${callsPrelude}
 local function repair(c)
   call('SADD', prefix .. 'queues', c.queue)
   call('ZADD', keyOf(c.queue, 'ids'), 0, c.id)
-  if c.holder then return call('ZADD', keyOf(c.queue, 'claimed'), 'NX', text(now), c.id) end
+  if c.holder then return call('ZADD', keyOf(c.queue, 'claimed'), 'NX', nowText, c.id) end
   if call('ZSCORE', keyOf(c.queue, 'reviews'), c.member) then return end
   lift(c)
   place(c)
