@@ -8,7 +8,8 @@
  *
  * The task stays `ready` until the broker or a worker has it. So no stage stores anything, and after a crash the next
  * owner of the run dispatches the attempt again. Without pools, resources or locality, the first two stages keep nothing.
- * The attempt that collects the items of a `for_each` first waits in `ItemLists` for its file.
+ * The attempt that collects the items of a `for_each` first waits in `ItemLists` for its file. The last stage builds
+ * messages only as fast as its `SendWindow` allows.
  */
 import type { RunEffect } from '../batch/batch-draft.ts'
 import { ItemLists } from './item-lists.ts'
@@ -64,7 +65,8 @@ export class Dispatcher {
   readonly isSettled = (runId: string, ordinal: number): boolean =>
     this.pools.holds(runId, ordinal) ||
     this.placement.isSettled(runId, ordinal) ||
-    this.itemLists.holds(runId, ordinal)
+    this.itemLists.holds(runId, ordinal) ||
+    this.outbox.window.holds(runId, ordinal)
 
   #send(ready: readonly ReadyAttempt[], revoked: readonly string[], acknowledge?: () => Promise<void>): void {
     const admitted = this.pools.admit(ready)

@@ -1,10 +1,11 @@
 import { refusalOf, declareMissingQueues } from '@celeriac/broker'
 import { encodeRevoke } from '@celeriac/contracts'
 import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
-import type { OutgoingMessage, TaskFailure } from '@celeriac/core'
+import type { TaskFailure } from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
 import { attemptMessage } from './attempt-message.ts'
 import { taskOf, type DispatchDeps, type ReadyAttempt } from './ready-attempt.ts'
+import { SendWindow, type Encoded } from './send-window.ts'
 
 /** A confirmed task is written as `queued` only if nothing newer is known about it after this time. */
 const queuedAfterMs = 100
@@ -13,15 +14,11 @@ const mostPostponements = 9
 const retryMs = 500
 const idsPerRevocation = 1_000
 
-interface Encoded {
-  readonly task: ReadyAttempt
-  readonly message: OutgoingMessage
-}
-
 type Retry = (unconfirmed: readonly ReadyAttempt[], revoked: readonly string[]) => void
 
 /** The publish stage. It sends task messages and revocations, and hands back those that the broker did not confirm. */
 export class Outbox {
+  readonly window: SendWindow
   readonly #deps: DispatchDeps
   readonly #onRetry: Retry
   readonly #publishing = new Set<Promise<void>>()
@@ -32,6 +29,11 @@ export class Outbox {
   constructor(deps: DispatchDeps, onRetry: Retry) {
     this.#deps = deps
     this.#onRetry = onRetry
+    this.window = new SendWindow(
+      deps,
+      (task) => this.#encode(task),
+      (encoded) => this.#publish(encoded, []),
+    )
   }
 
   /** How many task messages are on their way to the broker or wait to be sent again. */
@@ -44,8 +46,13 @@ export class Outbox {
     revoked: readonly string[] = [],
     after?: () => Promise<void>,
   ): void {
+    this.#publish(this.window.admit(tasks), revoked, after)
+  }
+
+  #publish(encoded: readonly Encoded[], revoked: readonly string[], after?: () => Promise<void>): void {
+    const tasks = encoded.map(({ task }) => task)
     this.#unconfirmed += tasks.length
-    const publishing = this.#send(tasks, revoked)
+    const publishing = this.#send(encoded, revoked)
       .catch((error: unknown) => {
         this.#deps.logger.error({ err: error }, 'ready tasks not published; they are tried again')
         this.#retry(tasks, revoked)
@@ -54,6 +61,7 @@ export class Outbox {
       .finally(() => {
         this.#unconfirmed -= tasks.length
         this.#publishing.delete(publishing)
+        this.window.answered(encoded)
       })
     this.#publishing.add(publishing)
   }
@@ -61,21 +69,25 @@ export class Outbox {
   /** Postpones no `queued` write until the returned function is called, because the next owner sends `ready` rows again. */
   beginHandOver(): () => void {
     this.#handOvers++
-    return () => void this.#handOvers--
+    const resume = this.window.pause()
+    return () => {
+      this.#handOvers--
+      resume()
+    }
   }
 
   /** Ends the retries. The next owner sends what stays `ready`. */
   stop(): void {
     this.#isStopping = true
+    this.window.pause()
   }
 
   async drained(): Promise<void> {
     await Promise.all(this.#publishing)
   }
 
-  async #send(tasks: readonly ReadyAttempt[], revoked: readonly string[]): Promise<void> {
+  async #send(encoded: readonly Encoded[], revoked: readonly string[]): Promise<void> {
     const { broker, topology, metrics } = this.#deps
-    const encoded = tasks.flatMap((task) => this.#encode(task) ?? [])
     const messages = encoded.map(({ message }) => message)
     for (let from = 0; from < revoked.length; from += idsPerRevocation)
       messages.push(encodeRevoke(topology.controlExchange, revoked.slice(from, from + idsPerRevocation)))

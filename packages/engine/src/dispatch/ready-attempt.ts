@@ -27,6 +27,8 @@ export interface ReadyAttempt extends ReadyTask {
   readonly attemptId: string
 }
 
+export type AttemptRef = Pick<ReadyAttempt, 'runId' | 'ordinal' | 'attemptId'>
+
 export type PassOn = (attempts: readonly ReadyAttempt[]) => void
 
 export function toAttempt(
@@ -52,10 +54,7 @@ export function toAttempt(
 }
 
 /** Finds the attempt's task, unless the attempt was replaced or the run has left this engine. */
-export function taskOf(
-  { runId, ordinal, attemptId }: ReadyAttempt,
-  cache: RunCache,
-): OperatorTask | undefined {
+export function taskOf({ runId, ordinal, attemptId }: AttemptRef, cache: RunCache): OperatorTask | undefined {
   const task = cache.get(runId)?.run.tasks[ordinal]
   return task?.attemptId === attemptId ? task : undefined
 }
