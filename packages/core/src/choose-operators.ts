@@ -1,6 +1,7 @@
 import { AppError } from './app-error.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
 import type { RunSelection } from './reuse.ts'
+import { reachOperators } from './upstream.ts'
 
 /** The operators of a partial run, by ordinal. */
 export interface Choice {
@@ -33,8 +34,8 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
   }
   const limits = [
     only && new Set(only.map(ordinalOf)),
-    from && reach(plan, from.map(ordinalOf), ({ downstream }) => downstream),
-    to && reach(plan, to.map(ordinalOf), sourcesOf),
+    from && reachOperators(plan, from.map(ordinalOf), ({ downstream }) => downstream),
+    to && reachOperators(plan, to.map(ordinalOf), sourcesOf),
   ]
   const running = new Set(
     plan.operators
@@ -49,7 +50,7 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
       .flatMap((operator) => (running.has(operator.ordinal) ? sourcesOf(operator) : []))
       .filter((ordinal) => !running.has(ordinal)),
   )
-  const before = reach(plan, needed, (operator) => {
+  const before = reachOperators(plan, needed, (operator) => {
     const sources = sourcesOf(operator)
     // Its old outputs would be mixed with new ones of what they were made from.
     if (sources.some((ordinal) => running.has(ordinal)))
@@ -57,19 +58,6 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
     return sources
   })
   return { running, before, needed }
-}
-
-function reach(
-  plan: DagPlan,
-  starts: Iterable<number>,
-  neighbours: (operator: PlanOperator) => readonly number[],
-): Set<number> {
-  const reached = new Set(starts)
-  for (const ordinal of reached) {
-    const operator = plan.operators[ordinal]
-    if (operator !== undefined) for (const next of neighbours(operator)) reached.add(next)
-  }
-  return reached
 }
 
 const invalid = (message: string): AppError => new AppError('VALIDATION_BODY_INVALID', message)

@@ -25,6 +25,8 @@ export type EngineEvent =
       readonly version?: number
       /** The run goes back to `queued`, and starts when the limits of active runs admit it. */
       readonly isQueued?: boolean
+      /** The parent of this child run asks for it, and waits for its next end. */
+      readonly isResume?: boolean
     }
   /** The broker confirmed the task message. */
   | { readonly type: 'published'; readonly ordinal: number; readonly attempt: number }
@@ -122,6 +124,8 @@ export interface ChildEndedEvent {
   readonly type: 'child_ended'
   readonly ordinal: number
   readonly attempt: number
+  /** The version of the child's head. Absent if there is no child. */
+  readonly version?: number
   readonly outcome:
     { readonly result: TaskResult } | { readonly failure: TaskFailure; readonly retryable: boolean }
 }
@@ -144,8 +148,10 @@ export type Effect =
   | { readonly type: 'revoke'; readonly attemptIds: readonly string[] }
   /** Create the child run of the task's current attempt, unless it exists. */
   | { readonly type: 'start_child'; readonly ordinal: number }
-  /** Cancel a child run that nothing waits for any more. */
-  | { readonly type: 'cancel_child'; readonly childId: string }
+  /** `isForced` also ends the `finally` operators of the child. */
+  | { readonly type: 'cancel_child'; readonly childId: string; readonly isForced?: true }
+  /** Rerun what failed in the child, unless its head has left this version. */
+  | { readonly type: 'resume_child'; readonly childId: string; readonly version: number }
 
 /** Facts that are stored in the same transaction as the changes. */
 export type Fact =

@@ -88,6 +88,8 @@ export interface PlanOperator extends PoolChoice {
   readonly itemOf?: number
   /** Present when its failure does not fail the run. */
   readonly allowFailure?: true
+  /** The setups that a `finally` operator undoes, if its document names them. */
+  readonly cleansUp?: readonly number[]
   readonly executor: string
   /** Present when an operator of the executor `dc` names its compute platform. */
   readonly platform?: string

@@ -1,8 +1,10 @@
 /** The two requests that take operators out of a final state: rerun and skip. */
+import { canResumeChild } from './child-calls.ts'
 import type { EngineEvent, SkipEvent } from './engine-event.ts'
 import type { OperatorTask, Run } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import { decideTask } from './settle.ts'
+import { listRepeated, listUndoneSetups } from './setups.ts'
 import type { IgnoredWhy } from './staleness.ts'
 import { isFinalRunState, isFinalTaskState } from './states.ts'
 import { isFinally } from './upstream.ts'
@@ -11,11 +13,17 @@ import { isFinally } from './upstream.ts'
  * Resets operators to `pending` and starts the run again. 'failed' takes every operator that did not succeed (and
  * what hangs on it); an ordinal takes that operator and, unless `only`, all that is downstream of it. Operators
  * outside the set keep their results, and their artifacts are the inputs of those that run again. So do the other items
- * of a `for_each`, unless it is named or something upstream of it runs again.
+ * of a `for_each`, unless it is named or something upstream of it runs again. A setup that a cleanup has undone is repeated.
  */
 export function onRerunRequested(
   draft: RunDraft,
-  { from, only, version, isQueued = false }: Extract<EngineEvent, { type: 'rerun_requested' }>,
+  {
+    from,
+    only,
+    version,
+    isQueued = false,
+    isResume = false,
+  }: Extract<EngineEvent, { type: 'rerun_requested' }>,
 ): IgnoredWhy | null {
   if (!isFinalRunState(draft.head.state)) return 'not_final'
   // A request that is delivered again after its rerun has ended must not start another one.
@@ -43,11 +51,23 @@ export function onRerunRequested(
     pile.push(...downstream)
     for (const down of downstream) outdated.add(down)
   }
-  if (chosen.size === 0) return 'nothing_to_do'
+  // A child that was cancelled during its cleanup has nothing left to run, but its parent waits for another end.
+  if (chosen.size === 0 && !isResume) return 'nothing_to_do'
+  // Nobody could be warned of a missing setup in a child, so that repeats whatever may be one.
+  const undone = only ? [] : listUndoneSetups(draft.run, chosen).filter(({ isNamed }) => isNamed || isResume)
+  for (const ordinal of listRepeated(draft.run, chosen, undone)) {
+    chosen.add(ordinal).add(draft.operator(ordinal).guard ?? ordinal)
+    outdated.add(ordinal)
+  }
   // mutation point: rerun-keeps-outdated-items
   for (const ordinal of outdated) if (chosen.has(ordinal)) chooseItems(draft, ordinal, chosen)
   draft.restartRun(isQueued)
+  const resumed = [...chosen].flatMap((ordinal) =>
+    ordinal !== from && canResumeChild(draft, ordinal, outdated) ? draft.task(ordinal) : [],
+  )
   for (const ordinal of chosen) draft.reset(ordinal)
+  for (const { ordinal, wait } of resumed)
+    draft.put({ ...draft.task(ordinal), wait: { since: wait?.since ?? 0, resumes: true } })
   if (!isQueued) for (const ordinal of chosen) decideTask(draft, ordinal)
   return null
 }

@@ -97,6 +97,12 @@ export interface TaskWait {
   readonly note?: string
   /** The length of the list of a `for_each`. Items past it are left from an earlier, longer list. */
   readonly items?: number
+  /** The attempt takes over the child run of the one before it. A rerun leaves this on the pending task. */
+  readonly resumes?: true
+  /** The version of that child's head at the end from which it is resumed. */
+  readonly resumedFrom?: number
+  /** Why the child run was cancelled. The task waits until it has ended. */
+  readonly stop?: 'cancel' | 'timeout'
 }
 
 /** The place of an operator task in the list of the `for_each` operator `of`. */
@@ -148,7 +154,7 @@ export interface RunStop {
   readonly isFinishing?: true
 }
 
-/** The operator task that started a run. The id of the child run is the id of that task's attempt. */
+/** The operator task that started a run. The child run has the id of that task's attempt, and of those that resume it. */
 export interface RunParent {
   readonly runId: string
   readonly ordinal: number

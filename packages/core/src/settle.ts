@@ -1,3 +1,4 @@
+import { awaitsStoppedChild } from './child-calls.ts'
 import { beginFanOut, continueFanOut, dropItems } from './fan-out.ts'
 import type { RunDraft } from './run-draft.ts'
 import { placeholdersIn } from './template.ts'
@@ -38,13 +39,30 @@ function lacksExcusedValue(draft: RunDraft, ordinal: number): boolean {
 export function settle(draft: RunDraft): void {
   // A run that waits for its admission is decided when it starts.
   if (draft.head.state === 'queued') return
-  for (let ordinal = draft.undecided.pop(); ordinal !== undefined; ordinal = draft.undecided.pop())
-    if (!draft.isStopping(ordinal)) decideTask(draft, ordinal)
-    else if (draft.task(ordinal).state === 'waiting' && draft.fanOut(ordinal).open === 0)
-      draft.finish(draft.task(ordinal), 'cancelled', {})
+  decideUndecided(draft)
+  if (draft.head.state === 'cancelling' && !awaitsStoppedChild(draft)) {
+    for (const { ordinal, itemOf } of draft.plan.operators) {
+      if (itemOf !== undefined) break
+      if (draft.task(ordinal).state === 'pending') draft.undecided.push(ordinal)
+    }
+    decideUndecided(draft)
+  }
   if (draft.unfinished > 0) return
   if (draft.head.state === 'cancelling') draft.finishRun(draft.head.stop?.isTimeout ? 'failed' : 'cancelled')
   else if (draft.head.state === 'running') draft.finishRun(hasFailed(draft) ? 'failed' : 'succeeded')
+}
+
+function decideUndecided(draft: RunDraft): void {
+  for (let ordinal = draft.undecided.pop(); ordinal !== undefined; ordinal = draft.undecided.pop()) {
+    const task = draft.task(ordinal)
+    if (!draft.isStopping(ordinal)) {
+      // No cleanup begins while a child is being stopped, even if the operators between the two are cancelled already.
+      const isHeld =
+        draft.head.state === 'cancelling' && task.state === 'pending' && awaitsStoppedChild(draft)
+      if (!isHeld) decideTask(draft, ordinal)
+    } else if (task.state === 'waiting' && task.wait?.stop === undefined && draft.fanOut(ordinal).open === 0)
+      draft.finish(task, 'cancelled', {})
+  }
 }
 
 /** An item counts through its operator. */

@@ -1,7 +1,8 @@
 /**
- * Stops a run that was cancelled or has timed out. Running attempts get a grace period to report their end. `finally`
- * operators are spared, and then get as long as their own timeouts and retries allow.
+ * Stops a run that was cancelled or has timed out. Running attempts get a grace period to report their end, and child
+ * runs as long as they need. `finally` operators are spared, and then get as long as their own timeouts and retries allow.
  */
+import { awaitsStoppedChild, cancelChild, isCall } from './child-calls.ts'
 import type { Instant } from './json.ts'
 import type { PlanOperator } from './plan.ts'
 import type { RunStop } from './run.ts'
@@ -9,7 +10,6 @@ import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
 import { isFinalRunState, isFinalTaskState, isInFlightTaskState } from './states.ts'
 import { isFinally } from './upstream.ts'
-import { cancelChild } from './waiting.ts'
 import { deadlineGraceMs, wakeOfRun } from './wake.ts'
 
 /** How long a stopped run waits for each attempt of a `finally` operator that has no timeout: an hour. */
@@ -33,11 +33,11 @@ function stopRun(draft: RunDraft, stop?: RunStop): null {
     if (draft.head.state !== 'queued' && isFinally(operator, draft.plan)) continue
     const task = draft.task(operator.ordinal)
     if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
-    cancelChild(draft, task)
+    cancelChild(draft, task, 'cancel')
     // A running attempt reports its own end; what lies in a queue is final now and dropped by whoever receives it.
     // A `for_each` ends with its last item, so that no cleanup begins while one still runs.
     const parts = [operator.ordinal, ...draft.fanOut(operator.ordinal).ordinals]
-    if (!parts.some((part) => draft.task(part).state === 'running')) draft.finish(task, 'cancelled', {})
+    if (!parts.some((part) => isAtWork(draft, part))) draft.finish(task, 'cancelled', {})
   }
   if (draft.unfinished > 0) draft.startCancelling(draft.ctx.now + draft.ctx.cancelGraceMs, stop)
   else draft.finishRun(stop?.isTimeout ? 'failed' : 'cancelled', stop)
@@ -46,13 +46,21 @@ function stopRun(draft: RunDraft, stop?: RunStop): null {
   return null
 }
 
+function isAtWork(draft: RunDraft, ordinal: number): boolean {
+  const { state } = draft.task(ordinal)
+  return state === 'running' || (state === 'waiting' && isCall(draft.operator(ordinal)))
+}
+
 export function onCancelDeadline(draft: RunDraft): IgnoredWhy | null {
   if (draft.head.state !== 'cancelling') return 'already_final'
   if (draft.head.stop?.isFinishing) return 'duplicate'
-  giveUp(
-    draft,
-    openOperators(draft).filter(({ ordinal }) => draft.isStopping(ordinal)),
+  const overdue = openOperators(draft).filter(
+    ({ ordinal, wait }) =>
+      draft.isStopping(ordinal) && (wait?.kind !== 'run' || draft.task(ordinal).state !== 'waiting'),
   )
+  giveUp(draft, overdue)
+  // The deadline stays due, so this event comes again after the change that ends the last child.
+  if (awaitsStoppedChild(draft)) return overdue.length > 0 ? null : 'nothing_to_do'
   const allowedMs = openOperators(draft).reduce((sum, operator) => sum + allowanceMs(draft, operator), 0)
   if (allowedMs > 0) draft.startFinishing(draft.ctx.now + Math.min(allowedMs, longestFinishMs))
   return null
@@ -78,7 +86,7 @@ function giveUp(draft: RunDraft, operators: readonly PlanOperator[]): null {
   for (const { ordinal } of operators) {
     const task = draft.task(ordinal)
     if (isInFlightTaskState(task.state) && task.attemptId !== null) revoked.push(task.attemptId)
-    cancelChild(draft, task)
+    cancelChild(draft, task, 'cancel', true)
     draft.finish(task, 'cancelled', {})
   }
   // No answer came in time, so the first revocation may have been lost with a scheduler or a connection.

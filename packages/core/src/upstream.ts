@@ -41,3 +41,17 @@ export function countUpstream(
 /** Whether the operator runs even after a cancel. An operator with a `when` has handed its rule to its guard. */
 export const isFinally = ({ triggerRule, guard }: PlanOperator, plan: DagPlan): boolean =>
   triggerRule === 'finally' || (guard !== undefined && plan.operators[guard]?.triggerRule === 'finally')
+
+/** The operators `starts`, and all that can be reached from them through `neighbours`. */
+export function reachOperators(
+  plan: DagPlan,
+  starts: Iterable<number>,
+  neighbours: (operator: PlanOperator) => readonly number[],
+): Set<number> {
+  const reached = new Set(starts)
+  for (const ordinal of reached) {
+    const operator = plan.operators[ordinal]
+    if (operator !== undefined) for (const next of neighbours(operator)) reached.add(next)
+  }
+  return reached
+}

@@ -1,10 +1,11 @@
 /** Operators that wait for a time, a poll, a decision or a child run. Only a wake or an event moves them on. */
 import { AppError, isAppError } from './app-error.ts'
+import { cancelChild, endAtTimeout, onChildEnded } from './child-calls.ts'
 import type { EngineEvent, NotYetEvent } from './engine-event.ts'
 import type { Instant } from './json.ts'
 import type { PlanOperator, PlanWait } from './plan.ts'
 import { withRunValues } from './resolved-operator.ts'
-import type { OperatorTask, TaskFailure, TaskWait } from './run.ts'
+import type { OperatorTask, TaskWait } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
 import { isFinalTaskState, isInFlightTaskState } from './states.ts'
@@ -24,8 +25,11 @@ export function beginAttempt(draft: RunDraft, task: OperatorTask): void {
   if (wait === undefined || operator.forEach !== undefined) return draft.makeReady(task)
   if (wait.kind === 'poll') return draft.makeReady({ wait: { since: draft.ctx.now }, ...task })
   beginWait(draft, task, () => readWait(withRunValues(operator, draft), wait, draft.ctx.now))
-  if (wait.kind === 'run' && draft.task(task.ordinal).state === 'waiting')
-    draft.effects.push({ type: 'start_child', ordinal: task.ordinal })
+  const begun = draft.task(task.ordinal)
+  if (wait.kind !== 'run' || begun.state !== 'waiting') return
+  if (task.state === 'retry_wait' || task.wait?.resumes)
+    draft.put({ ...begun, attemptId: task.attemptId, wait: { since: draft.ctx.now, resumes: true } })
+  draft.effects.push({ type: 'start_child', ordinal: task.ordinal })
 }
 
 /** Lets a new attempt wait. If `read` throws because a value is missing or unfit, the task fails without a retry. */
@@ -99,13 +103,8 @@ export function onWaitEvent(draft: RunDraft, task: OperatorTask, event: WaitEven
   const { wait, forEach } = draft.operator(task.ordinal)
   if (forEach !== undefined) return 'nothing_to_do'
   if (event.type === 'wait_due') return onWaitDue(draft, task, event.at)
-  if (event.type === 'child_ended') {
-    if (wait?.kind !== 'run') return 'nothing_to_do'
-    const { outcome } = event
-    if ('failure' in outcome) draft.fail(task, outcome.failure, outcome.retryable)
-    else draft.finish(task, outcome.result.skipped === undefined ? 'succeeded' : 'skipped', outcome)
-    return null
-  }
+  if (event.type === 'child_ended')
+    return wait?.kind === 'run' ? onChildEnded(draft, task, event) : 'nothing_to_do'
   if (wait?.kind !== 'approval') return 'nothing_to_do'
   const { isApproved, by, comment } = event
   const message = `rejected by ${by}${comment === null ? '' : `: ${comment}`}`
@@ -132,23 +131,5 @@ function onPollOverdue(draft: RunDraft, task: OperatorTask, at: Instant): Ignore
 }
 
 function timeOut(draft: RunDraft, task: OperatorTask): void {
-  const { wait, onTimeout } = draft.operator(task.ordinal)
-  const lastAnswer = wait?.kind !== 'approval' && task.wait?.note ? `: ${task.wait.note}` : ''
-  const failure: TaskFailure = {
-    code: 'TASK_TIMED_OUT',
-    message: `still waiting at its timeout${lastAnswer}`,
-  }
-  cancelChild(draft, task)
-  if (onTimeout === 'skip')
-    draft.finish(task, 'skipped', { result: { ...noResult, skipped: failure.message } })
-  // A new child run may be faster, but a second wait would only double the timeout.
-  else draft.fail(task, failure, wait?.kind === 'run')
-}
-
-/** Passes the end of a wait on to its child run, if it has one. */
-export function cancelChild(draft: RunDraft, { ordinal, state, attemptId }: OperatorTask): void {
-  const { wait, forEach } = draft.operator(ordinal)
-  // mutation point: cancel-spares-children
-  if (state === 'waiting' && wait?.kind === 'run' && forEach === undefined && attemptId !== null)
-    draft.effects.push({ type: 'cancel_child', childId: attemptId })
+  if (!cancelChild(draft, task, 'timeout')) endAtTimeout(draft, task)
 }

@@ -26,6 +26,8 @@ export function wakeOfTask(run: Pick<Run, 'plan'>, task: OperatorTask): Wake | n
   const operator = run.plan.operators[ordinal]
   // The time limit of a `for_each` applies to each of its items.
   if (operator?.forEach !== undefined) return null
+  // A child run that is being stopped has deadlines of its own.
+  if (task.wait?.stop !== undefined) return null
   if (task.state === 'waiting' && task.wait !== undefined && operator !== undefined) {
     const at = Math.min(task.wait.until ?? Infinity, waitDeadlineOf(operator, task.wait))
     return at === Infinity ? null : { at, event: { type: 'wait_due', ordinal, attempt, at } }

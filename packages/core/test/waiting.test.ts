@@ -146,22 +146,3 @@ test('the question of an approval holds values from upstream', () => {
   harness.start().succeed('up', aResult({ metrics: { auc: 0.8 } }))
   expect(harness.task('ask').wait?.note).toBe('AUC 0.8')
 })
-
-test('a child that times out is cancelled, and the retry starts another', () => {
-  const harness = aWait({ ...child, timeoutMs: 50, retry: oneRetry })
-  const { attemptId } = harness.task('wait')
-  expect(harness.wake('wait')).toMatchObject({ effects: [{ type: 'cancel_child', childId: attemptId }] })
-  expect(harness.wake('wait')).toMatchObject({ effects: [{ type: 'start_child', ordinal: 0 }] })
-  expect(harness.task('wait').attemptId).not.toBe(attemptId)
-  harness.tell('wait', { type: 'child_ended', outcome: { result: aResult({ metrics: { auc: 1 } }) } })
-  expect(harness.task('wait')).toMatchObject({ state: 'succeeded', result: { metrics: { auc: 1 } } })
-})
-
-test('a cancel reaches the child', () => {
-  const harness = aWait(child)
-  const childId = harness.task('wait').attemptId
-  expect(harness.send({ type: 'cancel_requested' })).toMatchObject({
-    head: { state: 'cancelled' },
-    effects: [{ type: 'cancel_child', childId }],
-  })
-})

@@ -65,7 +65,7 @@ test('a rerun calls the version that was the newest when its run was created, an
   const { id } = await site.waitFor(await run('pins'), 'failed')
   site.scripts.delete('edited')
   await register(`${documentOf('edited')}\n# later`)
-  await site.call('POST', `runs/${id}/rerun`)
+  await site.call('POST', `runs/${id}/rerun`, { from: 'call' })
   await site.waitFor(id, 'succeeded')
   const children = [...(await site.childrenOf(id, 2)), ...(await site.childrenOf((await finish('pins')).id))]
   const heads = await Promise.all(children.map((child) => site.store.findRunHead(child)))

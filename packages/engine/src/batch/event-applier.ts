@@ -105,12 +105,12 @@ export class EventApplier {
     const partition = cached?.run.head.partition ?? item.partition
     if (partition === undefined || !ownership.owns(partition)) return true
     if (cached === undefined) {
-      // The cancel of a child would not come again, and frees what the child holds.
-      const isCancel = event.type === 'cancel_requested'
-      if (!isCancel && !setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId, item.depth))
+      // A request from a parent would not come again, and neither kind leaves the child in memory for long.
+      const isRequest = event.type === 'cancel_requested' || event.type === 'rerun_requested'
+      if (!isRequest && !setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId, item.depth))
         return true
       return runs
-        .load(runId, partition, { evenWaiting: isCancel })
+        .load(runId, partition, { evenWaiting: isRequest })
         .then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
     // An attempt that was handed over while this event waited has a worker, and must keep its lease.
@@ -126,7 +126,8 @@ export class EventApplier {
       if (attemptId == null || !runs.leases.isLost(attemptId)) return true
     }
     draft.fence(partition, ownership.epochOf(partition))
-    this.#advance(draft, cached, event)
+    if (event.type !== 'rerun_requested' || runs.children.isWanted(cached.run.head))
+      this.#advance(draft, cached, event)
     this.#forgetIfFinal(draft, cached)
     return true
   }

@@ -1,7 +1,8 @@
-import { AppError, type Run, type TaskFailure } from '@celeriac/core'
+import { AppError, isFinalRunState, type Run, type TaskFailure } from '@celeriac/core'
 import { isOutage, sleep } from '@celeriac/runtime'
 import { failureOf } from '../dispatch/outbox.ts'
 import type { EngineState } from '../engine-state.ts'
+import type { EndedChild } from './child-outcome.ts'
 import { childRequest, type ChildCreation, type ChildRequest } from './child-request.ts'
 
 /** Their values are checked without a pause, and their rows are inserted by one statement. */
@@ -9,6 +10,7 @@ const childrenAtOnce = 250
 /** Each uses a connection of the pool. */
 const parentsAtOnce = 3
 const retryMs = 500
+const neverStarted: TaskFailure = { code: 'TASK_CANCELLED', message: 'its child run was never started' }
 
 /**
  * Creates the child runs that waiting tasks ask for, beside the batches. It keeps nothing that a crash could lose: a
@@ -16,6 +18,7 @@ const retryMs = 500
  */
 export class ChildStarter {
   readonly #state: EngineState
+  readonly #onEnded: (child: EndedChild) => void
   /** The ordinals that need a child, by run. Runs take turns, so that a long list holds up no other. */
   readonly #wanted = new Map<string, Set<number>>()
   /** The children whose rows may be on their way, and whether each was cancelled meanwhile. */
@@ -23,8 +26,9 @@ export class ChildStarter {
   readonly #loops = new Set<Promise<void>>()
   #isStopped = false
 
-  constructor(state: EngineState) {
+  constructor(state: EngineState, onEnded: (child: EndedChild) => void) {
     this.#state = state
+    this.#onEnded = onEnded
   }
 
   start(runId: string, ordinal: number): void {
@@ -87,14 +91,15 @@ export class ChildStarter {
     }
   }
 
-  async #create({ head }: Run, requests: readonly ChildRequest[]): Promise<void> {
+  async #create(run: Run, requests: readonly ChildRequest[]): Promise<void> {
+    const { head } = run
     const { inbox, logger, clock } = this.#state
     const { partition } = head
     const pending = new Map(requests.map((request) => [request.id, { request, isCancelled: false }]))
     for (const [id, creation] of pending) this.#creating.set(id, creation)
     const cancel = (id: string): void => inbox.send(id, { type: 'cancel_requested' }, partition)
     try {
-      for (const answer of await this.#ask(head, requests)) {
+      for (const answer of await this.#ask(head, await this.#keepNew(run, requests))) {
         const creation = pending.get(answer.id)
         if (creation === undefined) continue
         const { parent } = creation.request
@@ -113,17 +118,34 @@ export class ChildStarter {
       logger.warn({ err: error, run_id: head.id }, 'child runs not created; they are tried again')
       await sleep(retryMs, clock)
       // The statement may have been committed all the same.
-      for (const [id, { request, isCancelled }] of pending)
+      for (const [id, { request, isCancelled }] of pending) {
         if (isCancelled) cancel(id)
-        else this.start(head.id, request.parent.ordinal)
+        this.start(head.id, request.parent.ordinal)
+      }
     } finally {
       for (const [id, creation] of pending) if (this.#creating.get(id) === creation) this.#creating.delete(id)
     }
   }
 
+  /** Deals with the tasks that resume a child or have cancelled one, and returns the requests for the children to create. */
+  async #keepNew({ head, tasks }: Run, requests: readonly ChildRequest[]): Promise<ChildRequest[]> {
+    const { store, database, inbox } = this.#state
+    const fresh: ChildRequest[] = []
+    for (const request of requests) {
+      const { resumes, stop } = tasks[request.parent.ordinal]?.wait ?? {}
+      const child = resumes || stop ? await database.whileThere(() => store.findRun(request.id)) : null
+      if (child === null && stop === undefined) fresh.push(request)
+      else if (child === null) this.#refuse(request.parent, neverStarted)
+      else if (isFinalRunState(child.state)) this.#onEnded(child)
+      else if (stop !== undefined) inbox.send(child.id, { type: 'cancel_requested' }, head.partition)
+    }
+    return fresh
+  }
+
   /** Throws only outages. Any other error would come again, so it refuses the children. */
   async #ask(parent: Run['head'], requests: readonly ChildRequest[]): Promise<readonly ChildCreation[]> {
     const { createChildren, database, logger } = this.#state
+    if (requests.length === 0) return []
     try {
       if (createChildren === undefined)
         throw new AppError('CONFIG_INVALID', 'this engine was built without createChildren')

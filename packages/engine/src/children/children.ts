@@ -6,10 +6,16 @@
  *
  * Each arrow exists only in memory. The rows make up for one that is lost, because a crash or a refused commit always
  * makes the runs load again:
- * - A parent that is loaded recounts its children. Missing ones are created, and ended ones are reported.
+ * - A parent that is loaded recounts its children. Missing ones are created, and ended ones are reported or resumed.
  * - A child that is loaded looks at its parent. It is cancelled if nothing waits for it, and reported if it has ended.
  */
-import { isFinalRunState, type RunHead, type RunParent, type RunRecord } from '@celeriac/core'
+import {
+  isFinalRunState,
+  type OperatorTask,
+  type RunHead,
+  type RunParent,
+  type RunRecord,
+} from '@celeriac/core'
 import type { RunEffect } from '../batch/batch-draft.ts'
 import type { EngineState } from '../engine-state.ts'
 import type { CachedRun } from '../runs/run-cache.ts'
@@ -19,12 +25,12 @@ import { ChildStarter } from './child-starter.ts'
 
 /** What the database says about the parent and the children of a run that is being loaded. */
 export interface Family {
-  /** The run is a child that nothing waits for. */
+  /** The run is a child that nothing waits for, or that its parent has cancelled. */
   readonly isAbandoned: boolean
   /** The ordinals of the tasks whose children do not exist. */
   readonly missing: readonly number[]
   readonly ended: readonly EndedChild[]
-  /** The ids of the children that nothing waits for. */
+  /** The ids of such children of this run. */
   readonly abandoned: readonly string[]
 }
 
@@ -38,7 +44,7 @@ export class Children {
 
   constructor(state: EngineState) {
     this.#state = state
-    this.#starter = new ChildStarter(state)
+    this.#starter = new ChildStarter(state, (child) => this.#reportIfEnded(child))
   }
 
   stop(): Promise<void> {
@@ -51,7 +57,9 @@ export class Children {
     for (const { runId, effect } of effects) {
       if (effect.type === 'start_child') this.#starter.start(runId, effect.ordinal)
       else if (effect.type === 'cancel_child')
-        this.#cancel(effect.childId, cache.get(runId)?.run.head.partition)
+        this.#cancel(effect.childId, cache.get(runId)?.run.head.partition, effect.isForced)
+      else if (effect.type === 'resume_child')
+        this.#resume(effect.childId, effect.version, cache.get(runId)?.run.head.partition)
     }
     for (const { head } of changed) {
       const child = head.parent && cache.get(head.id)?.run
@@ -86,40 +94,62 @@ export class Children {
     for (const childId of abandoned) this.#cancel(childId, partition)
   }
 
+  /** Whether the parent still wants the child resumed. It may have been cancelled while the request waited. */
+  isWanted({ id, parent }: RunHead): boolean {
+    const task = parent && this.#findWaiter(id, parent)
+    return task !== undefined && task.wait?.stop === undefined
+  }
+
   #abandon(cached: CachedRun): void {
     cached.isAbandoned = true
     this.#state.inbox.send(cached.run.head.id, { type: 'cancel_requested' })
   }
 
-  #cancel(childId: string, partition: number | undefined): void {
+  #cancel(childId: string, partition: number | undefined, isForced = false): void {
+    const { inbox } = this.#state
     this.#starter.cancel(childId)
-    this.#state.inbox.send(childId, { type: 'cancel_requested' }, partition)
+    inbox.send(childId, { type: 'cancel_requested' }, partition)
+    // Only a run that is being stopped already takes a forced cancel.
+    if (isForced) inbox.send(childId, { type: 'cancel_requested', isForced }, partition)
+  }
+
+  /** The child goes back to the queue, because its DAG may have a limit of active runs. */
+  #resume(childId: string, version: number, partition: number | undefined): void {
+    const rerun = { from: 'failed', only: false, version, isQueued: true, isResume: true } as const
+    this.#state.inbox.send(childId, { type: 'rerun_requested', ...rerun }, partition)
   }
 
   /** A parent that is not in memory has ended, or will recount when it is loaded. */
   #reportIfEnded(child: EndedChild): void {
-    const { id, state, parent } = child.head
-    if (parent === undefined || !isFinalRunState(state) || !this.#isAwaitedInMemory(id, parent)) return
-    const { runId, ordinal, attempt } = parent
+    const { id, state, parent, version, partition } = child.head
+    if (parent === undefined || !isFinalRunState(state)) return
+    const task = this.#findWaiter(id, parent)
+    if (task === undefined) return
+    if (task.wait?.resumedFrom === version && task.wait.stop === undefined)
+      return this.#resume(id, version, partition)
+    const { runId, ordinal } = parent
     const wait = this.#state.cache.get(runId)?.run.plan.operators[ordinal]?.wait
     const outcome = childOutcome(child, wait?.kind === 'run' ? wait.output : undefined)
-    this.#state.inbox.send(runId, { type: 'child_ended', ordinal, attempt, outcome })
+    this.#state.inbox.send(runId, { type: 'child_ended', ordinal, attempt: task.attempt, version, outcome })
   }
 
-  #isAwaitedInMemory(childId: string, { runId, ordinal }: RunParent): boolean {
+  /** The task in memory that waits for the child. */
+  #findWaiter(childId: string, { runId, ordinal }: RunParent): OperatorTask | undefined {
     const parent = this.#state.cache.get(runId)?.run
-    return awaitedChildId(parent?.plan.operators[ordinal], parent?.tasks[ordinal]) === childId
+    const task = parent?.tasks[ordinal]
+    return awaitedChildId(parent?.plan.operators[ordinal], task) === childId ? task : undefined
   }
 
   /** Only the database can say no: the parent may be set aside or not loaded yet, and memory may be ahead of a commit. */
   async #isAbandoned(head: RunHead): Promise<boolean> {
-    const { id, parent } = head
-    if (parent === undefined || !isInFirstExecution(head) || this.#isAwaitedInMemory(id, parent)) return false
+    const { id, parent, state } = head
+    if (parent === undefined || isFinalRunState(state) || this.isWanted(head)) return false
     const found = await this.#state.store.findOperatorTask({
       runId: parent.runId,
       operatorId: parent.operatorId,
     })
-    return awaitedChildId(found?.operator, found?.task) !== id
+    const isAwaited = awaitedChildId(found?.operator, found?.task) === id
+    return isAwaited ? found?.task.wait?.stop !== undefined : isInFirstExecution(head)
   }
 
   async #recount({ id, plan, tasks }: RunRecord): Promise<Omit<Family, 'isAbandoned'>> {
@@ -132,8 +162,10 @@ export class Children {
     const ended: EndedChild[] = []
     const abandoned: string[] = []
     for (const child of await store.listChildRuns(id)) {
+      const isStopped = tasks[missing.get(child.id) ?? -1]?.wait?.stop !== undefined
       const isAwaited = missing.delete(child.id)
-      if (!isAwaited && isInFirstExecution(child)) abandoned.push(child.id)
+      if (isAwaited ? isStopped && !isFinalRunState(child.state) : isInFirstExecution(child))
+        abandoned.push(child.id)
       // These are few: only those that ended while their parent was not in memory, or just before a crash.
       const record = isAwaited && isFinalRunState(child.state) ? await store.findRun(child.id) : null
       if (record !== null) ended.push(record)

@@ -59,7 +59,7 @@ export function explainFlowFailure(subject: Subject): Told | null {
   if (error.code === 'TASK_CHILD_FAILED')
     return {
       reasons: [reason('child_failed', error.message, { child_run_id: task.attemptId })],
-      next: `see celeriac explain ${task.attemptId}; celeriac rerun ${runId} starts a new child run`,
+      next: `see celeriac explain ${task.attemptId}; celeriac rerun ${runId} resumes it`,
     }
   if (error.code === 'TASK_TIMED_OUT' && hasWaitedTooLong(subject))
     return {

@@ -1,9 +1,19 @@
 /** A scheduler stops at each step between a parent and its child. The next one has only the rows. */
-import { AppError, type EngineBatch, type Store } from '@celeriac/core'
+import { AppError, defaultRetryPolicy, type EngineBatch, type Store } from '@celeriac/core'
 import type { CreateChildren } from '@celeriac/engine'
+import { failed, succeeded } from '@celeriac/testkit'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { EngineHarness, planOf, type EngineOptions } from '../engine-harness.ts'
-import { calling, childrenOf, gate, overItems, patience, realCreator, register } from './family.ts'
+import {
+  admitResumed,
+  calling,
+  childrenOf,
+  gate,
+  overItems,
+  patience,
+  realCreator,
+  register,
+} from './family.ts'
 
 let harness: EngineHarness
 let create: CreateChildren
@@ -21,6 +31,9 @@ const withCommit = (commitBatch: Store['commitBatch']): Store =>
   Object.assign(Object.create(harness.store) as Store, { commitBatch })
 const ends = ({ heads }: EngineBatch, isChild: boolean): boolean =>
   heads.some(({ head }) => head.finishedAt !== null && (head.parent !== undefined) === isChild)
+
+const stopsParent = ({ heads }: EngineBatch): boolean =>
+  heads.some(({ head }) => head.state === 'cancelling' && head.parent === undefined)
 
 test.each([
   ['before the child is created', false],
@@ -69,7 +82,7 @@ test.each([
   let isLost = false
   const store = withCommit(async (batch) => {
     const outcome = await harness.store.commitBatch(batch)
-    if (isLost || !ends(batch, isChild)) return outcome
+    if (isLost || !(isChild ? ends(batch, true) : stopsParent(batch))) return outcome
     isLost = true
     throw outage()
   })
@@ -88,7 +101,7 @@ test('the next scheduler cancels the child of a cancelled parent', async () => {
   const store = withCommit(async (batch) => {
     if (isCutOff) throw outage()
     const outcome = await harness.store.commitBatch(batch)
-    isCutOff = ends(batch, false)
+    isCutOff = stopsParent(batch)
     return outcome
   })
   const first = await start('a', {}, store)
@@ -96,11 +109,30 @@ test('the next scheduler cancels the child of a cancelled parent', async () => {
   const [child] = await childrenOf(harness, id)
   await harness.waitFor(child!, 'running')
   await harness.tell({ event: 'run.cancel', run_id: id })
-  await harness.waitFor(id, 'cancelled')
+  await harness.waitFor(id, 'cancelling')
   await first.stop()
   await harness.waitFor(child!, 'running')
   await start('b')
-  await harness.waitFor(child!, 'cancelled')
+  for (const each of [child!, id]) await harness.waitFor(each, 'cancelled')
+})
+
+test('the next scheduler resumes a child whose parent had only decided to', async () => {
+  let isCutOff = false
+  const store = withCommit(async (batch) => {
+    if (isCutOff) throw outage()
+    const outcome = await harness.store.commitBatch(batch)
+    isCutOff = batch.tasks.some(({ task }) => task.wait?.resumedFrom !== undefined)
+    return outcome
+  })
+  const first = await start('a', {}, store)
+  await harness.startWorker(({ attempt }) => (attempt === 1 ? failed(false) : succeeded()))
+  const id = await harness.submit(calling('leaf', { retry: { ...defaultRetryPolicy, max: 1, backoffMs: 1 } }))
+  await expect.poll(() => isCutOff, patience).toBe(true)
+  await first.stop()
+  await start('b')
+  await admitResumed(harness)
+  await harness.waitFor(id, 'succeeded')
+  await childrenOf(harness, id, 1)
 })
 
 test.each([
@@ -125,8 +157,9 @@ test.each([
     const id = await harness.submit(calling('late'))
     await expect.poll(() => isAsked, patience).toBe(true)
     await harness.tell({ event: 'run.cancel', run_id: id })
-    await harness.waitFor(id, 'cancelled')
+    await harness.waitFor(id, 'cancelling')
     open()
+    await harness.waitFor(id, 'cancelled')
     const [child] = await childrenOf(harness, id)
     expect((await harness.waitFor(child!, 'cancelled')).startedAt).toBeNull()
   },

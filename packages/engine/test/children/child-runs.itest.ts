@@ -2,7 +2,17 @@ import { AppError, defaultRetryPolicy } from '@celeriac/core'
 import { failed, succeeded, type Script } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { EngineHarness, planOf } from '../engine-harness.ts'
-import { calling, childrenOf, errorOf, gate, overItems, patience, realCreator, register } from './family.ts'
+import {
+  admitResumed,
+  calling,
+  childrenOf,
+  errorOf,
+  gate,
+  overItems,
+  patience,
+  realCreator,
+  register,
+} from './family.ts'
 
 let harness: EngineHarness
 /** What operators do, by their ids. */
@@ -48,11 +58,14 @@ test('the operator takes the values, the metrics and the first table of the outp
 
 const retry = { ...defaultRetryPolicy, max: 1, backoffMs: 1, backoffMaxMs: 1 }
 
-test('a retry starts a new child, and the failure names the last one and its first error', async () => {
+test('a retry resumes the child, and the failure names it and its first error', async () => {
   await leaf('broken')
   scripts.set('broken', () => failed(false))
-  const run = await harness.waitFor(await harness.submit(calling('broken', { retry })), 'failed')
-  const [, last] = await childrenOf(harness, run.id, 2)
+  const id = await harness.submit(calling('broken', { retry }))
+  await admitResumed(harness)
+  const run = await harness.waitFor(id, 'failed')
+  const [last] = await childrenOf(harness, run.id)
+  expect((await harness.store.findRun(last!))?.tasks[0]?.attempt).toBe(2)
   expect(errorOf(run)).toMatchObject({
     code: 'TASK_CHILD_FAILED',
     message: `the child run ${last} failed; broken: scripted`,
@@ -103,7 +116,7 @@ test('a cancel reaches grandchildren, also one that waits for its admission', as
   for (const each of [id, child!, ...grandchildren]) await harness.waitFor(each, 'cancelled')
 })
 
-test('a rerun repeats only the failed items, and a child that is rerun by hand is left alone', async () => {
+test('a rerun repeats only the failed items, and waits for a child that is being rerun by hand', async () => {
   await leaf('shop')
   const isSecond = async (runId: string) =>
     (await harness.store.findRunHead(runId))?.parent?.operatorId === 'call.1'
@@ -116,10 +129,10 @@ test('a rerun repeats only the failed items, and a child that is rerun by hand i
   await harness.tell({ event: 'run.rerun', run_id: old!, from: 'failed', only: false }, 5)
   await harness.waitFor(old!, 'running')
   await harness.tell({ event: 'run.rerun', run_id: id, from: 'failed', only: false })
-  const [first, , again, third] = await childrenOf(harness, id, 4)
+  await harness.waitFor(id, 'running')
   open()
   expect((await harness.waitFor(id, 'succeeded')).tasks[0]!.result?.values).toEqual({
-    run_id: [first, again, third],
+    run_id: await childrenOf(harness, id, 3),
   })
   await harness.waitFor(old!, 'succeeded')
 })

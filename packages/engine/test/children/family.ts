@@ -4,7 +4,7 @@ import type { CreateChildren } from '@celeriac/engine'
 import { newId } from '@celeriac/runtime'
 import { succeeded, type Script } from '@celeriac/testkit'
 import { childCreator } from '@celeriac/workflows'
-import { expect } from 'vitest'
+import { expect, vi } from 'vitest'
 import { planOf, type EngineHarness } from '../engine-harness.ts'
 
 export const patience = { timeout: 60_000, interval: 20 }
@@ -51,4 +51,13 @@ export function gate(): { script: Script; open: () => void } {
   let open!: () => void
   const opened = new Promise<void>((resolve) => (open = resolve))
   return { script: () => opened.then(succeeded), open }
+}
+
+/** Waits until a resumed child is back in the queue, and admits it as a scheduler would. */
+export async function admitResumed(harness: EngineHarness): Promise<void> {
+  const { id, partition } = await vi.waitUntil(async () => {
+    const { runs } = await harness.store.admitRuns({ maxActiveRuns: null, limit: 1, countOpenTo: 0 })
+    return runs[0]
+  }, patience)
+  await harness.tell({ event: 'run.created', run_id: id }, partition)
 }

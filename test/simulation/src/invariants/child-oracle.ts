@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { OperatorTask } from '@celeriac/core'
+import type { OperatorTask, RunHead } from '@celeriac/core'
 import type { StoredRun } from '../store/memory-database.ts'
 import { attemptName, isOver, kindOf, operatorIdOf, operatorOf, type Change } from './change.ts'
 import type { OracleDeps } from './violation.ts'
@@ -15,11 +15,17 @@ export class ChildOracle {
   readonly #deps: OracleDeps
   /** The name of each stored attempt of a `run` operator, by its id. */
   readonly #attempts = new Map<string, string>()
+  /** The version from which each child was last to be resumed. */
+  readonly #resumed = new Map<string, number>()
   /** How often each owner of a partition has moved a child on that nothing waits for. */
   readonly #strayCommits = new Map<string, number>()
 
   constructor(deps: OracleDeps) {
     this.#deps = deps
+  }
+
+  isResumed({ id, version }: RunHead): boolean {
+    return this.#resumed.get(id) === version
   }
 
   onCreated(child: StoredRun): void {
@@ -31,7 +37,7 @@ export class ChildOracle {
     const isAskedFor =
       run !== undefined &&
       task !== undefined &&
-      this.#attempts.get(id) === name &&
+      this.#attempts.has(id) &&
       parent.operatorId === operatorIdOf(run, task) &&
       parent.depth === (run.head.parent?.depth ?? 0) + 1 &&
       partition === run.head.partition &&
@@ -44,8 +50,10 @@ export class ChildOracle {
     for (const { before, task } of moves) {
       if (kindOf(run, task) !== 'run') continue
       if (task.attemptId !== null) this.#attempts.set(task.attemptId, attemptName(run, task))
-      const isSameWait = task.state === 'waiting' && task.attempt === before.attempt
-      if (before.state === 'waiting' && !isSameWait) this.#expectStop(before.attemptId ?? '')
+      const isSameWait = isWaiting(task) && task.attemptId === before.attemptId
+      if (isWaiting(before) && !isSameWait) this.#expectStop(before.attemptId ?? '')
+      if (before.state === 'waiting' && task.state !== 'waiting') this.#checkEnded(run, task)
+      if (task.wait?.resumedFrom !== undefined) this.#resumed.set(task.attemptId ?? '', task.wait.resumedFrom)
       const fault = this.#outcomeFault(run, task)
       if (fault !== null) this.#deps.fail('one_child_each', `${attemptName(run, task)} ${fault}`)
     }
@@ -54,6 +62,17 @@ export class ChildOracle {
     const isCancelled = state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
     if (isCancelled && !stop?.isTimeout && !this.#deps.requests.cancels.has(id) && this.#isAwaited(run))
       this.#deps.fail('children_follow_parents', `the child of ${run.name} is cancelled unasked`)
+  }
+
+  /** Only a forced cancel, or a cleanup that is out of time, leaves a child behind. That ends the child's cleanup too. */
+  #checkEnded(run: StoredRun, task: OperatorTask): void {
+    const { database, requests, fail } = this.#deps
+    const child = database.runs.get(task.attemptId ?? '')
+    if (child === undefined || isOver(child.head)) return
+    const mayGiveUp = requests.forcedCancels.has(run.head.id) || run.head.stop?.isFinishing === true
+    if (task.state === 'cancelled' && mayGiveUp) requests.forcedCancels.add(child.head.id)
+    else if (!requests.reruns.has(child.head.id))
+      fail('children_follow_parents', `${attemptName(run, task)} ends while its child is ${child.head.state}`)
   }
 
   #countStray({ head, name }: StoredRun): void {
@@ -88,19 +107,26 @@ export class ChildOracle {
 
   #isAwaited({ head: { id, parent } }: StoredRun): boolean {
     const task = this.#deps.database.runs.get(parent?.runId ?? '')?.tasks[parent?.ordinal ?? -1]
-    return task?.state === 'waiting' && task.attemptId === id
+    return task !== undefined && isWaiting(task) && task.attemptId === id
   }
 
   #expectStop(childId: string): void {
     const { loop, database, requests, isCalm, faultyMs, fail } = this.#deps
+    const resumedFrom = this.#resumed.get(childId)
     const afterMs = isCalm ? promptMs : Math.max(0, faultyMs - loop.now) + recoveryMs
     loop.after(afterMs, null, 'child must have stopped', () => {
-      const state = database.findRunHead(childId)?.state
+      const child = database.runs.get(childId)
+      const state = child?.head.state
+      if (child !== undefined && this.#isAwaited(child)) return
+      // A later attempt has resumed it, and that attempt's own stop is checked in its turn.
+      if (this.#resumed.get(childId) !== resumedFrom) return
       if ((state === 'queued' || state === 'running') && !requests.reruns.has(childId))
         fail('children_follow_parents', `the child of ${this.#attempts.get(childId)} is still ${state}`)
     })
   }
 }
+
+const isWaiting = ({ state, wait }: OperatorTask): boolean => state === 'waiting' && wait?.stop === undefined
 
 function callOf(run: StoredRun, task: OperatorTask | undefined) {
   const wait = task && operatorOf(run, task).wait

@@ -31,7 +31,7 @@ export const invariants = {
   results_in_order: 'collected results are those of the current list, in its order',
   values_are_current: 'an attempt reads the values that were accepted upstream',
   one_child_each: 'each attempt of a run operator has one child, and takes its outcome from it',
-  children_follow_parents: 'a child is cancelled when its parent stops waiting, and not before',
+  children_follow_parents: 'a child is cancelled only with its operator, and ends before it',
   events_fire_once: 'each event causes one firing, unless a later one of its source replaces it',
   finally_runs_once: 'a finally operator runs after its upstream operators, also after a cancel or a timeout',
   ends_as_documented: 'the final state of a run follows from its operators, allow_failure and its timeout',

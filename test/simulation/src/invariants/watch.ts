@@ -225,7 +225,8 @@ export class Watch implements BrokerWatch, StoreWatch {
   }
 
   #checkHead({ run: { head, tasks }, headBefore: before, hasSkip }: Change): void {
-    const isRestart = isFinalRunState(before.state) && head.version > before.version && !hasSkip
+    const isResume = this.#children.isResumed(before)
+    const isRestart = isFinalRunState(before.state) && head.version > before.version && !hasSkip && !isResume
     if (isRestart) {
       const restarts = (this.#restarts.get(head.id) ?? 0) + 1
       this.#restarts.set(head.id, restarts)
@@ -235,8 +236,8 @@ export class Watch implements BrokerWatch, StoreWatch {
     if (!runPaths[before.state].has(head.state))
       this.fail('legal_moves', `${head.id} goes from ${before.state} to ${head.state}`)
     if (head.state === 'cancelling' && before.state !== 'cancelling') this.#expectStop(head.id)
-    // A skip may leave nothing to do, and the run is queued all the same.
-    if (hasSkip && head.state === 'queued') return
+    // A skip or a resume may leave nothing to do, and the run is queued all the same.
+    if ((hasSkip || isResume) && head.state === 'queued') return
     if (isFinalRunState(head.state) !== tasks.every(({ state }) => isFinalTaskState(state)))
       this.fail(
         'heads_follow_tasks',
