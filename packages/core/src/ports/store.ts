@@ -100,6 +100,10 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
   readonly backfillLimit?: number | undefined
   /** Shared by the runs of one backfill request, whose failures are notified once. */
   readonly backfillId?: string | undefined
+  /** The schedule whose interval the run covers, if that schedule does not start it. */
+  readonly scheduleName?: string | undefined
+  /** A backfill run is not admitted until this run, or another one for its due time, has succeeded. */
+  readonly previousRunId?: string | undefined
   readonly replacement?: Replacement | undefined
   readonly datasets: Readonly<Record<string, JsonValue>>
   readonly idempotencyKey: string | null

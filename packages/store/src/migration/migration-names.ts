@@ -42,4 +42,5 @@ export const migrationNames: readonly string[] = [
   '0039_dry_runs',
   '0040_plan_format_3',
   '0041_held_versions',
+  '0042_covered_intervals',
 ]

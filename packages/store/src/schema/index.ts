@@ -14,7 +14,7 @@ export { deletedDueSpans, fileRemovals, retention, retentionMarks } from './rete
 export { runNotes, runTags } from './run-annotations.ts'
 export { pinnedDagVersions, runs } from './runs.ts'
 export { driftEpisodes, scheduleBlockers, scheduleEvents } from './schedule-events.ts'
-export { scheduledTasks, scheduleFirings, schedules } from './schedules.ts'
+export { coveredIntervals, scheduledTasks, scheduleFirings, schedules } from './schedules.ts'
 export { schemaMigrations } from './schema-migrations.ts'
 export { taskCalls, unrecordedTaskCalls } from './task-calls.ts'
 export { taskLimits } from './task-limits.ts'

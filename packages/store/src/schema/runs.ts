@@ -48,6 +48,10 @@ export const runs = pgTable(
     backfillLimit: integer('backfill_limit'),
     /** Shared by the runs of one backfill request, and by their children. */
     backfillId: uuid('backfill_id'),
+    /** The schedule whose interval a backfill, a replacement or a run by hand covers. See `run_schedule_name`. */
+    scheduleName: text('schedule_name'),
+    /** Set for a run of an ordered backfill, which waits until the due time of that run has succeeded. */
+    previousRunId: uuid('previous_run_id'),
     isDraft: boolean('is_draft').notNull().default(false),
     /** A dry run is also a draft. */
     isDryRun: boolean('is_dry_run').notNull().default(false),

@@ -7,6 +7,7 @@ import {
   integer,
   jsonb,
   pgTable,
+  primaryKey,
   text,
   unique,
   uniqueIndex,
@@ -29,7 +30,7 @@ import {
 import { instant, literals } from './columns.ts'
 import { dags } from './dags.ts'
 
-const catchUpKinds = ['none', 'last', 'all'] as const satisfies readonly CatchUp['kind'][]
+const catchUpKinds = ['none', 'last', 'all', 'since_success'] as const
 const firingKinds = ['run', 'task'] as const satisfies readonly FiringRecord['kind'][]
 
 /** Entries of the schedule. The row is the lock under which the entry is fired. */
@@ -54,6 +55,9 @@ export const schedules = pgTable(
     endAt: instant('end_at'),
     nextDueAt: instant('next_due_at'),
     lastDueAt: instant('last_due_at'),
+    /** The period in which missing intervals are reported. The trigger `due_time_recorded` extends it. */
+    trackedFrom: instant('tracked_from'),
+    trackedUntil: instant('tracked_until'),
     createdAt: instant('created_at').notNull(),
     updatedAt: instant('updated_at').notNull(),
   },
@@ -92,6 +96,8 @@ export const scheduleFirings = pgTable(
       .notNull()
       .references(() => schedules.id, { onDelete: 'cascade' }),
     dueAt: instant('due_at').notNull(),
+    /** Null unless the cause is `due`, and for the firings of earlier versions. */
+    intervalStart: instant('interval_start'),
     cause: text('cause').$type<FiringCause>().notNull(),
     causes: jsonb('causes').$type<readonly ScheduleEvent[]>(),
     state: text('state').$type<FiringState>().notNull(),
@@ -128,6 +134,24 @@ export const scheduleFirings = pgTable(
       sql`(${table.startedAt} is not null) = (${table.state} = 'started')`,
     ),
     check('schedule_firings_open', sql`not ${table.isOpen} or ${table.state} = 'started'`),
+  ],
+)
+
+/**
+ * The time that the successful runs of a schedule have covered. The trigger `run_covered_interval` merges intervals that
+ * touch, so a schedule without gaps has one row. It outlives the runs, and a schedule that is removed and created again.
+ */
+export const coveredIntervals = pgTable(
+  'covered_intervals',
+  {
+    scheduleName: text('schedule_name').notNull(),
+    /** Not a foreign key: its check would make the engine's commit wait for a registration. */
+    dagId: uuid('dag_id').notNull(),
+    startAt: instant('start_at').notNull(),
+    endAt: instant('end_at').notNull(),
+  },
+  (table) => [
+    primaryKey({ name: 'covered_intervals_pkey', columns: [table.scheduleName, table.dagId, table.endAt] }),
   ],
 )
 

@@ -46,6 +46,8 @@ export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
   readonly times?: RunTimes | undefined
   readonly backfillLimit?: number
   readonly backfillId?: string
+  readonly scheduleName?: NewRun['scheduleName']
+  readonly previousRunId?: NewRun['previousRunId']
   readonly replacement?: Replacement
   readonly part?: Pick<NewRun, 'selection' | 'settled'>
   /** Given when they are inherited from the run that outputs are taken from. */
@@ -80,6 +82,8 @@ export async function submitRun(
     context,
     backfillLimit: submission.backfillLimit,
     backfillId: submission.backfillId,
+    scheduleName: submission.scheduleName,
+    previousRunId: submission.previousRunId,
     replacement: submission.replacement,
     ...(submission.isDraft && { isDraft: true }),
     ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
