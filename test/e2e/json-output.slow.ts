@@ -110,6 +110,7 @@ const cases: readonly [name: Name, args: () => readonly string[], code?: number]
   ['schedules show', () => ['schedules', 'show', 'hourly']],
   ['schedules trigger', () => ['schedules', 'trigger', 'hourly']],
   ['backfill', () => ['backfill', 'prints', '--from', '2024-01-01', '--to', '2024-01-01', '--plan']],
+  ['schedules dismiss', () => ['schedules', 'dismiss', 'hourly']],
   ['schedules firings', () => ['schedules', 'firings', 'hourly']],
   ['schedules remove', () => ['schedules', 'remove', 'hourly']],
   ['datasets add', () => ['datasets', 'add', given.file, '--id', '7']],

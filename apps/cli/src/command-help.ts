@@ -161,6 +161,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'schedules remove': { group: runs, examples: ['celeriac schedules remove nightly'] },
   'schedules enable': { group: runs, examples: ['celeriac schedules enable nightly'] },
   'schedules disable': { group: runs, examples: ['celeriac schedules disable nightly'] },
+  'schedules dismiss': { group: runs, examples: ['celeriac schedules dismiss nightly'] },
   'schedules release': { group: runs, examples: ['celeriac schedules release nightly'] },
   'schedules trigger': { group: runs, examples: ['celeriac schedules trigger nightly --json'] },
   'schedules firings': { group: runs, examples: ['celeriac schedules firings nightly -n 10'] },

@@ -89,6 +89,7 @@ export const jsonOutputs = {
   'schedules enable': document(api.scheduleSchema),
   'schedules disable': document(api.scheduleSchema),
   'schedules trigger': document(api.firingSchema),
+  'schedules dismiss': document(api.scheduleSchema),
   'schedules release': document(api.scheduleSchema),
   'schedules firings': document(api.firingPageSchema),
   'datasets add': document(api.datasetSchema),

@@ -105,6 +105,7 @@ export const operations = {
   deleteSchedule: ['DELETE /schedules/{name}', 'schedule'],
   triggerSchedule: ['POST /schedules/{name}/trigger', 'firing'],
   releaseSchedule: ['POST /schedules/{name}/release', 'schedule'],
+  dismissMissingIntervals: ['POST /schedules/{name}/dismiss', 'schedule'],
   listFirings: ['GET /schedules/{name}/firings', 'firingPage', { query: 'pageQuery' }],
   backfillDag: ['POST /dags/{id}/backfill', 'backfill', { body: 'backfillBody' }],
   uploadDataset: ['POST /datasets', 'dataset', { body: 'file', query: 'uploadQuery' }],

@@ -124,7 +124,7 @@ export class Transport {
       throw new ApiError(404, { code: 'INVALID_PATH', detail: 'a name or id cannot be empty, "." or ".."' })
     const { token, session } = this.#options
     // Without revision 2, the server reports a waiting operator as running.
-    const headers: Record<string, string> = { accept, 'x-celeriac-api': '2' }
+    const headers: Record<string, string> = { accept, 'x-celeriac-api': '3' }
     if (typeof token === 'string') headers['authorization'] = `Bearer ${token}`
     // Pages of other sites cannot send this header, so the server requires it for changes made with a cookie.
     if (session === true) headers['x-celeriac-console'] = '1'

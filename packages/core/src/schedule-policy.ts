@@ -12,10 +12,14 @@ export interface DueTimes {
  * What happens to due times that passed while nobody looked.
  * - `none`: they are dropped; a due time counts as missed when it is late by more than the grace;
  * - `last`: the latest is fired, however late;
- * - `all`: the latest `limit` are fired, oldest first.
+ * - `all`: the latest `limit` are fired, oldest first;
+ * - `since_success`: as `last`, and the interval of each run reaches back to the end of the last successful one.
  */
 export type CatchUp =
-  { readonly kind: 'none' } | { readonly kind: 'last' } | { readonly kind: 'all'; readonly limit: number }
+  | { readonly kind: 'none' }
+  | { readonly kind: 'last' }
+  | { readonly kind: 'all'; readonly limit: number }
+  | { readonly kind: 'since_success' }
 
 export interface ScheduleEntry {
   /** The due time that is waited for; null: the schedule has ended. */

@@ -1,3 +1,4 @@
+import type { Interval } from './intervals.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { ScheduleEvent } from './schedule-events.ts'
 import type { CatchUp, OverlapPolicy } from './schedule-policy.ts'
@@ -67,6 +68,11 @@ export interface ScheduleRecord extends ScheduleSettings {
   readonly version: number
   /** The latest due time that was looked at. */
   readonly lastDueAt: Instant | null
+  /**
+   * The time that the entry is responsible for: from the start of its first interval to its latest due time, fired or not.
+   * Absent or null until it has come due.
+   */
+  readonly tracked?: Interval | null
   readonly createdAt: Instant
   readonly updatedAt: Instant
 }
@@ -82,11 +88,11 @@ export type FiringState = (typeof firingStates)[number]
 
 /**
  * Why a firing was skipped.
- * - `missed`: it passed while nobody looked, and nothing is caught up;
+ * - `missed`: it passed while nobody looked, and is not caught up on;
  * - `overlap`: an earlier one still runs;
  * - `queue_full`: too many wait already;
  * - `superseded`: a later one took its place while it waited;
- * - `disabled`: the entry was disabled while it waited;
+ * - `disabled`: the entry was disabled when it came due, or while it waited;
  * - `open_runs`: as many runs are open as the limit allows, and firings of the entry do not wait.
  */
 export const skipReasons = ['missed', 'overlap', 'queue_full', 'superseded', 'disabled', 'open_runs'] as const
@@ -101,6 +107,8 @@ export interface FiringRecord {
   readonly id: string
   readonly scheduleId: string
   readonly dueAt: Instant
+  /** Set for the cause `due`. One firing that is skipped may stand for many due times, and spans all their intervals. */
+  readonly intervalStart?: Instant | null
   readonly cause: FiringCause
   /** Set for the cause `event`: one event of each source. */
   readonly causes?: readonly ScheduleEvent[] | null

@@ -2,6 +2,7 @@ import type { AttentionStore } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Database, Statement } from './database.ts'
 import * as failureGroups from './operations/failure-groups.ts'
+import { scheduleColumns } from './operations/schedules/columns.ts'
 import { epochMsText } from './schema/columns.ts'
 
 const isEnabled = 'coalesce(s.after_enabled, s.is_enabled)'
@@ -39,6 +40,18 @@ const heldSchedules: Statement = {
     order by b.due_at`,
 }
 
+// Index: `covered_intervals_pkey`. A healthy schedule costs one look-up.
+const uncoveredSchedules: Statement = {
+  name: 'list_uncovered_schedules',
+  text: `
+    select ${scheduleColumns} from schedules s
+    where s.target ->> 'kind' = 'dag' and s.tracked_from < s.tracked_until and not exists (
+      select from covered_intervals c
+      where c.schedule_name = s.name and c.end_at >= s.tracked_until and c.start_at <= s.tracked_from offset 0
+    )
+    order by s.name`,
+}
+
 const pausedPools: Statement = {
   name: 'list_paused_pools',
   text: `select name, ${epochMsText('paused_at')} as "pausedAt" from pools where max_running = 0 order by name`,
@@ -67,6 +80,7 @@ export const bindAttentionStore = (database: Database): AttentionStore =>
     ...failureGroups,
     listFailingSchedules: (db, limit) => db.call(failingSchedules, [limit]),
     listHeldSchedules: (db) => db.call(heldSchedules),
+    listUncoveredSchedules: (db) => db.call(uncoveredSchedules),
     listPausedPools: (db) => db.call(pausedPools),
     listDriftingVersions: (db) => db.call(driftingVersions),
   })

@@ -62,6 +62,7 @@ export {
 } from './schedules/edit-schedule.ts'
 export { checkDocumentSources } from './schedules/check-sources.ts'
 export { loadScheduleViews, releaseSchedule } from './schedules/schedule-waits.ts'
+export { dismissMissingIntervals, findMissingIntervals } from './schedules/missing-intervals.ts'
 export { dueAfter } from './schedules/schedule-times.ts'
 export { documentScheduleView, firingView, scheduleChanged, scheduleView } from './schedules/views.ts'
 export { plainTaskView } from './tasks/plain-task-view.ts'

@@ -2,6 +2,7 @@ import type { AttentionItem, AttentionView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import type { Io } from '../io.ts'
+import { describeIntervals, formatBackfill } from '../output/backfill-lines.ts'
 import { localTime } from '../output/duration.ts'
 import { oneLine } from '../output/legible.ts'
 import { wholeNumber } from './options.ts'
@@ -43,6 +44,10 @@ const wordings: Record<
     `schedule ${subject} is held by a failed due time, with ${counted(count, 'firing')} waiting`,
     run === undefined ? `schedules release ${quoted(subject)}` : `rerun ${run}`,
   ],
+  missing_intervals: ({ subject, count, backfill }) => [
+    `schedule ${subject} has not covered ${counted(count, 'due time')}`,
+    backfill === undefined ? `schedules show ${quoted(subject)}` : formatBackfill(backfill),
+  ],
   undelivered_notifications: ({ subject, count }) => [
     `${counted(count, 'notification')} did not reach ${subject}`,
     'notifications list',
@@ -64,11 +69,21 @@ const wordings: Record<
 function describeAttention({ items, unknown, cut }: AttentionView, { paint }: Io): string {
   const lines = items.flatMap((item) => {
     const [what, next] = wordings[item.kind](item)
-    const reason = [item.code, item.message].filter(Boolean).join(': ')
+    const reason = [item.code, item.message, describeIntervals(item.intervals ?? [])]
+      .filter(Boolean)
+      .join(': ')
     return [
       oneLine(what) + (item.since === null ? '' : paint('dim', `  since ${localTime(item.since)}`)),
       ...(reason === '' ? [] : [`  ${oneLine(reason)}`]),
       paint('dim', `  next: celeriac ${oneLine(next)}`),
+      ...(item.kind === 'missing_intervals'
+        ? [
+            paint(
+              'dim',
+              `  or, to do without them: celeriac schedules dismiss ${oneLine(quoted(item.subject))}`,
+            ),
+          ]
+        : []),
     ]
   })
   for (const { source, message } of unknown)

@@ -34,13 +34,22 @@ export const backfillCommands: AddCommands = (program, { io }) => {
     )
     .requiredOption('--to <time>', 'last day or time, inclusive')
     .option('--plan', 'dry run: show what would run, and the state of existing runs')
-    .option('--max-active <count>', 'maximum number of active runs (default: 4)', wholeNumber)
+    .option(
+      '--max-active <count>',
+      'maximum number of active runs (default: 4, or 1 with after: previous)',
+      wholeNumber,
+    )
     .option(
       '-n, --limit <count>',
       'maximum number of runs to create, oldest first (default: 1000)',
       wholeNumber,
     )
-    .addOption(new Option('--reprocess <which>', 'which finished runs to repeat').choices(reprocessKinds))
+    .addOption(
+      new Option(
+        '--reprocess <which>',
+        "which finished runs to repeat; missing runs only the schedule's gaps",
+      ).choices(reprocessKinds),
+    )
     .option('--no-cache', 'recompute every operator, and replace what the cache holds')
     .option('--move-aliases', 'let deployments move their aliases (default: what is served stays as it is)')
     .addOption(paramOption())

@@ -3,7 +3,7 @@ import { overlapPolicies, stringifyDecoded } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
-import { firingTable, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
+import { firingTable, missingFacts, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
 import { withPage, type PageFlags, paramOption, wholeNumber } from './options.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
@@ -73,6 +73,13 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       print(await (await connect(flags)).releaseSchedule(name), flags, cli)
     })
 
+  withServer(schedules.command('dismiss'))
+    .description('stop reporting the due times that a schedule has missed so far')
+    .argument('<name>', 'name of the schedule')
+    .action(async (name: string, flags: RemoteFlags) => {
+      print(await (await connect(flags)).dismissMissingIntervals(name), flags, cli)
+    })
+
   withPage(withServer(schedules.command('firings')))
     .description("show a schedule's history, newest first")
     .argument('<name>', 'name of the schedule')
@@ -81,8 +88,9 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       const { limit, cursor } = flags
       const page = await client.listFirings(name, { limit, cursor })
       if (flags.json === true) return printJson(io, page)
-      const zone = zoneOf(await client.getSchedule(name))
-      io.out(firingTable(page.items, zone, io) || 'not fired yet')
+      const schedule = await client.getSchedule(name)
+      io.out(firingTable(page.items, zoneOf(schedule), io) || 'not fired yet')
+      for (const [fact, value] of missingFacts(schedule)) io.out(`${fact}: ${value}`)
     })
 }
 

@@ -1,16 +1,43 @@
-import type { BackfillView, RunView } from '@celeriac/contracts/http'
+import type { BackfillView, MissingIntervalsView, RunView } from '@celeriac/contracts/http'
+import { shellWord } from '../commands/new-file.ts'
 import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
 import { renderTable } from './table.ts'
 
 type Item = BackfillView['items'][number]
 
+const utcTime = (instant: string): string => instant.slice(0, 19).replace('T', ' ')
+const shortest = (instant: string): string => instant.replace('.000Z', 'Z')
+const maxNamedIntervals = 3
+
+/** Such as `2026-01-30T02:00:00Z to 2026-01-31T02:00:00Z`. */
+export function describeIntervals(intervals: MissingIntervalsView['intervals']): string {
+  const named = intervals
+    .slice(0, maxNamedIntervals)
+    .map(({ start, end }) => `${shortest(start)} to ${shortest(end)}`)
+  return named.join(', ') + (intervals.length > maxNamedIntervals ? ' and more' : '')
+}
+
+/** The arguments of `celeriac` that fill missing intervals. */
+export const formatBackfill = ({
+  dag,
+  schedule,
+  from,
+  to,
+  reprocess,
+}: MissingIntervalsView['backfill']): string =>
+  `backfill ${shellWord(dag)}${schedule === dag ? '' : ` --schedule ${shellWord(schedule)}`} --from ${shortest(from)} --to ${shortest(to)} --reprocess ${reprocess}`
+
 export const backfillTable = ({ items }: BackfillView, io: Io): string =>
   renderTable<Item>(
     [
-      { title: 'due (UTC)', value: (item) => item.due_at.slice(0, 19).replace('T', ' ') },
+      { title: 'due (UTC)', value: (item) => utcTime(item.due_at) },
+      { title: 'covers from', value: (item) => utcTime(item.interval_start) },
       { title: 'action', value: (item) => item.action },
-      { title: 'state', value: (item) => item.state ?? (item.is_unknown ? 'unknown' : '') },
+      {
+        title: 'state',
+        value: (item) => item.state ?? (item.is_unknown ? 'unknown' : item.is_covered ? 'covered' : ''),
+      },
       { title: 'run', value: (item) => item.run_id ?? '' },
     ],
     items,
@@ -25,9 +52,22 @@ export function backfillSummary(view: BackfillView): string[] {
   const [made, kept, left] = [having('run').length, having('keep'), having('leave').length]
   const failed = kept.filter(({ state }) => state === 'failed' || state === 'cancelled').length
   const unknown = kept.filter((item) => item.is_unknown).length
-  const how = made === 0 ? '' : ` (${view.max_active} at a time, in the pool ${view.pool})`
+  const covered = kept.filter((item) => item.is_covered).length
+  const overlapping = items.filter((item) => item.overlaps !== undefined)
+  const pace = view.is_ordered ? 'each after the one before has succeeded' : `${view.max_active} at a time`
+  const how = made === 0 ? '' : ` (${pace}, in the pool ${view.pool})`
   return [
     `${view.dag_name} v${view.dag_version}: ${made} ${isPlan ? 'to run' : 'submitted'}${how}, ${kept.length} kept`,
+    ...(covered > 0
+      ? [
+          `${covered} already covered by runs with other intervals, or by deleted runs; --reprocess all runs them anyway`,
+        ]
+      : []),
+    ...(overlapping.length > 0
+      ? [
+          `warning: ${overlapping.length} cover time that runs with other intervals have covered, such as ${overlapping[0]?.overlaps?.[0]}; a DAG that appends loads those rows twice`,
+        ]
+      : []),
     ...(left > 0 ? [`${left} not started because of a limit; repeat the command to continue`] : []),
     ...(failed > 0 ? [`${failed} did not succeed; --reprocess failed runs them again`] : []),
     ...(unknown > 0

@@ -1,6 +1,7 @@
 import type { DocumentScheduleView, FiringView, ScheduleEventView, ScheduleView } from '@celeriac/contracts'
 import { isFinalRunState } from '@celeriac/core'
 import type { Io } from '../io.ts'
+import { describeIntervals, formatBackfill } from './backfill-lines.ts'
 import { legible } from './legible.ts'
 import { renderTable } from './table.ts'
 
@@ -145,6 +146,14 @@ export function documentScheduleLine(schedule: DocumentScheduleView | null | und
   return `schedule ${name} ${change}: ${change === 'removed' ? '' : `${whenText(schedule)}, `}${now}`
 }
 
+export const missingFacts = ({ missing }: ScheduleView): readonly (readonly [string, string])[] =>
+  missing === undefined
+    ? []
+    : [
+        ['missing', describeIntervals(missing.intervals)],
+        ['to fill', legible(`celeriac ${formatBackfill(missing.backfill)}`)],
+      ]
+
 /** One line per fact. */
 export function scheduleLines(schedule: ScheduleView): readonly string[] {
   const zone = zoneOf(schedule)
@@ -164,6 +173,7 @@ export function scheduleLines(schedule: ScheduleView): readonly string[] {
       schedule.last_due_at === null ? 'never' : `${zonedTime(schedule.last_due_at, zone)} ${zone}`,
     ],
     ...waitFacts(schedule, zone),
+    ...missingFacts(schedule),
     ...(schedule.failure
       ? [
           [

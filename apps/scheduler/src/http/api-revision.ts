@@ -1,5 +1,11 @@
 /** Released clients reject a whole answer over an unknown operator state, so they see `waiting` as `running`. */
-import { apiRevisionHeader, type RunEventView, type RunView } from '@celeriac/contracts'
+import {
+  apiRevisionHeader,
+  type AttentionView,
+  type RunEventView,
+  type RunView,
+  type ScheduleView,
+} from '@celeriac/contracts'
 import type { ItemCounts, OperatorTaskState } from '@celeriac/core'
 import type { IncomingHttpHeaders } from 'node:http'
 import { z } from 'zod'
@@ -8,13 +14,31 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals` and `since_success`, which 2 hides.',
     schema: z.string(),
   },
 }
 
 export const isCurrentClient = (headers: IncomingHttpHeaders): boolean =>
   Number(headers[apiRevisionHeader]) >= 2
+
+/** The clients of release 0.3 check each answer against the values that they know. */
+const isRevision2 = (headers: IncomingHttpHeaders): boolean => headers[apiRevisionHeader] === '2'
+
+export const scheduleFor = (headers: IncomingHttpHeaders, schedule: ScheduleView): ScheduleView =>
+  schedule.catch_up === 'since_success' && isRevision2(headers) ? { ...schedule, catch_up: 'last' } : schedule
+
+/** A client that cannot show missing intervals is still told that all is not well. */
+export function attentionFor(headers: IncomingHttpHeaders, view: AttentionView): AttentionView {
+  const names = view.items.flatMap(({ kind, subject }) => (kind === 'missing_intervals' ? [subject] : []))
+  if (names.length === 0 || !isRevision2(headers)) return view
+  const message = `intervals of ${names.join(', ')} are missing; upgrade this client to see them`
+  return {
+    ...view,
+    items: view.items.filter(({ kind }) => kind !== 'missing_intervals'),
+    unknown: [...view.unknown, { source: 'schedules', message }],
+  }
+}
 
 export const operatorFor = <T extends { readonly state: OperatorTaskState }>(
   headers: IncomingHttpHeaders,

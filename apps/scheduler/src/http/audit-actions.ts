@@ -28,6 +28,7 @@ export const auditActions = {
   'schedule.put': 'a schedule was created or replaced',
   'schedule.update': 'a schedule was changed, enabled or disabled',
   'schedule.delete': 'a schedule was removed',
+  'schedule.dismiss': 'the missing intervals of a schedule were dismissed',
   'schedule.release': 'a schedule was released from a due time that had not succeeded',
   'schedule.trigger': 'a schedule was fired manually',
   'dataset.upload': 'a data set was uploaded or replaced',

@@ -1,5 +1,6 @@
 import { attentionQuerySchema, attentionSchema } from '@celeriac/contracts'
 import { readAttention, type AttentionDeps } from '@celeriac/workflows'
+import { attentionFor, revisionHeader } from '../http/api-revision.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 export const attentionRoutes: readonly Route<AttentionDeps>[] = [
@@ -11,8 +12,12 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
     summary: 'Lists what needs a person, grouped by cause. Sources that cannot be read are named.',
     access: 'viewer',
     query: attentionQuerySchema,
+    headers: revisionHeader,
     answers: { 200: { description: 'The causes', schema: attentionSchema } },
     errors: [],
-    handle: async ({ query }, deps) => ({ status: 200, body: await readAttention(query.days, deps) }),
+    handle: async ({ query, headers }, deps) => ({
+      status: 200,
+      body: attentionFor(headers, await readAttention(query.days, deps)),
+    }),
   }),
 ]

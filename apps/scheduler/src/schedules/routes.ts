@@ -12,7 +12,9 @@ import type { ScheduleRecord, Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
+  dismissMissingIntervals,
   dueAfter,
+  findMissingIntervals,
   loadScheduleViews,
   scheduleView,
   findSchedule,
@@ -23,6 +25,8 @@ import {
   replaceSchedule,
   type ScheduleDeps,
 } from '@celeriac/workflows'
+import type { IncomingHttpHeaders } from 'node:http'
+import { scheduleFor } from '../http/api-revision.ts'
 import { given, pageView } from '../http/page-view.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
@@ -31,10 +35,17 @@ import { withExactTarget } from '../http/exact-parameters.ts'
 const exactArguments = { revise: withExactTarget }
 const described = (description: string) => ({ description, schema: scheduleSchema })
 const created = { ...described('The schedule was created'), location: 'The schedule' }
-const shown = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
-  status: 200,
-  body: (await loadScheduleViews([schedule], store))(schedule),
-})
+
+async function shown(
+  schedule: ScheduleRecord,
+  store: Store,
+  headers: IncomingHttpHeaders = {},
+): Promise<RouteAnswer> {
+  const view = scheduleFor(headers, (await loadScheduleViews([schedule], store))(schedule))
+  const missing = await findMissingIntervals(schedule, store)
+  return { status: 200, body: { ...view, ...(missing !== null && { missing }) } }
+}
+
 const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({
   ...(await shown(schedule, store)),
   status: 201,
@@ -52,9 +63,10 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     query: pageQuerySchema,
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
     errors: [],
-    async handle({ query }, { store }) {
+    async handle({ query, headers }, { store }) {
       const page = await store.listSchedules(given(query))
-      return { status: 200, body: pageView(page, await loadScheduleViews(page.items, store)) }
+      const viewOf = await loadScheduleViews(page.items, store)
+      return { status: 200, body: pageView(page, (schedule) => scheduleFor(headers, viewOf(schedule))) }
     },
   }),
   defineRoute({
@@ -98,8 +110,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
-    async handle({ params }, { store }) {
-      return shown(await findSchedule(params.name, store), store)
+    async handle({ params, headers }, { store }) {
+      return shown(await findSchedule(params.name, store), store, headers)
     },
   }),
   defineRoute({
@@ -146,8 +158,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
-    async handle({ params, body }, deps) {
-      return shown(await patchSchedule(params.name, body, deps), deps.store)
+    async handle({ params, body, headers }, deps) {
+      return shown(await patchSchedule(params.name, body, deps), deps.store, headers)
     },
   }),
   defineRoute({
@@ -163,7 +175,22 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The released schedule') },
     errors: ['NOT_FOUND_SCHEDULE', 'CONFLICT_SCHEDULE_NOT_HELD'],
-    handle: async ({ params }, { store }) => shown(await releaseSchedule(params.name, store), store),
+    handle: async ({ params, headers }, { store }) =>
+      shown(await releaseSchedule(params.name, store), store, headers),
+  }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/schedules/{name}/dismiss',
+    operationId: 'dismissMissingIntervals',
+    tag: 'schedules',
+    summary:
+      'Stops reporting the intervals that a schedule has missed so far. A backfill can still run them.',
+    access: 'editor',
+    audit: { action: 'schedule.dismiss', target: ({ name }) => name },
+    params: scheduleParams,
+    answers: { 200: described('The schedule') },
+    errors: ['NOT_FOUND_SCHEDULE'],
+    handle: async ({ params }, { store }) => shown(await dismissMissingIntervals(params.name, store), store),
   }),
   defineRoute({
     method: 'delete',
@@ -176,10 +203,10 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     params: scheduleParams,
     answers: { 200: described('The removed schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
-    async handle({ params }, { store }) {
+    async handle({ params, headers }, { store }) {
       const schedule = await store.deleteSchedule(params.name)
       if (schedule === null) throw scheduleNotFound(params.name)
-      return { status: 200, body: scheduleView(schedule) }
+      return { status: 200, body: scheduleFor(headers, scheduleView(schedule)) }
     },
   }),
 ]

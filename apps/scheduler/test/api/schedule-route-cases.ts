@@ -76,6 +76,7 @@ export const scheduleRouteCases = (notJson: NonNullable<RouteCase['bad']>): Reco
   },
   deleteSchedule: { good: () => ({ path: '/api/v1/schedules/removed', status: 200 }) },
   triggerSchedule: { good: () => ({ path: '/api/v1/schedules/scheduled/trigger', status: 202 }) },
+  dismissMissingIntervals: { good: () => ({ path: '/api/v1/schedules/held/dismiss', status: 200 }) },
   releaseSchedule: { good: () => ({ path: '/api/v1/schedules/held/release', status: 200 }) },
   listFirings: { good: () => ({ path: '/api/v1/schedules/scheduled/firings', status: 200 }) },
 })

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { countSchema, instantSchema } from './common.ts'
+import { missingIntervalsSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
 const kinds = {
@@ -10,6 +11,7 @@ const kinds = {
   failed_tasks: '`count` calls of the plain task `subject` failed with one class of exception',
   failed_firings: 'the latest `count` firings of the schedule `subject` started nothing',
   held_schedule: 'the schedule `subject` waits for a due time that failed; `count` firings wait behind it',
+  missing_intervals: 'no run has covered `count` due times of the schedule `subject`',
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
   paused_pool: 'the pool `subject` is paused, and holds back `count` operators',
@@ -36,6 +38,8 @@ const itemSchema = z.object({
   operator_id: z.string().optional().describe('The operator that failed first, or that asks.'),
   task_id: z.string().optional().describe('The latest failed call.'),
   version: z.number().int().optional().describe('The version of the model.'),
+  intervals: missingIntervalsSchema.shape.intervals.optional(),
+  backfill: missingIntervalsSchema.shape.backfill.optional(),
 })
 export type AttentionItem = z.output<typeof itemSchema>
 

@@ -14,7 +14,7 @@ const boundSchema = z
     message: 'expected a year from 1971 to 9998',
   })
 
-export const reprocessKinds = ['none', 'failed', 'unknown', 'all'] as const
+export const reprocessKinds = ['none', 'failed', 'unknown', 'all', 'missing'] as const
 
 export const backfillBodySchema = named(
   'BackfillBody',
@@ -33,7 +33,7 @@ export const backfillBodySchema = named(
       .enum(reprocessKinds)
       .default('none')
       .describe(
-        'Which finished runs to repeat. `failed` includes cancelled runs. `unknown`: those whose run retention may have deleted.',
+        'Which finished runs to repeat. `failed` includes cancelled runs. `unknown`: those whose run retention may have deleted. `missing`: runs nothing but the intervals that the schedule has dropped or failed to cover.',
       ),
     limit: z
       .int()
@@ -45,8 +45,10 @@ export const backfillBodySchema = named(
       .int()
       .min(1)
       .max(1_000)
-      .default(4)
-      .describe('Maximum number of active backfill runs of the DAG.'),
+      .optional()
+      .describe(
+        'Maximum number of active backfill runs of the DAG. Default: 4, or 1 if the schedule has `after: previous`.',
+      ),
     dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
     cache: z
       .boolean()
@@ -75,6 +77,10 @@ export const backfillSchema = named(
     dag_version: z.int(),
     pool: z.string(),
     max_active: z.int(),
+    is_ordered: z
+      .boolean()
+      .optional()
+      .describe('True: each run waits until the one before has succeeded, as `after: previous` asks.'),
     dry_run: z.boolean(),
     cancelled: z.int().optional().describe('With `cancel`: how many runs were cancelled.'),
     holds_aliases: z
@@ -93,6 +99,16 @@ export const backfillSchema = named(
         run_id: z.string().nullable().describe('Its latest run, if there is one.'),
         state: z.enum(runStates).nullable(),
         is_backfill: z.boolean().describe('Whether a backfill created that run.'),
+        is_covered: z
+          .boolean()
+          .optional()
+          .describe('True: it is kept because runs with other intervals, or deleted runs, have covered it.'),
+        overlaps: z
+          .array(z.string())
+          .optional()
+          .describe(
+            'Up to ten runs with other intervals that have covered some of the time that it runs again.',
+          ),
         is_unknown: z
           .boolean()
           .optional()

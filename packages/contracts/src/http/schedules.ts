@@ -163,6 +163,23 @@ const waitsForSchema = z.object({
     .describe('Present with `after: previous` while this due time has not succeeded.'),
 })
 
+export const missingIntervalsSchema = z.object({
+  count: count.describe('The due times that are missing. Counting stops at 1,000.'),
+  intervals: z
+    .array(z.object({ start: instantSchema, end: instantSchema }))
+    .describe('The first 100 stretches of time that no run has covered or is about to cover.'),
+  backfill: z
+    .object({
+      dag: z.string(),
+      schedule: z.string(),
+      from: instantSchema,
+      to: instantSchema,
+      reprocess: z.literal('missing'),
+    })
+    .describe('The backfill that fills them: the DAG, and the body of the request.'),
+})
+export type MissingIntervalsView = z.output<typeof missingIntervalsSchema>
+
 export const scheduleSchema = named(
   'Schedule',
   z.object({
@@ -195,6 +212,11 @@ export const scheduleSchema = named(
       .optional()
       .describe('Present if the latest firing could not start anything.'),
     waits_for: waitsForSchema.optional().describe('Present if a schedule with `after` waits for something.'),
+    missing: missingIntervalsSchema
+      .optional()
+      .describe(
+        'Present if due times of a DAG were dropped or have failed. Lists of schedules leave it out.',
+      ),
     warnings: z
       .array(z.string())
       .optional()
@@ -221,6 +243,11 @@ export const firingSchema = named(
   z.object({
     id: z.string(),
     due_at: instantSchema,
+    interval_start: instantSchema
+      .optional()
+      .describe(
+        'For the cause `due`. A skipped firing may stand for several due times, and spans their intervals.',
+      ),
     cause: z
       .enum(firingCauses)
       .describe('`event` is reported as `due` unless the request has the header `x-celeriac-api: 2`.'),
@@ -239,7 +266,10 @@ export const firingSchema = named(
       .describe(
         '`missed`, `overlap`, `queue_full`, `superseded`, `disabled`, `open_runs`; for a failed firing, the error code.',
       ),
-    message: z.string().nullable().describe('The error message of a failed firing.'),
+    message: z
+      .string()
+      .nullable()
+      .describe('The error message of a failed firing, or how many due times were skipped.'),
     run_id: z.string().nullable().describe('The run that it started.'),
     task_id: z.string().nullable().describe('The task that it started.'),
     created_at: instantSchema,

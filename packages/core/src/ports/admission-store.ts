@@ -43,6 +43,8 @@ export interface AdmissionFacts {
   readonly aheadOfDag: number
   /** Present for a run of a backfill: the active backfill runs of its DAG, and how many there may be. */
   readonly backfill?: { readonly active: number; readonly limit: number }
+  /** Present while a run of an ordered backfill waits for the due time of this run to succeed. */
+  readonly previousRunId?: string
   /** Who claimed the run's partition last; null: nobody ever. */
   readonly owner: { readonly name: string; readonly claimedAt: Instant } | null
 }

@@ -1,4 +1,5 @@
 import type { Instant } from '../json.ts'
+import type { ScheduleRecord } from '../schedule.ts'
 
 /** Failures that have one cause. */
 export interface FailureGroup {
@@ -56,6 +57,8 @@ export interface AttentionStore {
   listFailingSchedules(limit: number): Promise<readonly FailureGroup[]>
   /** Lists the enabled schedules with `after: previous` that cannot go on by themselves. */
   listHeldSchedules(): Promise<readonly HeldSchedule[]>
+  /** Lists the schedules of DAGs, enabled or not, whose successful runs have not covered all their due times yet. */
+  listUncoveredSchedules(): Promise<readonly ScheduleRecord[]>
   listPausedPools(): Promise<readonly { readonly name: string; readonly pausedAt: Instant | null }[]>
   /** Lists the drifting versions that are still in use. */
   listDriftingVersions(): Promise<

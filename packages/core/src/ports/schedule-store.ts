@@ -1,4 +1,5 @@
 import type { TraceContext } from '../trace-context.ts'
+import type { Interval } from '../intervals.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
 import type { RunContext } from '../run-context.ts'
 import type { RunState } from '../states.ts'
@@ -56,12 +57,29 @@ export interface DueRunsQuery {
   }[]
 }
 
+/** A run that does the whole work of an interval. A run that was replaced has the id and the state of its replacement. */
+export interface IntervalRun extends Interval, Pick<DueRun, 'id' | 'state' | 'isBackfill'> {
+  /** Null for a firing that waits to start its run, which counts as a queued one. */
+  readonly context: RunContext | null
+  /** The schedule whose interval it covers, if any. */
+  readonly scheduleName: string | null
+}
+
+export interface IntervalRunsQuery {
+  readonly dagId: string
+  /** The schedule whose waiting firings are listed too. */
+  readonly scheduleId: string | null
+  readonly ranges: readonly Interval[]
+}
+
 export interface FireRequest {
   /** As the caller read it: nothing is fired when it was edited or fired by somebody else in the meantime. */
   readonly schedule: ScheduleRecord
   readonly cause: FiringCause
   /** Due times with the ids of their firings, ascending. One with a `start` of its own starts that. */
-  readonly due: readonly (Pick<FiringRecord, 'id' | 'dueAt' | 'causes'> & { readonly start?: FiringStart })[]
+  readonly due: readonly (Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart' | 'causes'> & {
+    readonly start?: FiringStart
+  })[]
   /**
    * Present for the cause `event`. Nothing is fired unless each event that was `read` is unchanged and no other is seen.
    * Those that are `kept` become seen, and the rest of them are deleted.
@@ -70,8 +88,14 @@ export interface FireRequest {
     readonly read: readonly Pick<PendingEvent, 'id' | 'isSeen'>[]
     readonly kept: readonly Pick<ScheduleEvent, 'id'>[]
   }
-  /** A due time to record as missed. */
-  readonly missed: { readonly id: string; readonly dueAt: Instant } | null
+  /** The latest of the due times that passed without a firing. It is recorded as skipped, for all of them. */
+  readonly missed:
+    | (Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart'> & {
+        /** @default 'missed' */
+        readonly reason?: 'missed' | 'disabled'
+        readonly message?: string
+      })
+    | null
   /** The due time to wait for from now on; a firing that was asked for changes nothing about it. */
   readonly nextDueAt: Instant | null
   readonly start: FiringStart
@@ -129,6 +153,14 @@ export interface ScheduledTask {
 export interface ScheduleStore {
   /** The runs of a DAG for these due times, in the order in which they were made. */
   listDueRuns(query: DueRunsQuery): Promise<readonly DueRun[]>
+  /** The runs of a DAG whose intervals overlap one of the ranges, in the order in which they were made. */
+  listIntervalRuns(query: IntervalRunsQuery): Promise<readonly IntervalRun[]>
+  /** What the successful runs of a schedule have covered within the range, also runs that were deleted. The latest come first. */
+  listCoveredIntervals(
+    query: Interval & { readonly scheduleName: string; readonly dagId: string; readonly limit: number },
+  ): Promise<readonly Interval[]>
+  /** Ends the entry's responsibility for all due times so far, so that none of them is reported as missing. */
+  dismissMissingIntervals(scheduleId: string): Promise<void>
   /** The database's time. */
   readClock(): Promise<Instant>
 

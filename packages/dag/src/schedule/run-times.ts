@@ -17,9 +17,11 @@ export const runTimes = (dueAt: Instant, startAt: Instant = dueAt, dateOf = utcD
 
 /** The due times of a schedule, also those before it was made, and what each of them stands for. */
 export interface Timetable extends Pick<DueTimes, 'next'> {
+  /** The last due time before the instant. Null if there is none. */
+  previous(instant: Instant): Instant | null
   /** The date in the schedule's time zone. */
   dateOf(instant: Instant): string
-  /** The interval begins at the due time before, whether or not that one was fired. */
+  /** By default the interval begins at the due time before, whether or not that one was fired. */
   timesAt(dueAt: Instant, previous?: Instant): RunTimes
 }
 
@@ -32,6 +34,7 @@ export function timetableOf(spec: ScheduleSpec, anchorAt: Instant): Timetable {
   const dateOf = (instant: Instant): string => utcDate(instant + (clockAt?.(instant).offsetMs ?? 0))
   return {
     next: (instant) => times.next(instant),
+    previous: (instant) => times.last(instant - 1, 1)[0] ?? null,
     dateOf,
     timesAt: (dueAt, previous = times.last(dueAt - 1, 1)[0]) => runTimes(dueAt, previous, dateOf),
   }

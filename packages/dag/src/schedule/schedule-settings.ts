@@ -1,7 +1,7 @@
 import { overlapPolicies } from '@celeriac/core'
 import { z } from 'zod'
 
-export const catchUpKinds = ['none', 'last', 'all'] as const
+export const catchUpKinds = ['none', 'last', 'all', 'since_success'] as const
 
 /** Due times that are caught up on at most, whatever the downtime. */
 export const maxCatchUp = 1_000
@@ -18,7 +18,7 @@ export const scheduleSettingFields = {
   catch_up: z
     .enum(catchUpKinds)
     .describe(
-      'What to do with times missed while no scheduler was running. `none`: dropped when late by more than a minute; `last`: the latest is fired, however late; `all`: the latest `catch_up_limit` are fired, oldest first.',
+      'What to do with times missed while no scheduler was running. `none`: dropped when late by more than a minute; `last`: the latest is fired, however late; `all`: the latest `catch_up_limit` are fired, oldest first; `since_success`: the latest is fired, and the interval of each run starts where the last successful one ended.',
     ),
   catch_up_limit: z
     .number()

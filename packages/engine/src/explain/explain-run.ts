@@ -69,6 +69,12 @@ function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | nul
       ? 'it is next in line for its DAG'
       : `${counted(aheadOfDag, 'run')} of the DAG ahead of it`
   const details = { dag: run.dagName, active_of_dag: activeOfDag, active, ahead_of_dag: aheadOfDag }
+  if (admission.previousRunId !== undefined)
+    return reason(
+      'run_waits_for_previous',
+      `the run is waiting: the schedule has after: previous, and the backfill's run ${admission.previousRunId} has not succeeded`,
+      { ...details, previous_run_id: admission.previousRunId },
+    )
   if (dagLimit !== null && activeOfDag >= dagLimit)
     return reason(
       'run_waits_for_dag_limit',
@@ -168,6 +174,8 @@ const next: Partial<Readonly<Record<ReasonCode, string>>> = {
     'a run of the DAG finishes, or you raise max_active_runs in a new version of its document',
   run_waits_for_overall_limit: 'other runs finish, or you raise CELERIAC_MAX_ACTIVE_RUNS',
   run_waits_for_backfill_limit: 'a backfill run of the DAG finishes',
+  run_waits_for_previous:
+    'that run succeeds; if it has failed, rerun it, replace it or backfill its due time',
   run_waits_for_admission: soon,
   run_not_taken_up: soon,
   engine_behind: 'the engine catches up; more schedulers would share the load',

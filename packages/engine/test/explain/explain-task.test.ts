@@ -36,6 +36,12 @@ describe('a run that is queued', () => {
     )
   })
 
+  test('waits for the previous run of an ordered backfill', () => {
+    expect(explain(queued, 'read', waiting({ previousRunId: 'r1' })).summary).toContain(
+      'run r1 has not succeeded',
+    )
+  })
+
   test('waits for the limit of its DAG', () => {
     const over = waiting({ maxActiveRunsOfDag: 2, activeOfDag: 2, aheadOfDag: 3 })
     const explanation = explain(queued, 'split', over)

@@ -32,6 +32,7 @@ const statement: Statement = {
         ) x
       ) as ahead_of_dag,
       r.backfill_limit,
+      case when waits_for_run(r.previous_run_id) then r.previous_run_id end as previous_run_id,
       (
         select count(*)::int from runs a
         where r.backfill_limit is not null and a.dag_id = r.dag_id and a.backfill_limit is not null
@@ -51,6 +52,7 @@ interface Row {
   readonly ahead_of_dag: number
   readonly backfill_limit: number | null
   readonly active_backfills: number
+  readonly previous_run_id: string | null
   readonly owner: string | null
   readonly claimed_at: Instant | null
 }
@@ -69,6 +71,7 @@ export const findAdmission: Operation<'findAdmission'> = async (database, { runI
     ...(row.backfill_limit !== null && {
       backfill: { active: row.active_backfills, limit: row.backfill_limit },
     }),
+    ...(row.previous_run_id !== null && { previousRunId: row.previous_run_id }),
     owner: owner === null || claimedAt === null ? null : { name: owner, claimedAt },
   }
 }

@@ -255,6 +255,21 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
       index: 'schedule_blockers_pkey',
     },
   ],
+  listIntervalRuns: [
+    {
+      what: 'of a DAG with a long history',
+      run: (store) =>
+        store.listIntervalRuns({
+          dagId: md5Uuid('dag1'),
+          scheduleId: md5Uuid('schedule1'),
+          ranges: [{ startAt: Date.UTC(2025, 11, 31), endAt: Date.UTC(2026, 0, 1) }],
+        }),
+      index: 'runs_due',
+      sorts: 'the runs that were found',
+    },
+  ],
+  listCoveredIntervals: 'reads a range of its primary key',
+  dismissMissingIntervals: 'one row by its key',
   recordDrift: 'one row by its key, and the look-up of listeners that the success of a run makes too',
   deleteOldEvents: 'reads the events that wait, once an hour',
   listEventSchedules: 'reads all that it gives, when a document with sources or writes is registered',

@@ -15,9 +15,11 @@ import type { Fleet } from '../fleet/fleet.ts'
 import { listQueues } from '../fleet/queues.ts'
 import { listWorkers } from '../fleet/workers.ts'
 import type { Recorder } from '../history/recorder.ts'
+import { inParallel } from '../beat/in-parallel.ts'
+import { findMissingIntervals, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
 
 export interface SourceDeps {
-  readonly store: Pick<Store, 'listOpenApprovals'>
+  readonly store: Store
   readonly attentionStore?: AttentionStore | undefined
   /** Null if the calls of plain tasks are not recorded. */
   readonly history: Pick<TaskHistoryStore, 'findCalls'> | null
@@ -41,6 +43,7 @@ type Source = (deps: SourceDeps, window: FailureWindow) => Promise<Finding>
 export const maxItemsPerSource = 50
 const maxStreak = 100
 const maxApprovals = 200
+const schedulesAtOnce = 4
 
 function requireStore({ attentionStore }: SourceDeps): AttentionStore {
   if (attentionStore === undefined)
@@ -130,11 +133,28 @@ const tasks: Source = async (deps, window) => {
   return { items, isCut: isCut || shown.length < groups.length }
 }
 
-const schedules: Source = async (deps) => {
+async function listMissingIntervals(deps: SourceDeps, { since }: FailureWindow): Promise<AttentionItem[]> {
+  const items: AttentionItem[] = []
+  await inParallel(await requireStore(deps).listUncoveredSchedules(), schedulesAtOnce, async (schedule) => {
+    const missing =
+      items.length > maxItemsPerSource ? null : await findMissingIntervals(schedule, deps.store, since)
+    if (missing === null) return
+    items.push({
+      kind: 'missing_intervals',
+      subject: schedule.name,
+      since: missing.backfill.from,
+      ...missing,
+    })
+  })
+  return items.toSorted((a, b) => String(a.subject).localeCompare(String(b.subject)))
+}
+
+const schedules: Source = async (deps, window) => {
   const store = requireStore(deps)
-  const [failing, held] = await Promise.all([
+  const [failing, held, missing] = await Promise.all([
     store.listFailingSchedules(maxStreak),
     store.listHeldSchedules(),
+    listMissingIntervals(deps, window),
   ])
   const items = [
     ...failing.map((group) => toItem('failed_firings', group)),
@@ -145,8 +165,12 @@ const schedules: Source = async (deps) => {
       since: isoOf(dueAt),
       ...(runId !== null && { run_id: runId }),
     })),
+    ...missing,
   ]
-  return { items, isCut: failing.some(({ count }) => count >= maxStreak) }
+  const isCut =
+    failing.some(({ count }) => count >= maxStreak) ||
+    missing.some(({ count }) => count >= maxCountedDueTimes)
+  return { items, isCut }
 }
 
 const notifications: Source = async (deps, window) => {

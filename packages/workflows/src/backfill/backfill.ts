@@ -5,23 +5,18 @@
 import type { BackfillBody, BackfillView } from '@celeriac/contracts'
 import {
   backfillPoolChoice,
+  followsPrevious,
   isAppError,
   spellParameters,
-  type DagVersionRecord,
-  type Instant,
-  type ScheduleRecord,
   type SubmissionGate,
 } from '@celeriac/core'
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
-import { contextOf, inputsOfPlan } from '../inputs/run-inputs.ts'
+import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { submitRun, type SubmissionDeps } from '../runs/submit-run.ts'
-import { valuesOf } from '../schedules/resolve-start.ts'
-import { firingId } from '../schedules/schedule-times.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
-import { chooseTimes } from './choose-times.ts'
-import { dueRange } from './due-range.ts'
-import { nextRunId, planBackfill, type BackfillStep } from './plan-backfill.ts'
+import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
+import { nextRunId, type BackfillStep } from './plan-backfill.ts'
 
 export type BackfillDeps = SubmissionDeps & ChangeRunDeps
 
@@ -32,27 +27,28 @@ export interface BackfillRequest extends BackfillBody {
 
 export async function backfill(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillView> {
   if (request.cancel === true && !request.dry_run) return cancel(request, deps)
-  const { dag, steps } = await plan(request, deps)
-  return backfillView(dag, request.dry_run ? steps : await carryOut(steps, dag, request, deps), request, deps)
+  const planned = await plan(request, deps)
+  const steps = request.dry_run ? planned.steps : await carryOut(planned, request, deps)
+  return backfillView({ ...planned, steps }, request, deps)
 }
 
 async function cancel(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillView> {
   const newest = await findDag({ idOrName: request.idOrName }, deps)
   const cancelled = await cancelBackfill(newest, request, deps)
   // The DAG may have changed so much that the range cannot be planned any more.
-  const { dag, steps } = await plan(request, deps).catch((error: unknown) => {
+  const planned = await plan(request, deps).catch((error: unknown) => {
     if (!isAppError(error) || error.retryable) throw error
-    return { dag: newest, steps: [] }
+    return { dag: newest, schedule: null, steps: [] }
   })
-  return { ...backfillView(dag, steps, { ...request, dry_run: true }, deps), cancelled }
+  return { ...backfillView(planned, { ...request, dry_run: true }, deps), cancelled }
 }
 
 function backfillView(
-  dag: DagVersionRecord,
-  steps: readonly BackfillStep[],
+  { dag, schedule, steps }: Pick<BackfillPlan, 'dag' | 'schedule' | 'steps'>,
   request: BackfillRequest,
   { algorithms }: BackfillDeps,
 ): BackfillView {
+  const { isOrdered, maxActive } = paceOf({ schedule }, request)
   const deploys = dag.plan.operators.some(({ algoName }) =>
     algorithms.get(algoName)?.outputs.some(({ type }) => type === 'Deployment'),
   )
@@ -61,50 +57,40 @@ function backfillView(
     dag_version: dag.version,
     pool: backfillPoolChoice(dag.plan).pool,
     ...(deploys && request.move_aliases !== true && { holds_aliases: true }),
-    max_active: request.max_active,
+    max_active: maxActive,
+    ...(isOrdered && { is_ordered: true }),
     dry_run: request.dry_run,
-    items: steps.map(({ context, action, latest, isUnknown }) => ({
+    items: steps.map(({ context, action, latest, isUnknown, isCovered, overlaps }) => ({
       due_at: context.due_at,
       interval_start: context.interval_start,
       action,
       run_id: latest?.id ?? null,
       state: latest?.state ?? null,
       is_backfill: latest?.isBackfill ?? false,
+      ...(isCovered && { is_covered: true }),
+      ...(overlaps && { overlaps: [...overlaps] }),
       ...(isUnknown && { is_unknown: true }),
     })),
   }
 }
 
-async function plan(
-  request: BackfillRequest,
-  deps: BackfillDeps,
-): Promise<{ dag: DagVersionRecord; steps: BackfillStep[] }> {
-  const { store } = deps
-  const { idOrName } = request
-  const newest = await findDag({ idOrName }, deps)
-  const { timetable, schedule } = await chooseTimes(newest, request, store)
-  const version = request.version ?? (schedule?.target.kind === 'dag' ? schedule.target.version : null)
-  const dag = version === null ? newest : await findDag({ idOrName, version }, deps)
-  const given = { ...(schedule && valuesOf(schedule, dag.plan)), ...request.parameters }
-  const range = await dueRange(timetable, request, latestDueTime(schedule, await store.readClock()))
-  const wanted = range.map((times) => contextOf(dag.plan, given, times))
-  const due = range.map(({ due_at: dueAt, interval_start: intervalStart }) => ({
-    dueAt,
-    intervalStart,
-    firingId: schedule && firingId(schedule.id, Date.parse(dueAt)),
-  }))
-  const existing = await store.listDueRuns({ dagId: dag.dagId, due })
-  const steps = planBackfill(wanted, existing, request, await store.findDeletedDueSpan(dag.dagId))
+async function plan(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillPlan> {
+  const planned = await chooseSteps(request, deps.store)
+  const { dag, steps, given } = planned
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
   if (first !== undefined)
     await inputsOfPlan(dag.plan, deps)(nextRunId(dag.dagId, first), given, first.context)
-  return { dag, steps }
+  return planned
 }
 
-/** What the schedule is still going to fire is left to it. */
-const latestDueTime = (schedule: ScheduleRecord | null, now: Instant): Instant =>
-  schedule?.isEnabled === true && schedule.nextDueAt !== null ? Math.min(now, schedule.nextDueAt - 1) : now
+const usualMaxActive = 4
+
+/** With `after: previous` the runs go one by one and stop at a failure, unless the request allows several at a time. */
+function paceOf({ schedule }: Pick<BackfillPlan, 'schedule'>, { max_active: maxActive }: BackfillRequest) {
+  const isOrdered = schedule !== null && followsPrevious(schedule) && (maxActive ?? 1) === 1
+  return { isOrdered, maxActive: maxActive ?? (isOrdered ? 1 : usualMaxActive) }
+}
 
 const half = (limit: number | null): number | null => (limit === null ? null : Math.ceil(limit / 2))
 
@@ -117,11 +103,13 @@ const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionG
 
 /** At the limit of open runs the rest is left for a repeated request, and the answer tells how far this one got. */
 async function carryOut(
-  steps: readonly BackfillStep[],
-  dag: DagVersionRecord,
-  { max_active: backfillLimit, submittedBy, cache, move_aliases: movesAliases }: BackfillRequest,
+  { dag, schedule, owner, steps }: BackfillPlan,
+  request: BackfillRequest,
   deps: BackfillDeps,
 ): Promise<BackfillStep[]> {
+  const { submittedBy, cache, move_aliases: movesAliases } = request
+  const { isOrdered, maxActive: backfillLimit } = paceOf({ schedule }, request)
+  const done: BackfillStep[] = []
   const shared = {
     dag,
     idempotencyKey: null,
@@ -130,6 +118,7 @@ async function carryOut(
     ...backfillPoolChoice(dag.plan),
     backfillLimit,
     backfillId: deps.newId(),
+    scheduleName: owner?.name,
     ...(movesAliases === true && { movesAliases }),
     ...(cache === false && { part: { selection: { cache } } }),
   }
@@ -137,22 +126,23 @@ async function carryOut(
   const admission = { gate: () => halved(deps.admission.gate()), kick: () => undefined }
   const submit = async (step: BackfillStep): Promise<BackfillStep> => {
     const { context } = step
+    const previous = done.findLast(({ latest }) => latest !== undefined && latest.state !== 'succeeded')
     const { head, isNew } = await submitRun(
       {
         runId: nextRunId(dag.dagId, step),
         parameters: spellParameters(context.parameters, context.form),
         times: context,
+        previousRunId: isOrdered ? previous?.latest?.id : undefined,
         ...shared,
       },
       { ...deps, admission },
     )
     return {
-      context,
+      ...step,
       action: isNew ? 'run' : 'keep',
       latest: { id: head.id, state: head.state, isBackfill: true },
     }
   }
-  const done: BackfillStep[] = []
   try {
     for (const step of steps) done.push(step.action === 'run' ? await submit(step) : step)
   } catch (error) {

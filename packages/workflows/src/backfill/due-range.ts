@@ -4,22 +4,31 @@ import type { Timetable } from '@celeriac/dag'
 import { setImmediate } from 'node:timers/promises'
 
 const dayMs = 86_400_000
-const maxDueTimes = 10_000
+export const maxDueTimes = 10_000
 /** Other requests get a turn after so many due times of a calendar. */
 const dueTimesPerTurn = 200
 
 export const backfillRefused = (message: string): AppError =>
   new AppError('VALIDATION_SCHEDULE_INVALID', message)
 
-/** The times of each run from `from` to `to`, both included, that is due no later than `latest`. */
-export async function dueRange(
+/** The first and the last instant of the range, both included. */
+export function readBounds(
   timetable: Timetable,
   { from, to }: Pick<BackfillBody, 'from' | 'to'>,
-  latest: Instant,
-): Promise<RunTimes[]> {
+): readonly [start: Instant, end: Instant] {
   const start = from.includes('T') ? Date.parse(from) : firstNear(from, (at) => timetable.dateOf(at) >= from)
   const end = to.includes('T') ? Date.parse(to) : firstNear(to, (at) => timetable.dateOf(at) > to) - 1
   if (end < start) throw backfillRefused(`from (${from}) is after to (${to})`)
+  return [start, end]
+}
+
+/** The times of each run from `from` to `to`, both included, that is due no later than `latest`. */
+export async function dueRange(
+  timetable: Timetable,
+  bounds: Pick<BackfillBody, 'from' | 'to'>,
+  latest: Instant,
+): Promise<RunTimes[]> {
+  const [start, end] = readBounds(timetable, bounds)
   const range: RunTimes[] = []
   let previous: Instant | undefined
   for (

@@ -1,11 +1,12 @@
 import { isAppError, type FireRequest, type Instant, type ScheduleRecord } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
+import { extendInterval, planIntervals } from './plan-intervals.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
 import { withTrace } from '../runs/run-trace.ts'
 import { findStarter, type Starter } from '../schedules/resolve-start.ts'
-import { firingId, planOf } from '../schedules/schedule-times.ts'
+import { firingId, planOf, timetableOfSchedule } from '../schedules/schedule-times.ts'
 
 /** Entries of one look. */
 export const dueBatch = 100
@@ -47,8 +48,9 @@ async function requestOf(
   deps: BeatDeps,
 ): Promise<FireRequest> {
   const plan = planOf(schedule, now)
+  const timetable = timetableOfSchedule(schedule)
   const at = (dueAt: Instant) => ({ id: firingId(schedule.id, dueAt), dueAt })
-  if (plan === null) {
+  if (plan === null || timetable === null) {
     // It ends here, with a firing that says why: it would be due for ever.
     const start = { kind: 'refused', code: 'VALIDATION_SCHEDULE_INVALID', message: unreadable } as const
     return {
@@ -60,20 +62,22 @@ async function requestOf(
       start,
     }
   }
-  const { due, missed, nextDueAt } = plan
+  const { due, missed } = await planIntervals(schedule, timetable, plan, deps.store)
+  const trackedFrom = schedule.tracked?.startAt ?? missed?.intervalStart ?? undefined
   const startOf = (await starterOf(schedule, starts, deps))(schedule)
   const gate = deps.admission.gate(schedule.target.kind === 'dag' ? due.length : 0)
   const firings: FireRequest['due'][number][] = []
-  for (const firing of due.map(at)) {
-    const start = withTrace(await startOf(firing), schedule.name, firing.id)
+  for (const firing of due) {
+    const extended = await extendInterval(schedule, firing, deps.store, trackedFrom)
+    const start = withTrace(await startOf(extended), schedule.name, firing.id)
     firings.push({ ...firing, start: gated(start, { gate: () => gate }) })
   }
   return {
     schedule,
     cause: 'due',
     due: firings,
-    missed: missed === null ? null : at(missed),
-    nextDueAt,
+    missed,
+    nextDueAt: plan.nextDueAt,
     start: firings[0]?.start ?? (await startOf(at(now))),
   }
 }

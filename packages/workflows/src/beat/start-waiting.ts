@@ -2,6 +2,7 @@ import { encodeRevoke } from '@celeriac/contracts'
 import { isAppError, type ActiveFiring, type Instant, type WaitingFiring } from '@celeriac/core'
 import { runMessage } from '@celeriac/engine'
 import type { BeatDeps } from './beat-deps.ts'
+import { extendInterval } from './plan-intervals.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
 import { withTrace } from '../runs/run-trace.ts'
@@ -52,7 +53,7 @@ export class WaitingFirings {
 
   async #start({ firing, schedule }: WaitingFiring): Promise<boolean> {
     const { store } = this.#deps
-    const resolved = await resolveStart(schedule, firing, this.#deps)
+    const resolved = await resolveStart(schedule, await extendInterval(schedule, firing, store), this.#deps)
     const start = gated(withTrace(resolved, schedule.name, firing.id), this.#deps.admission)
     const outcome = await store.startWaitingFiring({ firingId: firing.id, scheduleId: schedule.id, start })
     if (outcome.kind === 'taken') return false

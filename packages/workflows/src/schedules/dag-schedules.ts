@@ -1,9 +1,18 @@
 /** How schedules bear on a DAG or a data set that somebody is about to run or change. */
 import type { ProblemView } from '@celeriac/contracts'
-import { AppError, sourcesOf, type RunTimes, type ScheduleRecord, type Store } from '@celeriac/core'
-import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import {
+  AppError,
+  sourcesOf,
+  type DagPlan,
+  type JsonObject,
+  type RunTimes,
+  type ScheduleRecord,
+  type Store,
+} from '@celeriac/core'
+import { bindParameters, runTimes, type AlgorithmCatalog } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
-import { findStarter, resolveStart, type Starter } from './resolve-start.ts'
+import { isSameValues } from '../inputs/run-inputs.ts'
+import { findStarter, resolveStart, valuesOf, type Starter } from './resolve-start.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
 interface Deps {
@@ -27,6 +36,22 @@ export async function presentTimes(
   )
   // Schedules that disagree about the date leave it at UTC.
   return date === undefined || other !== undefined ? runTimes(now) : runTimes(now, now, () => date)
+}
+
+/** The schedule of the DAG's document, or else its only one. Only schedules with due times count. */
+export async function findMainSchedule(
+  dag: { readonly dagId: string; readonly name: string },
+  store: Store,
+): Promise<ScheduleRecord | null> {
+  const timed = (await store.listDagSchedules(dag)).filter((schedule) => sourcesOf(schedule).length === 0)
+  return timed.find(({ ownerDagId }) => ownerDagId !== null) ?? (timed.length === 1 ? timed[0] : null) ?? null
+}
+
+/** Whether a run with the given values does the schedule's work. */
+export function hasValuesOf(schedule: ScheduleRecord, plan: DagPlan, given: JsonObject): boolean {
+  const bind = (values: JsonObject): JsonObject =>
+    bindParameters(plan.parameters ?? [], values, runTimes(0)).context.parameters
+  return isSameValues(bind(given), bind(valuesOf(schedule, plan)))
 }
 
 const willFire = (schedule: ScheduleRecord): boolean =>

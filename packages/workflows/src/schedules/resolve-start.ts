@@ -20,7 +20,7 @@ import { idOf, pinOf } from '../inputs/dataset-pins.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
 
-type Firing = Pick<FiringRecord, 'id' | 'dueAt' | 'causes'>
+type Firing = Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart' | 'causes'>
 
 /** Tells for a schedule what each of its firings starts. Firings differ in their times, and schedules in their values. */
 export type Starter = (schedule: ScheduleRecord) => (firing: Firing) => Promise<FiringStart>
@@ -61,14 +61,14 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
   const inputsOf = inputsOfPlan(dag.plan, deps)
   return (schedule) => {
     const timetable = timetableOfSchedule(schedule)
-    return async ({ id, dueAt, causes }) => {
+    return async ({ id, dueAt, intervalStart, causes }) => {
       const inherited = causes ? inheritFromCauses(causes) : null
       if (inherited !== null && inherited.depth > maxEventDepth) return chainTooLong
       try {
         const inputs = await inputsOf(
           id,
           valuesOf(schedule, dag.plan),
-          inherited?.times ?? timetable?.timesAt(dueAt) ?? runTimes(dueAt),
+          inherited?.times ?? timetable?.timesAt(dueAt, intervalStart ?? undefined) ?? runTimes(dueAt),
         )
         const start = { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs } as const
         return inherited === null ? start : startedByEvents(start, inherited, dag.plan)

@@ -41,6 +41,13 @@ export function timetableOfSchedule(schedule: Pick<ScheduleRecord, 'spec' | 'anc
   return spec.success ? timetableOf(spec.data, schedule.anchorAt) : null
 }
 
+/** Whether no other due time has come since the schedule was created or got its present times. */
+export const isFirstDueTime = (
+  { anchorAt }: Pick<ScheduleRecord, 'anchorAt'>,
+  timetable: Timetable,
+  dueAt: Instant,
+): boolean => timetable.next(anchorAt) === dueAt
+
 /** What is to be fired of an entry at `now`; null: its times cannot be read. */
 export function planOf(schedule: ScheduleRecord, now: Instant): FiringPlan | null {
   const times = dueTimesOfSchedule(schedule)

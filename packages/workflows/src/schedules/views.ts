@@ -60,6 +60,7 @@ export const scheduleChanged = ({ schedule }: Readonly<Record<string, unknown>>)
 export const firingView = (firing: FiringRecord): FiringView => ({
   id: firing.id,
   due_at: isoOf(firing.dueAt),
+  ...(typeof firing.intervalStart === 'number' && { interval_start: isoOf(firing.intervalStart) }),
   cause: firing.cause,
   ...(firing.causes && { causes: firing.causes.map(eventView) }),
   state: firing.state,

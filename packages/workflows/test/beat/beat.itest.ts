@@ -171,14 +171,20 @@ describe('after a downtime of a day', () => {
     expect(await harness.firings(schedule)).toMatchObject([{ state: 'skipped', reason: 'missed' }])
   })
 
-  test('the latest is fired where that is asked for', async () => {
-    expect((await sleeper({ catchUp: { kind: 'last' } })).hours).toEqual([24])
+  test('the latest is fired where that is asked for, and one firing records the others', async () => {
+    const { schedule, hours } = await sleeper({ catchUp: { kind: 'last' } })
+    expect(hours).toEqual([23, 24])
+    expect(await harness.firings(schedule)).toMatchObject([
+      { state: 'skipped', reason: 'missed', message: expect.stringContaining('23 due times') },
+      { state: 'started' },
+    ])
   })
 
   test('all are fired, oldest first, up to the limit', async () => {
     const all = await sleeper({ catchUp: { kind: 'all', limit: 100 } })
     expect(all.hours).toEqual(Array.from({ length: 24 }, (_, index) => index + 1))
-    expect((await sleeper({ catchUp: { kind: 'all', limit: 3 } })).hours).toEqual([22, 23, 24])
+    // The first of these records the due times beyond the limit.
+    expect((await sleeper({ catchUp: { kind: 'all', limit: 3 } })).hours).toEqual([21, 22, 23, 24])
     await expect.poll(() => harness.tasks.length).toBe(27)
   })
 
@@ -212,11 +218,11 @@ describe('after a downtime of a day', () => {
 
   test('a clock that is set back fires nothing a second time', async () => {
     const { schedule, hours } = await sleeper({ catchUp: { kind: 'last' } })
-    expect(hours).toHaveLength(1)
+    expect(hours).toHaveLength(2)
     // As if the clock had been set back by two hours: the next due time lies so much further ahead.
     await harness.database.sql(`update schedules set next_due_at = next_due_at + interval '2 hours'`)
     await passUntilIdle(await harness.beat())
-    expect(await harness.firings(schedule)).toHaveLength(1)
+    expect(await harness.firings(schedule)).toHaveLength(2)
   })
 })
 

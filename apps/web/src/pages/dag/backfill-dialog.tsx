@@ -144,6 +144,8 @@ function Plan({ view, ownZone }: PlanProps) {
   const { items, dag_version: version, pool, max_active: active } = view
   const [run, keep, leave] = [countOf(view, 'run'), countOf(view, 'keep'), countOf(view, 'leave')]
   const unknown = items.filter((item) => item.is_unknown).length
+  const covered = items.filter((item) => item.is_covered).length
+  const overlapping = items.filter((item) => item.overlaps !== undefined).length
   return (
     <>
       <p role="status">
@@ -154,6 +156,9 @@ function Plan({ view, ownZone }: PlanProps) {
       </p>
       {leave > 0 && <Note tone="warn">{t('backfill.left', { count: leave })}</Note>}
       {unknown > 0 && <Note tone="warn">{t('backfill.unknown', { count: unknown })}</Note>}
+      {overlapping > 0 && <Note tone="warn">{t('backfill.overlaps', { count: overlapping })}</Note>}
+      {covered > 0 && <Note>{t('backfill.covered', { count: covered })}</Note>}
+      {view.is_ordered === true && <Note>{t('backfill.ordered')}</Note>}
       {view.holds_aliases === true && <Note>{t('backfill.holdsAliases')}</Note>}
       <div className={styles['plan']}>
         <Table

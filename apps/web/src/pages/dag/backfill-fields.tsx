@@ -83,7 +83,12 @@ export function BackfillFields({ form, schedules, onChange }: BackfillFieldsProp
       <details className={styles['more']}>
         <summary>{t('backfill.more')}</summary>
         <div className={styles['two']}>
-          <TextField type="number" label={t('backfill.maxActive')} {...text('maxActive')} />
+          <TextField
+            type="number"
+            label={t('backfill.maxActive')}
+            hint={t('backfill.maxActiveHint')}
+            {...text('maxActive')}
+          />
           <TextField type="number" label={t('backfill.limit')} {...text('limit')} />
           <TextField
             type="number"

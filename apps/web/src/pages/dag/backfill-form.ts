@@ -41,7 +41,7 @@ export function newBackfillForm(
     timezone,
     every: '1d',
     reprocess: 'none',
-    maxActive: '4',
+    maxActive: '',
     limit: '1000',
     version: '',
     recomputes: false,

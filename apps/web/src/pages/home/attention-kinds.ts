@@ -76,6 +76,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
   },
   failed_firings: { icon: CalendarX, tone: 'bad', next: schedule },
   held_schedule: { icon: CalendarClock, tone: 'warn', next: schedule, example: run },
+  missing_intervals: { icon: CalendarX, tone: 'warn', next: schedule },
   undelivered_notifications: {
     icon: BellOff,
     tone: 'warn',

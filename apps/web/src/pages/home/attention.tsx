@@ -12,6 +12,7 @@ import { Select } from '../../ui/fields.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card } from '../../ui/page.tsx'
+import { Intervals } from '../schedules/missing-intervals.tsx'
 import { kinds } from './attention-kinds.ts'
 import styles from './home.module.css'
 
@@ -142,8 +143,9 @@ function Cause({ item }: { readonly item: AttentionItem }) {
 }
 
 /** The error behind an item, or a sentence about what the item means. */
-function Reason({ item: { kind, code, message, count } }: { readonly item: AttentionItem }) {
+function Reason({ item: { kind, code, message, count, intervals } }: { readonly item: AttentionItem }) {
   const { t } = useTranslation('home')
+  if (intervals !== undefined) return <Intervals intervals={intervals} />
   if (kind === 'failed_tasks') return [code, message].filter(Boolean).join(': ') || t('kind.failed_tasks.why')
   if (kind === 'undelivered_notifications')
     return t(code === 'pending' ? 'attention.retrying' : 'attention.givenUp', { message })

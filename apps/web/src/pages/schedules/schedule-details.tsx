@@ -10,6 +10,7 @@ import { Loaded, More } from '../../ui/loaded.tsx'
 import { Card, Facts, Grid, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { DueTimes } from './due-times.tsx'
+import { MissingIntervals } from './missing-intervals.tsx'
 import { Causes, ScheduleWhen, WaitsFor } from './schedule-events.tsx'
 import { showTargetPart } from './schedule-form.ts'
 import { sourcesOf, targetText } from './schedule-times.ts'
@@ -65,6 +66,7 @@ export function ScheduleDetails({ schedule }: { readonly schedule: ScheduleView 
       <Facts facts={facts} />
       <Grid>
         <WaitsFor schedule={schedule} />
+        {isTimed && 'dag' in target && <MissingIntervals name={name} />}
         {isTimed && (
           <Card title={t('next')}>
             {schedule.enabled ? <DueTimes when={when} stored={schedule} /> : <p>{t('isPaused')}</p>}
@@ -95,7 +97,8 @@ function Firings({ name }: { readonly name: string }) {
         </Link>
       )
     const known = skipReasons.find((each) => each === reason)
-    return message ?? (known === undefined ? (reason ?? '–') : t(`reasons.${known}`))
+    if (known === undefined) return message ?? reason ?? '–'
+    return [t(`reasons.${known}`), message].filter(Boolean).join(': ')
   }
   return (
     <Card title={t('firings')}>

@@ -23,7 +23,7 @@ export interface ScheduleDialogProps {
 }
 
 const overlaps = ['allow', 'skip', 'queue', 'cancel_previous'] as const
-const catchUps = ['none', 'last', 'all'] as const
+const catchUps = ['none', 'last', 'all', 'since_success'] as const
 
 export function ScheduleDialog({ schedule, dag, onClose }: ScheduleDialogProps) {
   const { t } = useTranslation('schedules')

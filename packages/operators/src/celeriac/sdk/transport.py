@@ -126,7 +126,7 @@ class Transport:
 
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
         # Without this header, the server reports a waiting operator as running.
-        headers["x-celeriac-api"] = "2"
+        headers["x-celeriac-api"] = "3"
         if token := self.target.load_token():
             headers["authorization"] = f"Bearer {_check_header('the API token', token.strip())}"
         content: bytes | IO[bytes] | None = None

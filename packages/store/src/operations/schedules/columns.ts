@@ -15,6 +15,9 @@ export const scheduleColumns = `
   s.owner_dag_id as "ownerDagId", s.version,
   ${epochMsText('s.anchor_at')} as "anchorAt", ${epochMsText('s.end_at')} as "endAt",
   ${epochMsText('s.next_due_at')} as "nextDueAt", ${epochMsText('s.last_due_at')} as "lastDueAt",
+  case when s.tracked_until is not null then json_build_object(
+    'startAt', ${epochMsText('s.tracked_from')}, 'endAt', ${epochMsText('s.tracked_until')}
+  ) end as tracked,
   ${epochMsText('s.created_at')} as "createdAt", ${epochMsText('s.updated_at')} as "updatedAt"`
 
 /** Where only `all` has a limit, the column holds this. */
@@ -25,4 +28,5 @@ export const limitOf = (catchUp: CatchUp): number => (catchUp.kind === 'all' ? c
 /** Columns of a `FiringRecord` in a hand-written statement; the table must be called `f`. */
 export const firingColumns = `
   f.id, f.schedule_id as "scheduleId", ${epochMsText('f.due_at')} as "dueAt", f.cause, f.state, f.reason, f.message, f.kind,
+  ${epochMsText('f.interval_start')} as "intervalStart",
   f.causes, ${epochMsText('f.created_at')} as "createdAt", ${epochMsText('f.started_at')} as "startedAt"`

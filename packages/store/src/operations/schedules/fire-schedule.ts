@@ -1,6 +1,7 @@
 import { sql } from 'drizzle-orm'
 import {
   decideFiring,
+  extraRunMark,
   followsPrevious,
   maxWaitingFirings,
   waitsForOpenRuns,
@@ -33,8 +34,9 @@ export const fireSchedule: Operation<'fireSchedule'> = async (database, request)
       return { kind: 'taken' }
     const firings: FiringRecord[] = []
     if (request.missed !== null) {
-      const fate: FiringFate = { state: 'skipped', reason: 'missed' }
-      const missed = await insertFiring(db, request.schedule, { ...request.missed, cause: 'due' }, fate)
+      const { reason = 'missed', message, ...due } = request.missed
+      const fate: FiringFate = { state: 'skipped', reason, ...(message !== undefined && { message }) }
+      const missed = await insertFiring(db, request.schedule, { ...due, cause: 'due' }, fate)
       if (missed !== null) firings.push(missed)
     }
     firings.push(
@@ -69,7 +71,7 @@ async function fireNow(db: Queryable, request: FireRequest): Promise<readonly Fi
     const fate = fateOfStart(start, request.schedule)
     const firing = await insertFiring(db, request.schedule, { id, dueAt, cause: 'manual' }, fate)
     if (firing === null) continue
-    await writeStart(db, id, start, request.schedule)
+    await writeStart(db, id, start, request.schedule, extraRunMark)
     fired.push(firing)
   }
   return fired

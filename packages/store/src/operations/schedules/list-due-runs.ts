@@ -5,7 +5,7 @@ import { latestReplacement } from '../replacements.ts'
 
 /**
  * Each due time is looked up by itself, in `runs_due` and by primary keys, so the cost does not grow with the history. A
- * partial run, or one for another interval, may have the same due time, but has not done its work. A run that was
+ * draft, a partial run, or one for another interval, may have the same due time, but has not done its work. A run that was
  * replaced keeps its values here, and has the id and the state of its replacement.
  */
 const statement: Statement = {
@@ -20,7 +20,7 @@ const statement: Statement = {
       from runs r left join lateral (${latestReplacement}) n on true
       where r.dag_id = $1 and r.context is not null and r.context ->> 'due_at' = d."dueAt"
         and (r.context ->> 'interval_start' = d."intervalStart" or r.id = d."firingId")
-        and r.parent_id is null and coalesce(r.covers_original, r.selection is null or r.backfill_limit is not null)
+        and is_whole_run(r)
       union all
       select id, state, created_at, null, false from runs where id = d."firingId" and context is null
       union all

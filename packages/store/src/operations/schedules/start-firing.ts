@@ -32,16 +32,17 @@ const fateColumns = (fate: FiringFate): SQL => sql`
 export async function insertFiring(
   db: Queryable,
   schedule: ScheduleRecord,
-  firing: Pick<FiringRecord, 'id' | 'dueAt' | 'cause' | 'causes'>,
+  firing: Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart' | 'cause' | 'causes'>,
   fate: FiringFate,
 ): Promise<FiringRecord | null> {
   const [row] = await rowsOf<FiringRecord>(
     db,
     sql`
       insert into schedule_firings as f
-        (id, schedule_id, due_at, cause, causes, kind, created_at, state, reason, message, started_at, is_open)
+        (id, schedule_id, due_at, interval_start, cause, causes, kind, created_at, state, reason, message, started_at, is_open)
       values (
         ${firing.id}::uuid, ${schedule.id}::uuid, to_timestamp(${firing.dueAt}::float8 / 1000)::timestamptz(3),
+        to_timestamp(${firing.intervalStart ?? null}::float8 / 1000)::timestamptz(3),
         ${firing.cause}, ${firing.causes ? storableJson(firing.causes) : null}::jsonb,
         ${kindOf(schedule)}, now(), ${fateColumns(fate)}
       )
@@ -76,6 +77,7 @@ export async function writeStart(
   firingId: string,
   start: FiringStart,
   schedule: Pick<ScheduleRecord, 'name'>,
+  scheduleName?: string,
 ): Promise<void> {
   switch (start.kind) {
     case 'refused':
@@ -101,6 +103,7 @@ export async function writeStart(
         trace,
         idempotencyKey: null,
         submittedBy,
+        scheduleName,
         ...(movesAliases === false && { movesAliases }),
       }
       const [inserted] = await rowsOf(db, inlined(insertRun, insertRunParams(run, gate.isAdmitted)))

@@ -29,14 +29,15 @@ const insert: Statement = {
     returning ${scheduleColumns}`,
 }
 
-/** A change of times or target is a new version; `last_due_at` stays, since it is history. */
+/** A change of times or target is a new version; `last_due_at` stays, since it is history. Another DAG owes no earlier interval. */
 const update: Statement = {
   name: 'update_schedule',
   text: `
     update schedules s set
       target = $3::jsonb, spec = $4::jsonb, catch_up = $5, catch_up_limit = $6::int, overlap = $7,
       overlap_limit_ms = $8::bigint, is_enabled = $9::boolean, end_at = ${instant('$10')}, anchor_at = ${instant('$11')},
-      next_due_at = ${instant('$12')}, after_enabled = $13::boolean, version = s.version + 1, updated_at = now()
+      next_due_at = ${instant('$12')}, after_enabled = $13::boolean, version = s.version + 1, updated_at = now(),
+      tracked_from = case when s.target -> 'dag' = $3::jsonb -> 'dag' then s.tracked_from else s.tracked_until end
     where s.id = $1::uuid and s.version = $2::int
     returning ${scheduleColumns}`,
 }

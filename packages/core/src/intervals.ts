@@ -1,0 +1,29 @@
+import type { Instant } from './json.ts'
+
+/** The time from `startAt` up to, but not including, `endAt`. */
+export interface Interval {
+  readonly startAt: Instant
+  readonly endAt: Instant
+}
+
+/**
+ * The schedule name of a run that is due between two due times, such as a triggered one. The next due time covers its interval
+ * again, so it counts for no schedule.
+ */
+export const extraRunMark = ''
+
+export const overlaps = (one: Interval, other: Interval): boolean =>
+  Math.max(one.startAt, other.startAt) < Math.min(one.endAt, other.endAt)
+
+/** The parts of `whole` that none of `covers` includes, in ascending order. The covers may overlap and be in any order. */
+export function subtractIntervals(whole: Interval, covers: readonly Interval[]): Interval[] {
+  const rest: Interval[] = []
+  let { startAt } = whole
+  for (const cover of covers
+    .filter((each) => overlaps(each, whole))
+    .toSorted((a, b) => a.startAt - b.startAt)) {
+    if (cover.startAt > startAt) rest.push({ startAt, endAt: cover.startAt })
+    startAt = Math.max(startAt, cover.endAt)
+  }
+  return startAt < whole.endAt ? [...rest, { startAt, endAt: whole.endAt }] : rest
+}

@@ -1,0 +1,43 @@
+import {
+  listCalledDags,
+  placeholdersIn,
+  runTimeTypes,
+  type DagPlan,
+  type RunTimes,
+  type Store,
+} from '@celeriac/core'
+
+export type TimeName = keyof RunTimes
+
+/** The times of its run that a DAG reads, itself or through the newest versions of the DAGs that it calls. */
+export async function findTimesRead(
+  plan: DagPlan,
+  store: Pick<Store, 'findDagVersion'>,
+): Promise<ReadonlySet<TimeName>> {
+  const names = listTimesRead(plan)
+  // A Set also visits the names that are added while it is read, and each of them once.
+  const called = new Set(listCalledDags(plan))
+  for (const idOrName of called) {
+    const child = await store.findDagVersion({ idOrName })
+    if (child === null) continue
+    names.push(...listTimesRead(child.plan))
+    for (const name of listCalledDags(child.plan)) called.add(name)
+  }
+  return new Set(names)
+}
+
+function listTimesRead({ operators, parameters = [] }: DagPlan): TimeName[] {
+  const references = operators.flatMap((each) => [
+    ...placeholdersIn(each),
+    ...(each.condition?.references ?? []),
+  ])
+  // A Python step gets the times from its context, and only its code tells whether it asks for them.
+  const hasPythonReader = operators.some(
+    ({ params: { code } }) => typeof code === 'string' && /\bctx\.interval\b/.test(code),
+  )
+  return [
+    ...references.flatMap(({ scope, name }) => (scope === 'run' ? name.split('.', 1) : [])),
+    ...parameters.flatMap(({ defaultFrom }) => defaultFrom ?? []),
+    ...(hasPythonReader ? ['interval_start', 'interval_end'] : []),
+  ].filter((name): name is TimeName => Object.hasOwn(runTimeTypes, name))
+}
