@@ -12,6 +12,7 @@ import pyarrow.parquet as pq
 import pytest
 
 from celeriac.artifacts import uris
+from celeriac.dataset_chunks import DatasetChunks
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.files import table_output, text_blocks
 from celeriac.operator_task import execute
@@ -145,15 +146,56 @@ def test_one_message_names_the_file_that_does_not_fit(read, first, second, messa
 @pytest.mark.parametrize(
     ("content", "codes"),
     [
-        ("id;price\n1;2,5\n2;3\n", ["written_values"]),
-        ("id,day\n1,31.01.2024\n", ["written_values"]),
-        ("Report,\nid,n\n1,2\n", ["unnamed_column"]),
-        ("id,n\n1,2\nTotal,2\n", ["total_row"]),
+        ("id;price\n1;2,5\n2;3\n", []),
+        ("id,day\n1,31.01.2024\n", ["written_dates"]),
+        ("Report,\nid,n\n1,2\n", ["title_rows"]),
+        ("id,n\nx,2\nTotal,2\n", ["total_row"]),
         ("zip,city\n01234,Ulm\n", []),
     ],
 )
 def test_a_file_for_people_gives_a_warning(read, content, codes):
     assert [warning["code"] for warning in read({"a.csv": content}).raw.get("warnings", [])] == codes
+
+
+def test_the_files_of_a_folder_share_a_warning_that_names_the_parameter(read):
+    files = dict.fromkeys(["a.csv", "b.csv", "c.csv"], "n,day\n1,\n2,31.01.2024\n")
+    message = 'a.csv (and 2 more files): column "day", line 3: "31.01.2024" stays text until the date format is set'
+    (warning,) = read(files).raw["warnings"]
+    assert warning["message"] == f'{message}, here or in cast; try date_format: "%d.%m.%Y"'
+    assert "warnings" not in read(files, columns=["n"]).raw
+
+
+def test_rows_beyond_infer_rows_still_raise_doubts(read):
+    result = read({"a.csv": "a,n\nx,1\n,\nTotal,1\n"}, infer_rows=1)
+    assert [warning["code"] for warning in result.raw["warnings"]] == ["empty_rows", "total_row"]
+
+
+def test_null_tokens_apply_to_declared_text_with_a_warning(read):
+    result = read({"a.csv": "land,n\nDE,1\nNA,2\n"}, types={"land": "string"})
+    assert (result.columns()["land"], result.raw["warnings"][0]["code"]) == (["DE", None], "null_or_code")
+
+
+def test_an_empty_json_array_is_a_table_without_rows(read):
+    assert read({"a.json": "[]\n"}).metrics == {"files": 1, "rows": 0, "columns": 0}
+    schema = read({}, columns=["id", "name"], types={"id": "int"}).table().schema
+    assert schema == pa.schema([("id", pa.int64()), ("name", pa.string())])
+    assert read({"b.json": '[{"id": 1}]'}).columns() == {"id": [1]}
+
+
+def test_an_option_that_would_do_nothing_is_refused(read, workspace):
+    with pytest.raises(InvalidParams, match=r"skip_rows.*a is parquet"):
+        read({"a": parquet(n=[1])}, skip_rows=1)
+    with pytest.raises(InvalidParams, match=r"decimal.*needs a path"):
+        workspace.run("algo_local_read_file", {"data_id": workspace.dataset("d", "n\n1\n"), "decimal": ","})
+
+
+def test_the_times_of_spark_and_hive_reach_the_year_9999(read, workspace):
+    end, sink = datetime.datetime(9999, 12, 31), io.BytesIO()
+    pq.write_table(pa.table({"until": [end]}), sink, use_deprecated_int96_timestamps=True, store_schema=False)
+    data_id = workspace.dataset("d", sink.getvalue())
+    assert read({"a.parquet": sink.getvalue()}).columns() == {"until": [end]}
+    assert workspace.run("algo_local_read_file", {"data_id": data_id}).columns() == {"until": [end]}
+    assert next(DatasetChunks(workspace.datasets[data_id], 10).read(["until"])).to_pydict() == {"until": [end]}
 
 
 def test_a_delta_table_is_refused(read):

@@ -7,6 +7,7 @@ import type { ReadingOptions } from '@celeriac/contracts'
 import type { DatasetReading, DatasetRecord, ReadingDoubt } from '@celeriac/core'
 import { createReadStream } from 'node:fs'
 import { decoders } from './decoding/decoder.ts'
+import { defaultNullTokens } from './cells/cell-form.ts'
 import { decimalSign } from './cells/notation.ts'
 import { checkCsv } from './csv/csv-check.ts'
 import { headBytes, type DialectOptions } from './csv/find-dialect.ts'
@@ -14,7 +15,7 @@ import { writeRecords } from './csv/records.ts'
 import { gunzipped, memberOf, openZip, type Zip } from './formats/archives.ts'
 import { encodingOf } from './formats/encoding-names.ts'
 import { asUtf8, encodingDoubts } from './formats/encodings.ts'
-import { jsonRecords } from './formats/json-lines.ts'
+import { jsonRecords, surveyJson, type JsonTable } from './formats/json-lines.ts'
 import { kindOf, kindOfText, notReadable, signatureBytes } from './formats/signatures.ts'
 import { headOf, type Spool } from './formats/spool.ts'
 import type { Staging } from './formats/staging.ts'
@@ -22,8 +23,8 @@ import { isWorkbook } from './formats/workbook.ts'
 import { fileDoubt, fileMalformed } from './problems/line-problem.ts'
 import { ParquetCheck } from './parquet/parquet-check.ts'
 import { checkOptionsFor, declaredTypes, givenOptions, optionFault } from './reading-options.ts'
-import type { Rename } from './columns/rename.ts'
-import { shownNames } from './problems/shown-name.ts'
+import { applyRename, type Rename } from './columns/rename.ts'
+import { shownName, shownNames } from './problems/shown-name.ts'
 
 export interface TableOptions extends ReadingOptions {
   /** What the sender says that the file is. It counts where the first bytes do not tell. */
@@ -83,7 +84,7 @@ export async function readTable(
   if (kind === 'parquet' || (kind === 'text' && options.format === 'parquet'))
     return readParquet(file, rename, options, packing)
   const text =
-    zip === null ? await fromText(file, staging, options) : await fromWorkbook(file, staging, options)
+    zip === null ? await fromText(file, staging, rename, options) : await fromWorkbook(file, staging, options)
   const { rows, columns, dialect, notation, doubts, plainCopy } = await checkCsv(
     text.file,
     rename,
@@ -157,7 +158,12 @@ async function readParquet(
   return { ...table, reading }
 }
 
-async function fromText(raw: Spool, staging: Staging, options: TableOptions): Promise<CsvText> {
+async function fromText(
+  raw: Spool,
+  staging: Staging,
+  rename: Rename,
+  options: TableOptions,
+): Promise<CsvText> {
   if (options.format === 'xlsx')
     throw fileMalformed('the file is not an xlsx workbook', 'leave out the option format')
   const head = await headOf(raw, headBytes)
@@ -165,15 +171,41 @@ async function fromText(raw: Spool, staging: Staging, options: TableOptions): Pr
   const doubts = encodingDoubts(head, encoding)
   const file = encoding === 'utf-8' ? raw : await staging.spool(asUtf8(raw.chunks(), encoding))
   const found = kindOfText(await headOf(file, signatureBytes))
-  const origin = { format: options.format === 'jsonl' ? options.format : found, sheet: null, encoding }
-  checkOptionsFor(origin.format, options)
-  if (origin.format === 'csv') return { file, origin, options, doubts }
+  const format = options.format === 'jsonl' || found !== 'csv' ? 'jsonl' : 'csv'
+  const origin = { format, sheet: null, encoding } as const
+  checkOptionsFor(format, options)
+  if (format === 'csv') return { file, origin, options, doubts }
+  const json = await surveyJson(file, found === 'array', ['', ...(options.null_tokens ?? defaultNullTokens)])
+  const strings = judgeStrings(json, rename, options)
   return {
-    file: await staging.spool(writeRecords(jsonRecords(file, decimalSign(options)), ',')),
+    file: await staging.spool(writeRecords(jsonRecords(json, decimalSign(options)), ',')),
     origin,
-    options: { empty_rows: 'keep', ...options, delimiter: ',', header: true, skip_rows: 0, firstRow: 0 },
-    doubts,
+    options: {
+      empty_rows: 'keep',
+      ...options,
+      types: [...strings.types, ...(options.types ?? [])],
+      delimiter: ',',
+      header: true,
+      skip_rows: 0,
+      firstRow: 0,
+    },
+    doubts: [...doubts, ...strings.doubts],
   }
+}
+
+/** A string such as "12" stays text. Only in JSON lines is it a number, with a doubt, because uploads rely on that. */
+function judgeStrings({ isArray, lookalikes }: JsonTable, rename: Rename, options: TableOptions) {
+  const names = applyRename([...lookalikes.keys()], rename)
+  const declared = declaredTypes(options)
+  const found = [...lookalikes.values()]
+    .map((first, at) => ({ ...first, column: names[at] ?? '' }))
+    .filter(({ column }) => !declared.has(column))
+  if (isArray) return { types: found.map(({ column }) => `${column}:string`), doubts: [] }
+  const doubts = found.map(({ text, line, column }): ReadingDoubt => {
+    const message = `${shownName(text)} is a string in the file, but was read as a value; it may be a code`
+    return { ...fileDoubt('codes', text, message, { types: `${column}:string` }), column, line }
+  })
+  return { types: [], doubts }
 }
 
 async function fromWorkbook(workbook: Spool, staging: Staging, options: TableOptions): Promise<CsvText> {

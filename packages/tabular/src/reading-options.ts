@@ -38,8 +38,18 @@ export function checkOptions(options: ReadingOptions): void {
 
 const meaningless: Readonly<Record<DatasetReading['format'], readonly (keyof ReadingOptions)[]>> = {
   csv: ['sheet'],
-  xlsx: ['encoding', 'delimiter', 'quote', 'short_rows'],
-  jsonl: ['sheet', 'delimiter', 'quote', 'header', 'header_rows', 'skip_rows', 'short_rows', 'trim'],
+  xlsx: ['encoding', 'delimiter', 'quote', 'escape', 'short_rows'],
+  jsonl: [
+    'sheet',
+    'delimiter',
+    'quote',
+    'escape',
+    'header',
+    'header_rows',
+    'skip_rows',
+    'short_rows',
+    'trim',
+  ],
   parquet: optionNames.filter((name) => name !== 'member'),
 }
 

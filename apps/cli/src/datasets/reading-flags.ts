@@ -7,6 +7,7 @@ const placeholders: Readonly<Record<keyof ReadingOptions, string>> = {
   encoding: 'name',
   delimiter: 'sign',
   quote: 'sign',
+  escape: 'rule',
   header: 'boolean',
   header_rows: 'count',
   skip_rows: 'count',

@@ -22,6 +22,7 @@ const fields: Readonly<Record<OptionName, string | readonly string[]>> = {
   short_rows: ['refuse', 'fill'],
   trim: ['true', 'false'],
   quote: ['"', "'", 'none'],
+  escape: ['backslash'],
   member: 'train.csv',
 }
 
@@ -39,6 +40,7 @@ const words = {
   refuse: 'refuse',
   fill: 'fill',
   none: 'none',
+  backslash: 'backslash',
   auto: 'auto',
 } as const
 

@@ -54,6 +54,9 @@ export const readingOptionsSchema = z
       .regex(/^(?:tab|[\t ,;|:^~])$/, { message: 'expected tab, a space, or one of , ; | : ^ ~' })
       .describe('One character, or tab. Default: detected from the first rows.'),
     quote: z.enum(['"', "'", 'none']).describe('The quote character, or none. Default: the double quote.'),
+    escape: z
+      .enum(['backslash'])
+      .describe('Set to backslash if the file writes a quote as \\". Default: quotes are doubled.'),
     header: flagSchema.describe('False: the first row is data, and columns are named c0, c1, …'),
     header_rows: countSchema(1, 5).describe(
       'Rows that make up the header; their cells are joined. Default: 1.',

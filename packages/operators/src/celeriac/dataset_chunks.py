@@ -84,7 +84,7 @@ class DatasetChunks:
 
     def _parquet(self, names: list[str]) -> Iterator[pa.Table]:
         with storage.open_read(self._uri) as file:
-            parquet = pq.ParquetFile(file)
+            parquet = pq.ParquetFile(file, coerce_int96_timestamp_unit="us")
             columns = [self._given[name] for name in names]
             for batch in parquet.iter_batches(self._batch_rows, columns=columns, use_threads=False):
                 table = pa.Table.from_batches([batch]).select(columns).rename_columns(names)

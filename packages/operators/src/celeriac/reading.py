@@ -42,7 +42,7 @@ HEAD_BYTES = 1 << 20  # where the header and the delimiter are looked for
 MAX_RECORD_BYTES = 16 << 20  # A block must hold a record, and the upload allows none longer.
 NULL_TOKENS = ("", "NA", "N/A", "NaN", "nan", "null", "NULL", "None", "\\N")  # the default of algo_local_read_file
 # Files that were put together have byte order marks in the middle.
-_OUTER_BLANKS = re.compile(r"^[\s\ufeff]+|[\s\ufeff]+\Z")
+OUTER_BLANKS = re.compile(r"^[\s\ufeff]+|[\s\ufeff]+\Z")
 _OTHER_DELIMITER = re.compile(r"[;\t|]|,(?!\d)|(?<!\d),")
 DATE_PATTERN = r"^\d{4}-\d{2}-\d{2}([T ]\d{2}:\d{2}(:\d{2}(\.\d{1,6})?)?(Z|[+-]\d{2}:?\d{2})?)?$"
 
@@ -62,6 +62,17 @@ class CsvOptions(NamedTuple):
     decided: dict[int, str] | None = None  # The types that the upload found, by position.
     verbatim: frozenset[int] = frozenset()  # The positions of text columns in which only empty cells are missing.
     is_trimmed: bool = False  # The upload removed the white space around unquoted cells.
+    # These options exist for reads by path only. A data set got them at its upload.
+    escape: str | None = None
+    header_rows: int | None = None
+    skip_rows: int | None = None
+    skip_footer: int | None = None
+    empty_rows: str | None = None
+    short_rows: str | None = None
+    trim: bool | None = None
+    decimal: str | None = None
+    thousands: str | None = None
+    date_format: str | None = None
 
     def type_of(self, name: str, position: int) -> str | None:
         """None for a column whose type is to be inferred."""
@@ -141,7 +152,7 @@ def _reader(text: str, delimiter: str, quote: str | None) -> Any:
 def header_names(head: str, delimiter: str, options: CsvOptions) -> list[str]:
     """The names of the columns, before they are renamed; c0, c1, … where there are none."""
     row = next((row for row in _reader(head, delimiter, options.quote) if row), [])
-    names = [_OUTER_BLANKS.sub("", cell) for cell in row] if options.header else [""] * len(row)
+    names = [OUTER_BLANKS.sub("", cell) for cell in row] if options.header else [""] * len(row)
     return [name or f"c{i}" for i, name in enumerate(names)]
 
 

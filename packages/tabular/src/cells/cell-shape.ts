@@ -12,6 +12,8 @@ export const paddingBytes = 16
 
 const [space, plus, minus, point, slash, zero, colon] = [0x20, 0x2b, 0x2d, 0x2e, 0x2f, 0x30, 0x3a]
 const [upperT, upperZ, lowerE] = [0x54, 0x5a, 0x65]
+/** The four bytes that end a time such as `2025-01-31 10:00 UTC`. */
+const spaceUtc = 0x20555443
 const lowerCaseBit = 0x20
 const daysOfMonth = [0, 31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 
@@ -59,6 +61,7 @@ export function shapeOf(bytes: DataView, start: number, end: number, decimalSign
       return shapes.decimal
     const moment = momentShapeOf(bytes, start, end)
     if (moment !== shapes.unknown || !isDigit(first) || !hasWordByte(bytes, start, end)) return moment
+    if (end - start > 4 && bytes.getUint32(end - 4) === spaceUtc) return shapes.unknown
   } else if (mayBeKeyword(first, end - start)) return shapes.unknown
   let last = end - 1
   while ((bytes.getUint8(last) & 0xc0) === 0x80) last--

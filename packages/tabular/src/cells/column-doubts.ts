@@ -4,6 +4,7 @@ import { shownName } from '../problems/shown-name.ts'
 import type { ColumnSurvey } from './column-survey.ts'
 import { dateFormatsOf } from './date-format.ts'
 import { notationsOf, readBoolean, type Notation } from './notation.ts'
+import { isFinerThanMicroseconds } from './time-spellings.ts'
 
 interface Table {
   readonly notation: Notation
@@ -98,6 +99,13 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
       value,
       message: 'stays text; the operator algo_local_cast converts amounts and percentages to numbers',
       choices: [],
+    }
+  if (texts.every(isFinerThanMicroseconds))
+    return {
+      code: 'written_dates',
+      value,
+      message: 'stays text, because a time would lose the digits beyond microseconds',
+      choices: [[option('types', `${survey.name}:datetime`)]],
     }
   const formats = dateFormatsOf(texts)
   const choices = formats.map((format) => [option('date_format', format)])

@@ -2,6 +2,7 @@
 import type { ReadingOptions } from '@celeriac/contracts'
 import { formOf, type ColumnType } from './cell-form.ts'
 import { dateReader } from './date-format.ts'
+import { respellTime } from './time-spellings.ts'
 
 export interface NumberNotation {
   readonly decimal: string
@@ -73,6 +74,7 @@ export function cellReader(notation: Notation, declared: ColumnType | undefined)
   const read: CellReader = (text) =>
     readDate?.(text) ??
     readNumber?.(text) ??
+    respellTime(text, declared === 'datetime') ??
     (notation.decimal === ',' && text.includes('.') && formOf(text) === 'number' ? null : text)
   if (declared !== 'integer' && declared !== 'number') return read
   return (text) => {

@@ -58,7 +58,9 @@ export async function checkCsv(
   )
   const types = surveys.map((survey) => survey.declared)
   const scanner =
-    Scanner !== null && keepsRegularRows(layout, options) ? new Scanner(dialect, notation, types) : null
+    Scanner !== null && !dialect.hasEscapes && keepsRegularRows(layout, options)
+      ? new Scanner(dialect, notation, types)
+      : null
   const table = { file, options, dialect, layout, surveys, scanner }
   const seen = await surveyRows(
     table,
@@ -70,6 +72,7 @@ export async function checkCsv(
     dialect.header &&
     dialect.skipRows === 0 &&
     dialect.quote === '"' &&
+    !dialect.hasEscapes &&
     surveys.every((survey) => survey.isPlain)
   const isDecimalGiven = (options.decimal ?? options.thousands ?? options.firstRow) !== undefined
   return {
@@ -168,12 +171,13 @@ function rowDoubts(
   { last, emptyRows }: { readonly last: CsvRecord['cells']; readonly emptyRows: number },
 ): ReadingDoubt[] {
   const doubts: ReadingDoubt[] = []
-  const typedNames = surveys.flatMap((survey, index) =>
-    survey.type === 'string' ? [] : survey.plain(layout.names[index] ?? ''),
-  )
+  const typedNames = surveys.flatMap((survey, index) => {
+    const cell = layout.headerCells[index]?.trim() ?? ''
+    return survey.type === 'string' || layout.notation.nullTokens.includes(cell) ? [] : survey.plain(cell)
+  })
   const [name] = typedNames
   if (
-    options.header === undefined &&
+    (options.header ?? options.header_rows) === undefined &&
     name !== undefined &&
     typedNames.every((text) => formOf(text) !== 'text')
   )

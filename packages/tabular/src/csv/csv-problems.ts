@@ -62,7 +62,7 @@ export const quoteNotClosed = (line: number, position: number): CsvFault =>
     {
       line,
       message: 'a quoted cell is not closed before the end of the file',
-      fix: 'end the cell with a double quote',
+      fix: 'end the cell with a double quote, or give the option escape=backslash for \\", or quote=none',
     },
     position,
   )
@@ -82,7 +82,7 @@ export const textAfterQuote = (line: number, position: number): CsvFault =>
     {
       line,
       message: 'a closing quote is followed by something other than a delimiter',
-      fix: 'write each quote inside the cell twice, or give the option quote=none',
+      fix: 'write each quote inside the cell twice, or give the option escape=backslash for \\", or quote=none',
     },
     position,
   )

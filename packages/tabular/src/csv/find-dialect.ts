@@ -23,7 +23,9 @@ export function findDialect(
   head: Uint8Array,
   options: DialectOptions,
 ): { dialect: Dialect; doubts: ReadingDoubt[] } {
-  const text = new TextDecoder().decode(head)
+  const hasEscapes = options.escape === 'backslash'
+  const decoded = new TextDecoder().decode(head)
+  const text = hasEscapes ? decoded.replaceAll(/\\[\\"',;\t|]/g, '_') : decoded
   const { quote = '"', header = true, firstRow } = options
   // Excel names the delimiter in a first line of its own.
   const announced = /^"?sep=([,;\t|])"?[\r\n]/i.exec(text)?.[1]
@@ -65,7 +67,14 @@ export function findDialect(
       ),
     )
   return {
-    dialect: { delimiter, quote, header, skipRows, ...(firstRow === undefined ? {} : { firstRow }) },
+    dialect: {
+      delimiter,
+      quote,
+      header,
+      skipRows,
+      ...(hasEscapes && { hasEscapes }),
+      ...(firstRow === undefined ? {} : { firstRow }),
+    },
     doubts,
   }
 }

@@ -11,6 +11,8 @@ export interface Layout {
   readonly headerLine: number
   /** The line on which the last row of the header starts; 0 without a header. */
   readonly lastHeaderLine: number
+  /** The names as the header has them, which may be empty or repeated. */
+  readonly headerCells: readonly string[]
   readonly names: readonly string[]
   /** The new names of columns whose own name is empty or repeated. */
   readonly renamed: readonly string[]
@@ -60,13 +62,15 @@ export async function findLayout(
   const positions = used.length > 0 ? used : [...header.keys()]
   const nullTokens = [...new Set(['', ...(options.null_tokens ?? defaultNullTokens).map(bare)])]
   const columns = positions.map((at) => rows.map((cells) => bare(cells[at] ?? '')))
-  const given = namesOfHeader(positions.map((at) => header[at] ?? ''))
+  const headerCells = positions.map((at) => header[at] ?? '')
+  const given = namesOfHeader(headerCells)
   const names = used.length > 0 ? makeNamesUnique(given) : given
   const renamed = names.filter((name, at) => name !== given[at])
   const isHeaderSettled = !dialect.header || options.header_rows !== undefined
   return {
     headerLine: first.line,
     lastHeaderLine: headerRows.at(-1)?.line ?? 0,
+    headerCells,
     names,
     renamed,
     secondHeader: isHeaderSettled ? null : findSecondHeader(columns, nullTokens, renamed.length > 0),

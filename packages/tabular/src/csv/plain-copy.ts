@@ -38,6 +38,14 @@ export async function* writePlainCopy(table: Table): AsyncGenerator<Buffer> {
   const needsQuotes = (at: number, cell: string, isQuoted: boolean): boolean =>
     isText[at] === true && (isQuoted || surveys[at]?.keepsToken(cell) === true)
 
+  // An empty line is no row and "" is text, so a missing value in the only column needs a token.
+  const loneToken =
+    surveys.length === 1 && isText[0] === true
+      ? layout.notation.nullTokens.findLast(
+          (token) => token !== '' && format.formatCell(token, false) === token,
+        )
+      : undefined
+
   const copyRow = (row: RowScanner): void => {
     for (let at = 0; at < surveys.length; at++) {
       const start = row.starts[at] ?? 0
@@ -66,6 +74,7 @@ export async function* writePlainCopy(table: Table): AsyncGenerator<Buffer> {
         if (row === null || !('cells' in row)) return
         const cells = surveys.map((_, at) => plainCell(at, row.cells[at] ?? ''))
         const quoted = surveys.map((_, at) => needsQuotes(at, row.cells[at] ?? '', row.quoted[at] === true))
+        if (loneToken !== undefined && cells[0] === '' && quoted[0] !== true) cells[0] = loneToken
         output.write(format.formatRecord({ cells, quoted, line: row.line }))
       },
     },

@@ -9,6 +9,8 @@ import { CsvFault, quoteInside, quoteNotClosed, textAfterQuote } from './csv-pro
 export interface Dialect {
   readonly delimiter: string
   readonly quote: string
+  /** A backslash makes text of the quote, delimiter or backslash that follows it. */
+  readonly hasEscapes?: boolean
   readonly skipRows: number
   readonly header: boolean
   /** For text that was made from rows of another format: the number of its first row. Records then count as one line. */
@@ -29,6 +31,7 @@ export interface CsvRecord {
 
 const newline = 0x0a
 const carriageReturn = 0x0d
+const backslash = 0x5c
 const utf8 = new TextEncoder()
 
 export class RecordSplitter {
@@ -43,6 +46,8 @@ export class RecordSplitter {
   /** What earlier pieces held of the open record. */
   #carriedBytes = 0
   #lastCode = 0
+  /** A backslash that ended the last piece. */
+  #heldBack = ''
 
   constructor(dialect: Dialect, onRecord: (record: CsvRecord) => void) {
     this.#dialect = dialect
@@ -68,14 +73,24 @@ export class RecordSplitter {
   }
 
   /** Throws CsvFault. */
-  write(text: string): void {
+  write(piece: string): void {
+    const text = this.#heldBack + piece
+    this.#heldBack = ''
+    const escape = this.#dialect.hasEscapes === true ? backslash : -1
     const delimiter = this.#dialect.delimiter.charCodeAt(0)
     const quote = this.#dialect.quote === 'none' ? -1 : this.#dialect.quote.charCodeAt(0)
     let from = 0
     let recordStart = 0
     for (let at = 0; at < text.length; at++) {
       const code = text.charCodeAt(at)
-      if (code > carriageReturn && code !== delimiter && code !== quote) continue
+      if (code > carriageReturn && code !== delimiter && code !== quote && code !== escape) continue
+      if (code === escape) {
+        if (at === text.length - 1) this.#heldBack = '\\'
+        else if (![escape, quote, delimiter].includes(text.charCodeAt(at + 1))) continue
+        this.#take(text.slice(from, at))
+        from = ++at
+        continue
+      }
       if (code === newline || code === carriageReturn) {
         const isNewLine =
           code === carriageReturn || (at === 0 ? this.#lastCode : text.charCodeAt(at - 1)) !== carriageReturn
@@ -102,6 +117,7 @@ export class RecordSplitter {
   /** Throws CsvFault. */
   end(): void {
     if (this.#state === 'quoted') throw quoteNotClosed(this.#record.line, this.#record.cells.length)
+    this.#take(this.#heldBack)
     this.#record.isUnended = true
     this.#endRecord()
   }

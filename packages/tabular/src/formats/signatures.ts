@@ -33,7 +33,7 @@ export const notReadable = (what: string) =>
     {
       line: null,
       message: `the file is ${what}`,
-      fix: 'save it as CSV, TSV, xlsx, JSON lines or Parquet, which may be packed once with gzip or zip',
+      fix: 'save it as CSV, TSV, xlsx, JSON or Parquet, which may be packed once with gzip or zip',
     },
   ])
 
@@ -48,9 +48,9 @@ export function kindOf(head: Uint8Array): 'gzip' | 'zip' | 'parquet' | 'text' {
 }
 
 /** As {@link kindOf}, for UTF-8 text. */
-export function kindOfText(head: Uint8Array): 'csv' | 'jsonl' {
+export function kindOfText(head: Uint8Array): 'csv' | 'jsonl' | 'array' {
   const text = new TextDecoder().decode(head).trimStart()
-  if (/^\[\s*[{[]/.test(text)) throw notReadable('one JSON array, not an object on each line')
+  if (/^\[\s*(?:[{[]|\]\s*$)/.test(text)) return 'array'
   if (/^<(?:\?xml|!doctype|html|table)\b/i.test(text)) throw notReadable('HTML or XML')
   if (text.startsWith('version https://git-lfs')) throw notReadable('a Git LFS pointer, not the data')
   return /^\{\s*["}]/.test(text) ? 'jsonl' : 'csv'

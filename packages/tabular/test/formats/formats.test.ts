@@ -57,6 +57,18 @@ test('JSON lines keep long ids, late keys, nested values and the difference betw
   expect(await refusal(lines, { types: ['tags:int'] })).toMatch(/^3: /)
 })
 
+test('a number in a string of JSON lines is read as a number, with a doubt that its option settles', async () => {
+  const content = '{"n":1,"zip":null}\n{"n":2,"zip":"10001"}\n'
+  expect(await uploaded(content)).toMatchObject({
+    types: 'integer integer',
+    doubts: [{ code: 'codes', column: 'zip', line: 2, value: '10001' }],
+  })
+  expect(await uploaded(content, { types: ['zip:string'] })).toMatchObject({
+    types: 'integer string',
+    doubts: [],
+  })
+})
+
 test('archives are unpacked, whatever table they hold', async () => {
   expect(await uploaded(file('../../../../test/data/winequality_red.csv.gz'))).toMatchObject({
     rows: 1_599,
@@ -92,7 +104,7 @@ test.each([
   ['unpacks to more than 200 times its size', zipWith('size', 2 ** 30)],
   ['an archive inside an archive', gzipSync(gzipSync('a\n1\n'))],
   ['(.xls), or a workbook with a password; save it as CSV', Buffer.from('d0cf11e0a1b11ae1', 'hex')],
-  ['one JSON array', '[\n {"a": 1}]'],
+  ['the JSON array is empty', '[ ]\n'],
   ['2: "{"a":" is not a JSON object', '{"a":1}\n{"a":'],
   ['two values belong to the column "a.b"', '{"a.b":1,"a":{"b":2}}'],
   ['nested too deeply', `${'{"a":'.repeat(30)}1${'}'.repeat(30)}`],

@@ -20,8 +20,9 @@ from ..context import Context
 from ..dataset_output import Stored, store_dataset
 from ..dataset_reading import Unstreamable, as_uploaded, stream_csv, take_rows
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
-from ..files.file_set import FileSet
+from ..files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS, FileSet
 from ..files.listing import find_files
+from ..files.notation import DIRECTIVES, find_decimal_sign, is_date_format
 from ..files.table_output import store_files
 from ..permissions import readable
 from ..reading import CsvOptions, read_csv
@@ -39,7 +40,7 @@ def run(ctx: Context) -> None:
 
 
 def read_files(ctx: Context) -> tuple[int, int]:
-    options = csv_options(ctx, ctx.params["rename"] or {})
+    options = path_options(ctx)
     with ExitStack() as stack:
         if ctx.params["connection"] is None:
             source = readable(ctx, ctx.params["uri"])
@@ -57,6 +58,19 @@ def read_files(ctx: Context) -> tuple[int, int]:
         return store_files(ctx, files, options, source), len(files.schema)
 
 
+def path_options(ctx: Context) -> CsvOptions:
+    given = {name: ctx.params[name] for name in LAYOUT_OPTIONS + NOTATION_OPTIONS}
+    options = csv_options(ctx, ctx.params["rename"] or {})._replace(**given, is_trimmed=bool(given["trim"]))
+    if options.thousands == find_decimal_sign(options.decimal, options.thousands):
+        raise ctx.invalid("thousands", "the thousands and decimal separators are the same")
+    if options.header_rows is not None and not options.header:
+        raise ctx.invalid("header_rows", "cannot be combined with header: false")
+    if options.date_format is not None and not is_date_format(options.date_format):
+        known = " ".join(f"%{letter}" for letter in DIRECTIVES)
+        raise ctx.invalid("date_format", f"expected a year and a month, and each of {known} once at most")
+    return options
+
+
 def read_dataset(ctx: Context) -> tuple[int, int]:
     uri, declared, rename = locate(ctx)
     ctx.progress(0, 1, "reading")
@@ -64,6 +78,9 @@ def read_dataset(ctx: Context) -> tuple[int, int]:
         raise ctx.invalid("connection", "needs a path, not a data set")
     if ctx.params["format"] == "jsonl":
         raise ctx.invalid("format", "a data set is stored as CSV or Parquet, whatever was uploaded; leave format out")
+    for name in LAYOUT_OPTIONS + NOTATION_OPTIONS:
+        if ctx.params[name] is not None:
+            raise ctx.invalid(name, "needs a path; a data set gets this option when it is uploaded")
     copy = locate_copy(ctx, uri)
     if copy is not None and (entry := copy.take(ctx, uri)) is not None:
         print("the rows are taken from the columnar copy of the data set")
@@ -168,7 +185,7 @@ def stream_parquet(
     if ctx.params["types"]:
         raise InvalidParams("algo_local_read_file: types: a Parquet file defines its own types")
     try:
-        with open_parquet(uri) as file:
+        with open_parquet(uri, coerce_int96_timestamp_unit="us") as file:
             schema = file.schema_arrow
             noted |= describe_parquet(schema, rename)
             names = flat_names(ctx, schema, rename, log)

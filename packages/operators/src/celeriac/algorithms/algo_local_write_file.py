@@ -11,8 +11,9 @@ from ..artifacts import uris
 from ..artifacts.columns import is_text, require
 from ..context import Context
 from ..files import file_system
-from ..files.column_types import TextSurvey
+from ..files.column_survey import ColumnSurvey
 from ..files.formats import SUFFIXES, find_suffix
+from ..files.notation import Notation
 from ..files.publishing import publish
 from ..files.text_rows import FORMULA, require_plain_columns
 from ..files.uploading import upload
@@ -78,17 +79,17 @@ def check_kind(ctx: Context, target: str, is_folder: bool) -> None:
 
 def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:
     """Exact CSV cannot mark text as text, so say where a spreadsheet or `read_file` would take it for more."""
-    surveys = {field.name: TextSurvey(NULL_TOKENS) for field in schema if is_text(field.type)}
+    surveys = {field.name: ColumnSurvey(NULL_TOKENS, Notation()) for field in schema if is_text(field.type)}
     formulas = set(pc.filter(schema.names, pc.match_substring_regex(schema.names, FORMULA)).to_pylist())
     for part in ctx.table(0).batches(list(surveys)) if surveys else ():
         for name, survey in surveys.items():
             cells = pc.cast(part.column(name), pa.string())
-            survey.add(cells)
+            survey.add(cells, int)
             if name not in formulas and pc.any(pc.match_substring_regex(cells, FORMULA)).as_py():
                 formulas.add(name)
     if names := ", ".join(f'"{name}"' for name in schema.names if name in formulas):
         advice = "If people open this file, set format: spreadsheet."
         ctx.warn("formula_text", f"{advice} A spreadsheet would run text in these columns as a formula: {names}.")
-    if names := ", ".join(f'"{name}"' for name, survey in surveys.items() if not is_text(survey.column().type)):
+    if names := ", ".join(f'"{name}"' for name, survey in surveys.items() if survey.kind != "string"):
         advice = "Read them with types, or write Parquet."
         ctx.warn("text_looks_typed", f"These text columns read back from CSV as another type: {names}. {advice}")

@@ -1,39 +1,41 @@
-"""Warns of CSV that was written for people. Only an upload has the options to read it as it was meant."""
+"""Places where a file may mean something other than what was read. The codes are those of an upload's doubts."""
 
 from __future__ import annotations
 
-import re
+import json
+from collections.abc import Iterable, Sequence
+from typing import Any, NamedTuple
 
-import pyarrow as pa
-
-from ..artifacts.columns import is_text
-from ..compat import zip
 from ..context import Context
-from ..written_values import number_reader
 
-PROBE_ROWS = 50
-WRITTEN_DATE = re.compile(r"\d{1,4}([./-])\d{1,2}\1\d{2,4}( .*)?|\d{1,2}[ -][A-Za-z]{3,9}[ -]\d{2,4}")
-TOTAL = re.compile(r"(?i)\s*((grand )?totals?|sum|summe|合计|总计):?\s*")
-UPLOAD = "upload the file as a data set, which has options for that"
+LONGEST_SHOWN = 80
 
 
-def warn_of_doubts(ctx: Context, table: pa.Table) -> None:
-    """Looks at the first rows and the last one."""
-    readers = [number_reader(decimal, None, is_percent_fraction=True) for decimal in ".,"]
-    head, declared = table.slice(0, PROBE_ROWS), ctx.params["types"] or {}
-    unnamed = [name for at, name in enumerate(table.column_names) if name == f"c{at}"]
-    if ctx.params["header"] and 0 < len(unnamed) < table.num_columns:
-        ctx.warn("unnamed_column", f'Column "{unnamed[0]}" has no name. If a title is above the header, {UPLOAD}.')
-    last = table.column(0)[-1].as_py() if table.num_rows and is_text(table.field(0).type) else None
-    if last is not None and TOTAL.fullmatch(last):
-        ctx.warn("total_row", f'The last row, "{last}", is read as data. To drop it, {UPLOAD}.')
-    for name, column in zip(head.column_names, head.columns, strict=True):
-        if name in declared or not is_text(column.type):
-            continue
-        cells = [cell.strip() for cell in column.drop_null().to_pylist()]
-        example = next((cell for cell in cells if not re.fullmatch(r"-?[0-9]*\.?[0-9]*", cell)), None)
-        if example is not None and all(
-            WRITTEN_DATE.fullmatch(cell) or any(read(cell) is not None for read in readers) for cell in cells
-        ):
-            advice = "Convert it with cast, or declare it as string in types."
-            ctx.warn("written_values", f'Column "{name}" is read as text because of "{example[:80]}". {advice}')
+class Doubt(NamedTuple):
+    """Each choice is a set of parameters that settles the doubt."""
+
+    code: str
+    message: str
+    choices: Sequence[dict[str, Any]] = ()
+    column: str | None = None
+
+
+def show(text: str) -> str:
+    """A name or a cell for a message: quoted, shortened, and with control characters spelled out."""
+    cut = text[:LONGEST_SHOWN] + "…" * (len(text) > LONGEST_SHOWN)
+    return '"' + "".join(mark if mark.isprintable() else ascii(mark)[1:-1] for mark in cut) + '"'
+
+
+def warn_of_doubts(ctx: Context, doubts: Iterable[tuple[str, Doubt]]) -> None:
+    """Takes pairs of a file's name and its doubt. The files of a folder share one warning for each kind of doubt."""
+    alike: dict[tuple[str, str | None], list[tuple[str, Doubt]]] = {}
+    for file, doubt in doubts:
+        alike.setdefault((doubt.code, doubt.column), []).append((file, doubt))
+    for (file, doubt), *others in alike.values():
+        more = f" (and {len(others)} more {'file' if len(others) == 1 else 'files'})" if others else ""
+        advice = " or ".join(map(_format_choice, doubt.choices))
+        ctx.warn(doubt.code, f"{file}{more}: {doubt.message}" + (f"; try {advice}" if advice else ""))
+
+
+def _format_choice(choice: dict[str, Any]) -> str:
+    return ", ".join(f"{name}: {json.dumps(value, ensure_ascii=False)}" for name, value in choice.items())

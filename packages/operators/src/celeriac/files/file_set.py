@@ -18,13 +18,18 @@ from ..errors import InvalidInput, InvalidParams, OperatorError, did_you_mean
 from ..reading import ARROW_TYPES, CsvOptions, convert, infer
 from . import file_system
 from .column_types import Column, unify
+from .csv_reader import CsvReader
+from .doubts import Doubt
 from .formats import PROBE_BYTES, detect_format
 from .json_lines import JsonLinesReader
 from .listing import DataFile
 from .partitions import find_written_schemas, parse_partitions
-from .readers import CsvReader, ParquetReader, Reader, open_unpacked
+from .readers import ParquetReader, Reader, open_unpacked
 
 READERS: dict[str, type[Reader]] = {"csv": CsvReader, "parquet": ParquetReader, "jsonl": JsonLinesReader}
+NOTATION_OPTIONS = ("decimal", "thousands", "date_format")
+LAYOUT_OPTIONS = ("escape", "header_rows", "skip_rows", "skip_footer", "empty_rows", "short_rows", "trim")
+_MEANINGLESS = {"csv": (), "jsonl": LAYOUT_OPTIONS, "parquet": LAYOUT_OPTIONS + NOTATION_OPTIONS}
 
 
 class FileSet:
@@ -49,12 +54,21 @@ class FileSet:
         }
         self._written = find_written_schemas(folder, self._partitions) if folder else {}
         self._folder_values: dict[str, dict[str | None, pa.Scalar]] = {}
-        self.schema = pa.schema([(name, self._find_type(name)) for name in self._choose_names()])
+        self._nested: list[str] = []
+        self._read_readers: list[Reader] = []
+        if all(isinstance(each, JsonLinesReader) and each.is_array and not each.columns for each in self.readers):
+            # An API answers [] on a day without rows. Only the parameters can name the columns then.
+            types = options.types or {}
+            names = ctx.params["columns"] or types
+            self.schema = pa.schema([(name, ARROW_TYPES[types.get(name, "string")]) for name in names])
+        else:
+            self.schema = pa.schema([(name, self._find_type(name)) for name in self._choose_names()])
 
     def read(self) -> Iterator[pa.Table]:
         left = self._options.limit
         for reader in self.readers:
             file = reader.file
+            self._read_readers.append(reader)
             own = [field for field in self.schema if field.name in reader.columns]
             with _naming(file):
                 # Without a column of its own, a file still has to say how many rows it has.
@@ -67,6 +81,14 @@ class FileSet:
         for reader in self.readers:
             _require_unchanged(reader.file)
 
+    def list_doubts(self) -> Iterator[tuple[str, Doubt]]:
+        """Each doubt about the rows and columns that were read, with the name of its file."""
+        wanted = {None, *self.schema.names}
+        for reader in self._read_readers:
+            yield from ((reader.file.name, doubt) for doubt in reader.list_doubts() if doubt.column in wanted)
+            if nested := ", ".join(f'"{name}"' for name in self._nested if name in reader.columns):
+                yield reader.file.name, Doubt("nested_columns", f"nested columns were left out: {nested}")
+
     def _survey(self, files: list[DataFile], partition_names: set[str]) -> Iterator[Reader]:
         left, options = self._options.limit, self._options
         types = {name: kind for name, kind in (options.types or {}).items() if name not in partition_names}
@@ -77,6 +99,9 @@ class FileSet:
                 if self.format not in ("", kind):
                     raise InvalidInput(f"the file is {kind}, but {files[0].name} is {self.format}; use a glob")
                 self.format = kind
+                for option in _MEANINGLESS[kind]:
+                    if getattr(options, option) is not None:
+                        raise self._ctx.invalid(option, f"{file.name} is {kind}, for which this option has no meaning")
                 reader = READERS[kind](
                     file, options._replace(types=types) if kind == "parquet" else options, self._tell
                 )
@@ -102,8 +127,7 @@ class FileSet:
         if nested and (not flat or self._ctx.params["columns"]):
             name, kind = next(iter(nested.items()))
             raise InvalidInput(f'column "{name}" is nested ({kind})', column=name)
-        if nested:
-            print("warning: nested columns were left out:", ", ".join(f'"{name}"' for name in nested))
+        self._nested = list(nested)
         if not flat:
             raise InvalidInput(f"{self.readers[0].file.name}: the file is empty")
         return flat

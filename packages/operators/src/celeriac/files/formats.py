@@ -25,6 +25,11 @@ UNREADABLE = {
     b"\x28\xb5\x2f\xfd": "packed with zstd; unpack it, or use gzip",
     b"\xfd7zXZ": "packed with xz; unpack it, or use gzip",
     b"%PDF-": "a PDF document",
+    b"7z\xbc\xaf\x27\x1c": "a 7z archive; unpack it",
+    b"Rar!\x1a\x07": "a RAR archive; unpack it",
+    b"ARROW1\0": "an Arrow or Feather file; save it as Parquet",
+    b"SQLite format 3\0": "an SQLite database; read it with read_sql",
+    b"version https://git-lfs": "a Git LFS pointer, not the data; run git lfs pull",
 }
 WEB_PAGE = re.compile(
     r"(?i)\s*<(!doctype\s|!--|\?xml\s|(html|head|body|title|h[1-3]|script|meta|div|center|table|pre|br|b|p)[\s/>])"
@@ -46,10 +51,10 @@ def detect_format(name: str, head: bytes, declared: str) -> str:
     for magic, what in UNREADABLE.items():
         if head.startswith(magic):
             raise InvalidInput(f"the file is {what}")
-    if head.startswith(b"PAR1"):
+    if head.startswith(b"PAR1\x15"):
         return "parquet"
     named = SUFFIXES.get(find_suffix(name))
-    if not re.match(r'\s*(\{\s*["}]|\[\s*\{)', text):
+    if not re.match(r'\s*(\{\s*["}]|\[\s*([{\[]|\]\s*\Z))', text):
         return named or "csv"
     if named not in (None, "jsonl"):
         raise InvalidInput(f"the content is JSON, although the name says {named}; if that is right, set format: jsonl")

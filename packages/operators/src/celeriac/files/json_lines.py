@@ -1,9 +1,13 @@
-"""Reads JSON lines. Arrow's own reader rounds long integers and cannot be told to keep `"2024-01-31"` as text."""
+"""Reads JSON lines and JSON arrays.
+
+Arrow's own reader rounds long integers and cannot be told to keep `"2024-01-31"` as text.
+"""
 
 from __future__ import annotations
 
 import itertools
 import json
+import math
 from collections.abc import Iterator
 from typing import Any
 
@@ -12,39 +16,59 @@ import pyarrow as pa
 from ..compat import zip
 from ..errors import InvalidInput
 from ..reading import check_names
-from .column_types import TextSurvey
+from .cell_doubts import find_column_doubts
+from .column_survey import ColumnSurvey
+from .doubts import Doubt
+from .json_array import split_array
+from .notation import Notation, find_decimal_sign
 from .readers import Reader
-from .text_blocks import cut_blocks
+from .text_blocks import cut_blocks, peek
 
 Row = dict[str, Any]
+ARRAY_PART_ROWS = 10_000
+PROBE_BYTES = 1024
 
 
 class JsonLinesReader(Reader):
     """Values become the text that CSV would have, so both formats share the rules for types."""
 
     def survey(self, most_rows: int | None) -> int:
-        surveys: dict[str, TextSurvey] = {}
-        count = 0
-        for _, rows in self._read_rows(most_rows):
+        options, count = self.options, 0
+        decimal = find_decimal_sign(options.decimal, options.thousands)
+        self._notation = Notation(decimal, options.thousands or ("." if decimal == "," else None), options.date_format)
+        surveys: dict[str, ColumnSurvey] = {}
+        for lines, rows in self._read_rows(most_rows):
             count += len(rows)
             for name in dict.fromkeys(itertools.chain.from_iterable(rows)):
                 values = [row.get(name) for row in rows]
-                survey = surveys.setdefault(name, TextSurvey(()))
-                if str in set(map(type, values)):
-                    survey.add(_as_cells(values), kinds=["datetime"])
-                else:
-                    survey.add(_as_cells(values))
+                survey = surveys[name] = surveys.get(name) or self._start_survey(name)
+                survey.add(_as_cells(values, decimal), lines.__getitem__)
+                if not survey.has_strings and str in set(map(type, values)):
+                    survey.has_strings = any(type(v) is str and v.strip() not in options.null_tokens for v in values)
+        self._doubts = find_column_doubts(surveys, options, None)
         self._settle(surveys)
         return count
 
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
         for lines, rows in self._read_rows(most_rows):
-            cells = (_as_cells([row.get(name) for row in rows]) for name in schema.names)
+            cells = (_as_cells([row.get(name) for row in rows], self._notation.decimal) for name in schema.names)
             columns = [self._parse(each, field, lines.__getitem__) for each, field in zip(cells, schema, strict=True)]
             yield pa.table(columns, schema.names)
 
+    def list_doubts(self) -> list[Doubt]:
+        return [*super().list_doubts(), *self._doubts]
+
     def _read_rows(self, most_rows: int | None) -> Iterator[tuple[list[int], list[Row]]]:
-        for before, block in cut_blocks(self._read_text()):
+        head, pieces = peek(self._read_text(), PROBE_BYTES)
+        self.is_array = head.lstrip().startswith(b"[")
+        if self.is_array:
+            items = itertools.islice(split_array(pieces), most_rows)
+            last = 0
+            while part := list(itertools.islice(items, ARRAY_PART_ROWS)):
+                # Items that share a line count as one line each, so that a message still says which one it means.
+                yield [last := max(last + 1, at) for at, _ in part], [self._as_row(at, item) for at, item in part]
+            return
+        for before, block in cut_blocks(pieces):
             lines = [(at, line) for at, line in enumerate(block.splitlines(), before + 1) if line.strip()][:most_rows]
             yield [at for at, _ in lines], [self._parse_row(at, line) for at, line in lines]
             if most_rows is not None and (most_rows := most_rows - len(lines)) == 0:
@@ -57,8 +81,12 @@ class JsonLinesReader(Reader):
             reason = f"{problem.msg} at character {problem.colno}" if isinstance(problem, json.JSONDecodeError) else ""
             message = f"line {number} is not a whole JSON object ({reason or problem}); JSON lines has one per line"
             raise InvalidInput(message, line=number) from problem
+        return self._as_row(number, row)
+
+    def _as_row(self, number: int, row: Any) -> Row:
         if not isinstance(row, dict):
-            raise InvalidInput(f"line {number} is not a JSON object; JSON lines has one per line", line=number)
+            rule = "an array needs one for each row" if self.is_array else "JSON lines has one per line"
+            raise InvalidInput(f"line {number} is not a JSON object; {rule}", line=number)
         if not self.options.rename and dict not in set(map(type, row.values())):
             return row
         pairs = [(self._rename(name), value) for name, value in _flatten(row, "")]
@@ -74,8 +102,11 @@ def _flatten(row: Row, prefix: str) -> Iterator[tuple[str, Any]]:
             yield prefix + name, value
 
 
-def _as_cells(values: list[Any]) -> pa.ChunkedArray:
-    writers: dict[type, Any] = {str: str, int: str, float: repr, bool: lambda value: str(value).lower()}
+def _as_cells(values: list[Any], decimal: str) -> pa.ChunkedArray:
+    def write_float(value: float) -> str | None:
+        return None if math.isnan(value) else repr(value).replace(".", decimal)
+
+    writers: dict[type, Any] = {str: str, int: str, float: write_float, bool: lambda value: str(value).lower()}
     cells = [None if value is None else writers.get(type(value), _write_list)(value) for value in values]
     try:
         return pa.chunked_array([pa.array(cells, pa.string())])

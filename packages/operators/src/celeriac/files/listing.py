@@ -17,7 +17,10 @@ from .file_system import Entry, display
 
 WILDCARD = re.compile(r"[*?\[]")
 HIDDEN = re.compile(r"(?i)^(\.|~\$|_[^=]*$|(thumbs\.db|desktop\.ini|lost\+found)$)")
-TEMPORARY = re.compile(r"(?i)(~|\.(te?mp|part|partial|filepart|crdownload|inprogress|_copying_|crc)|_\$folder\$)$")
+# A download that is copied from Windows into WSL gets the side file `name:Zone.Identifier`.
+TEMPORARY = re.compile(
+    r"(?i)(~|\.(te?mp|part|partial|filepart|crdownload|inprogress|_copying_|crc)|_\$folder\$|[:\uf03a]zone\.identifier)$"
+)
 TABLE_LOGS = {"_delta_log": "Delta", ".hoodie": "Hudi"}
 
 

@@ -2,37 +2,30 @@
 
 from __future__ import annotations
 
+import codecs
 import contextlib
 import gzip
-import itertools
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from typing import IO, cast
 
 import pyarrow as pa
+import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from ..artifacts.batches import iterate_parquet
 from ..artifacts.frame_notes import describe_parquet
-from ..compat import zip
 from ..dataset_chunks import first_misfit
 from ..errors import InvalidInput, InvalidParams
-from ..reading import (
-    ARROW_TYPES,
-    HEAD_BYTES,
-    CsvFile,
-    CsvOptions,
-    blank_lines,
-    check_names,
-    convert,
-    header_names,
-    sniff_delimiter,
-    without_tokens,
-)
+from ..reading import ARROW_TYPES, CsvOptions, check_names, convert, marked_encoding, without_tokens
 from . import file_system
-from .column_types import Column, TextSurvey
+from .column_survey import ColumnSurvey
+from .column_types import Column
+from .dialect import HEAD_BYTES
+from .doubts import Doubt
 from .listing import DataFile
-from .text_blocks import cut_blocks, decode
+from .notation import Notation
+from .text_blocks import decode
 
 GZIP_MAGIC = b"\x1f\x8b"
 TYPE_NAMES = {kind: name for name, kind in ARROW_TYPES.items()}
@@ -53,6 +46,7 @@ class Reader(ABC):
     def __init__(self, file: DataFile, options: CsvOptions, report: Callable[[DataFile, int], None]) -> None:
         self.file, self.options, self._report = file, options, report
         self.columns: dict[str, Column] = {}
+        self._notation, self._looks_like_utf8 = Notation(), False
 
     @abstractmethod
     def survey(self, most_rows: int | None) -> int:
@@ -62,70 +56,57 @@ class Reader(ABC):
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
         """The columns of `schema`: as text where that asks for text, and else in the file's own types."""
 
+    def list_doubts(self) -> list[Doubt]:
+        """Call it after `read`, which may see more rows than `survey`."""
+        message = f"the file was read as {self.options.encoding}, but looks like UTF-8"
+        return [Doubt("encoding", message, [{"encoding": "utf-8"}])] if self._looks_like_utf8 else []
+
     def _rename(self, name: str) -> str:
         return (self.options.rename or {}).get(name, name)
 
     def _read_text(self) -> Iterator[bytes]:
         with open_unpacked(self.file.entry.uri) as (content, stored):
+            if self.options.encoding is not None:
+                self._looks_like_utf8 = _contradicts(content.read(HEAD_BYTES), self.options.encoding)
+                content.seek(0)
             for piece in decode(content.read, self.options.encoding):
                 if stored.tell() > self.file.entry.size:  # A log that keeps growing would never end.
                     raise InvalidInput("the file is longer than its file system says")
                 self._report(self.file, stored.tell())
                 yield piece
 
-    def _settle(self, surveys: dict[str, TextSurvey]) -> None:
-        declared = {name: Column(ARROW_TYPES[kind]) for name, kind in (self.options.types or {}).items()}
-        self.columns = {name: declared.get(name) or survey.column() for name, survey in surveys.items()}
+    def _start_survey(self, name: str) -> ColumnSurvey:
+        return ColumnSurvey(self.options.null_tokens, self._notation, (self.options.types or {}).get(name))
+
+    def _settle(self, surveys: dict[str, ColumnSurvey]) -> None:
+        self.columns = {name: survey.describe() for name, survey in surveys.items()}
 
     def _parse(self, cells: pa.ChunkedArray, field: pa.Field, find_line: Callable[[int], int]) -> pa.ChunkedArray:
         own = self.columns[field.name].type
         kind = TYPE_NAMES[field.type if pa.types.is_null(own) or field.type == pa.string() else own]
-        tokens = self.options.null_tokens
-        values = cells if kind == "string" else convert(without_tokens(cells, tokens), kind)
-        if values is not None:
+        if kind == "string":
+            return cells
+        texts, declared = without_tokens(cells, self.options.null_tokens), (self.options.types or {}).get(field.name)
+        if self._notation == Notation() and (values := convert(texts, kind)) is not None:
             return values
-        row = first_misfit(cells, kind, tokens)
+        texts = self._notation.respell(pc.utf8_trim_whitespace(texts), declared)
+        if (values := convert(texts, kind)) is not None:
+            return values
+        row = first_misfit(texts, kind, ())
         line, rows = find_line(row), self.options.infer_rows
         problem = f'line {line}, column "{field.name}": "{cells[row].as_py()}" is not {kind}'
-        if rows is not None and field.name not in (self.options.types or {}):
+        if rows is not None and declared is None:
             problem += f"; the first {rows} rows are {kind}: raise infer_rows or declare the type"
         raise InvalidInput(problem, line=line, column=field.name)
 
 
-class CsvReader(Reader):
-    def survey(self, most_rows: int | None) -> int:
-        surveys: dict[str, TextSurvey] = {}
-        rows = 0
-        for _, table in self._read_cells(most_rows):
-            rows += table.num_rows
-            for name, cells in zip(table.column_names, table.columns, strict=True):
-                surveys.setdefault(name, TextSurvey(self.options.null_tokens)).add(cells)
-        self._settle(surveys)
-        return rows
-
-    def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
-        for block, table in self._read_cells(most_rows):
-            yield pa.table([self._parse(table[field.name], field, block.line_of_row) for field in schema], schema.names)
-
-    def _read_cells(self, most_rows: int | None) -> Iterator[tuple[CsvFile, pa.Table]]:
-        options, pieces = self.options, self._read_text()
-        first = next(pieces, b"")
-        head = first[:HEAD_BYTES].decode("utf-8", "ignore")
-        if not head.strip():
-            raise InvalidInput("the file is empty")
-        delimiter = options.delimiter or sniff_delimiter(head, options.quote)
-        names = [self._rename(name) for name in header_names(head, delimiter, options)]
-        check_names(names, options._replace(types=None))
-        rows, blank = 0, blank_lines(head)
-        for lines, content in cut_blocks(itertools.chain([first], pieces), delimiter, options.quote):
-            if not content.strip(b"\r\n"):
-                continue
-            block = CsvFile(content, delimiter, options, lines)
-            table = block.read(len(names), max(0, blank - lines)).rename_columns(names)
-            yield block, table.slice(0, None if most_rows is None else most_rows - rows)
-            rows, options = rows + table.num_rows, options._replace(header=False)
-            if most_rows is not None and rows >= most_rows:
-                return
+def _contradicts(head: bytes, encoding: str) -> bool:
+    """Any bytes are valid in most old encodings, but hardly any of their texts is valid UTF-8 by chance."""
+    lines = head[: head.rfind(b"\n") + 1]
+    with contextlib.suppress(UnicodeError, LookupError):
+        is_other = not codecs.lookup(encoding).name.startswith("utf-8") and marked_encoding(head) == "utf-8"
+        return is_other and not lines.decode().isascii()
+    return False
 
 
 class ParquetReader(Reader):
@@ -154,7 +135,7 @@ class ParquetReader(Reader):
     def _open(self) -> Iterator[pq.ParquetFile]:
         with open_unpacked(self.file.entry.uri) as (content, _):
             try:
-                yield pq.ParquetFile(content, pre_buffer=False, buffer_size=1 << 20)
+                yield pq.ParquetFile(content, pre_buffer=False, buffer_size=1 << 20, coerce_int96_timestamp_unit="us")
             except (pa.ArrowInvalid, OSError) as problem:
                 if getattr(problem, "errno", None):  # Arrow reports damaged pages as an OSError without a number.
                     raise

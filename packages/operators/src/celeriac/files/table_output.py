@@ -32,8 +32,6 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
         del held[1:]
         if writer is None:
             warn_of_stray_text(ctx, table)
-        if writer is None and files.format == "csv":
-            warn_of_doubts(ctx, table)
         if files.format == "csv":
             add_reading(facts, reading_fact(table, options))
         return table
@@ -47,6 +45,7 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
                 writer = writer or ctx.table_writer(0, files.schema)
                 writer.write(table)
                 del table
+        warn_of_doubts(ctx, files.list_doubts())
         table = take_held()
         if writer is None:
             ctx.write_table(0, table, facts=facts)

@@ -6,20 +6,26 @@ Arrow's streaming CSV reader queues many blocks ahead, and cannot say on which l
 from __future__ import annotations
 
 import codecs
+import itertools
 import re
 from collections.abc import Callable, Iterator
 
 from ..compat import compile_possessive
 from ..errors import InvalidInput, InvalidParams
 from ..reading import MAX_RECORD_BYTES, marked_encoding
+from .records import QUOTE_ADVICE
 
 BLOCK_BYTES = 4 << 20
+_LINE_BREAK = re.compile(rb"\r?\n|\r(?=[^\n])")  # A final carriage return may be the first half of one.
 
 
 def decode(read: Callable[[int], bytes], encoding: str | None) -> Iterator[bytes]:
     """The content in UTF-8 without a byte order mark, in pieces of any length."""
     content = read(BLOCK_BYTES)
-    encoding = encoding or marked_encoding(content)
+    marked = marked_encoding(content)
+    # A byte order mark is surer than the option. That of UTF-32 starts like that of UTF-16.
+    if encoding is None or (marked != "utf-8" and not content.startswith(codecs.BOM_UTF32_LE)):
+        encoding = marked
     try:
         b"a".decode(encoding, "ignore")  # Refuses codecs that are not for text, such as zlib.
         decoder = codecs.getincrementaldecoder(encoding)()
@@ -42,9 +48,37 @@ def decode(read: Callable[[int], bytes], encoding: str | None) -> Iterator[bytes
         line, mark, content = line + text.count("\n"), "", read(BLOCK_BYTES)
 
 
-def cut_blocks(pieces: Iterator[bytes], delimiter: str = ",", quote: str | None = None) -> Iterator[tuple[int, bytes]]:
-    """Each block, with the number of lines before it."""
-    lines, rest = 0, b""
+def peek(pieces: Iterator[bytes], size: int) -> tuple[bytes, Iterator[bytes]]:
+    """The first `size` bytes, and the pieces from their start."""
+    seen, length = [], 0
+    while length < size and (piece := next(pieces, None)) is not None:
+        seen.append(piece)
+        length += len(piece)
+    return b"".join(seen)[:size], itertools.chain(seen, pieces)
+
+
+def skip_lines(pieces: Iterator[bytes], count: int) -> Iterator[bytes]:
+    rest = b""
+    while count and (piece := next(pieces, None)) is not None:
+        rest, start = rest[-1:] + piece, 0
+        while count and (found := _LINE_BREAK.search(rest, start)):
+            start, count = found.end(), count - 1
+        rest = rest[start:]
+    if not count:
+        yield rest
+        yield from pieces
+
+
+def count_lines(content: bytes) -> int:
+    returns = content.count(b"\r")
+    return content.count(b"\n") + (returns and returns - content.count(b"\r\n"))
+
+
+def cut_blocks(
+    pieces: Iterator[bytes], delimiter: str = ",", quote: str | None = None, lines: int = 0
+) -> Iterator[tuple[int, bytes]]:
+    """Each block, with the number of lines before it. `lines` is that number for the first block."""
+    rest = b""
     for piece in pieces:
         rest += piece
         # A final carriage return may be the first half of a line break.
@@ -52,11 +86,12 @@ def cut_blocks(pieces: Iterator[bytes], delimiter: str = ",", quote: str | None 
         block, rest = rest[:end], rest[end:]
         if block:
             yield lines, block
-            lines += block.count(b"\n") + block.count(b"\r") - block.count(b"\r\n")
+            lines += count_lines(block)
         if len(rest) > MAX_RECORD_BYTES:
             raise InvalidInput(f"line {lines + 1}: the row is over 16 MiB long, or a quote is never closed")
     if _find_open_quote(rest, len(rest), delimiter, quote) is not None:
-        raise InvalidInput(f"line {lines + 1}: a quote is never closed; is the file cut off?", line=lines + 1)
+        problem = f"line {lines + 1}: a quote is never closed; if the file is not cut off, {QUOTE_ADVICE}"
+        raise InvalidInput(problem, line=lines + 1)
     if rest:
         yield lines, rest + b"\n"
 
