@@ -178,6 +178,7 @@ test('headers and query parameters are described', () => {
     'encoding',
     'delimiter',
     'quote',
+    'escape',
     'header',
     'header_rows',
     'skip_rows',
