@@ -214,7 +214,7 @@ def test_an_error_names_its_cause_and_the_line(db, line, cause):
         ("SELECT ':day'", {"day": 1}, "no :day outside of quotes"),
         ("SELECT 1 IN (:ids)", {"ids": []}, "empty list"),
         ("SELECT '${{ run.id }}'", {}, "run.id has no value"),
-        ('SELECT "${{ run.id }}"', {"run.id": "a"}, "inside these quotes"),
+        ('SELECT 1 = "${{ run.id }}"', {"run.id": "a"}, "without quotes"),
     ],
 )
 def test_a_statement_that_cannot_be_meant_is_refused(db, query, parameters, expected):

@@ -1,11 +1,12 @@
 import type { BundleFiles, ProblemView } from '@celeriac/contracts'
 import { dirname } from 'node:path'
+import { packSql } from './pack-sql.ts'
 import { packStep, type PackedStep } from './pack-step.ts'
 import { normalizePath, ProjectFolder } from './project-folder.ts'
-import { applyEdits, findSteps, moveProblems, pinBundle, type TextEdit } from './written-steps.ts'
+import { applyEdits, findSteps, moveProblems, writeBeforeFile } from './written-steps.ts'
 
 export interface PackedDocument {
-  /** The document, with a `bundle` for each step that has a `file`. */
+  /** The document, with a `bundle` for each step that has a `file`, and the text of each SQL file. */
   readonly text: string
   readonly bundles: ReadonlyMap<string, { readonly operator: string; readonly files: BundleFiles }>
   readonly problems: readonly ProblemView[]
@@ -18,7 +19,7 @@ export function packDocument(source: string, documentFile: string): PackedDocume
   const project = new ProjectFolder(dirname(documentFile))
   const packedByFile = new Map<string, PackedStep>()
   const bundles = new Map<string, { operator: string; files: BundleFiles }>()
-  const [problems, edits]: [ProblemView[], TextEdit[]] = [[], []]
+  const { problems, edits } = packSql(source, project)
   for (const step of findSteps(source)) {
     // The validation explains that a reference cannot choose the file.
     if (step.file === null || step.file.includes('${{')) continue
@@ -42,7 +43,7 @@ export function packDocument(source: string, documentFile: string): PackedDocume
     if (packed.bundle === null) continue
     const { id, files } = packed.bundle
     if (!bundles.has(id)) bundles.set(id, { operator: step.id, files })
-    edits.push(...pinBundle(source, step, file, id))
+    edits.push(...writeBeforeFile(source, step, file, 'bundle', id))
   }
   const text = applyEdits(source, edits)
   return { text, bundles, problems, relocate: (found) => moveProblems(found, source, edits) }

@@ -5,9 +5,10 @@ import { readInput } from '../commands/read-input.ts'
 import type { Io } from '../io.ts'
 import type { PackedDocument } from './pack-document.ts'
 
-/** Packs the files that a document's Python steps name. Other documents do not pay for loading the parser. */
+/** Packs the files that a document's Python and SQL operators name. Other documents do not pay for loading the parser. */
 export async function packSteps(text: string, file: string): Promise<PackedDocument> {
-  if (!text.includes('python')) return { text, bundles: new Map(), problems: [], relocate: (found) => found }
+  if (!/python|(execute|check)_sql/.test(text))
+    return { text, bundles: new Map(), problems: [], relocate: (found) => found }
   const { packDocument } = await import('./pack-document.ts')
   return packDocument(text, file)
 }
@@ -36,10 +37,9 @@ export async function submitDocument<Answer extends object>(
   const { text, bundles, problems, relocate } =
     (await compileIfPython(file, io)) ?? (await packSteps(await readInput(file), file))
   if (problems.some(({ severity }) => severity === 'error'))
-    throw Object.assign(
-      new CliFault('invalid', 'the files of a Python step cannot be packed', { problems }),
-      { file },
-    )
+    throw Object.assign(new CliFault('invalid', 'the files of an operator cannot be packed', { problems }), {
+      file,
+    })
   try {
     // A plan stores nothing, and needs only the hashes.
     for (const { operator, files } of flags.plan === true ? [] : bundles.values()) {

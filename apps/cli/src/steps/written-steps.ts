@@ -1,4 +1,4 @@
-/** Finds the Python steps in a document's text, and edits their `bundle` without touching anything else. */
+/** Finds the operators that name a file in a document's text, and edits their params without touching anything else. */
 import type { ProblemView } from '@celeriac/contracts'
 import {
   defaultDagLimits,
@@ -13,6 +13,7 @@ import {
 
 export interface WrittenStep {
   readonly id: string
+  readonly algoName: string | null
   readonly params: YamlMapping
   readonly file: string | null
   readonly bundle: string | null
@@ -30,8 +31,14 @@ const below = (node: YamlNode | null | undefined, key: string): YamlNode | undef
 const textOf = (node: YamlNode | undefined): string | null =>
   typeof node?.value === 'string' ? node.value : null
 
-/** A text that is not YAML has no steps. The validation says what is wrong with it. */
-export function findSteps(text: string): WrittenStep[] {
+/** The Python steps. An absolute path or a URI names a file on the cluster. */
+export const findSteps = (text: string): WrittenStep[] =>
+  findOperators(text).filter(
+    ({ algoName, file }) => isPythonStep(algoName) || (isSparkPython(algoName) && !/^\/|:/.test(file ?? '')),
+  )
+
+/** A text that is not YAML has no operators. The validation says what is wrong with it. */
+export function findOperators(text: string): WrittenStep[] {
   const problems = new ProblemList(text, defaultDagLimits.problems)
   const root = readYaml(text, defaultDagLimits, problems)
   const details = below(below(root, 'dag'), 'operator_details')
@@ -40,11 +47,10 @@ export function findSteps(text: string): WrittenStep[] {
   return [...details.entries].flatMap(([id, { node }]) => {
     const params = below(node, 'params')
     const [algoName, file] = [textOf(below(node, 'algo_name')), textOf(below(params, 'file'))]
-    // An absolute path or a URI names a file on the cluster.
-    const isPacked = isPythonStep(algoName) || (isSparkPython(algoName) && !/^\/|:/.test(file ?? ''))
-    if (!isPacked || params?.kind !== 'mapping') return []
+    if ((file === null && !isPythonStep(algoName) && !isSparkPython(algoName)) || params?.kind !== 'mapping')
+      return []
     const fileAt = problems.locate(['dag', 'operator_details', id, 'params', 'file'])
-    return [{ id, params, file, bundle: textOf(below(params, 'bundle')), fileAt }]
+    return [{ id, algoName, params, file, bundle: textOf(below(params, 'bundle')), fileAt }]
   })
 }
 
@@ -59,14 +65,20 @@ function findWritten(node: YamlNode, key: string): { holder: YamlMapping; entry:
 
 const lineStartOf = (text: string, offset: number): number => text.lastIndexOf('\n', offset - 1) + 1
 
-/** Writes `bundle` before `file`, and `file` in its normal form. */
-export function pinBundle(text: string, step: WrittenStep, file: string, id: string): TextEdit[] {
+/** Writes `key` before `file`, and `file` in its normal form. */
+export function writeBeforeFile(
+  text: string,
+  step: WrittenStep,
+  file: string,
+  key: string,
+  value: string,
+): TextEdit[] {
   const found = findWritten(step.params, 'file')
   if (found === undefined) return []
   const { keyStart, node } = found.entry
-  const pair = `${text[keyStart] === '"' ? '"bundle"' : 'bundle'}: "${id}"`
+  const pair = `${text[keyStart] === '"' ? `"${key}"` : key}: ${JSON.stringify(value)}`
   const renamed = file === step.file ? [] : [{ start: node.start, end: node.end, text: JSON.stringify(file) }]
-  const unset = found.holder.written.get('bundle')
+  const unset = found.holder.written.get(key)
   if (unset !== undefined) {
     const end = Math.max(unset.node.end, text.indexOf(':', unset.keyEnd) + 1)
     return [{ start: unset.keyStart, end, text: pair }, ...renamed]

@@ -17,7 +17,11 @@ import type { EngineDeps } from '../engine-deps.ts'
 /** A task is asked to end at its soft limit, and its process is killed this much later. */
 const hardLimitGraceS = 5
 /** They use the work key to tell a redelivery from a retry or a rerun. */
-const deduplicatingAlgorithms: ReadonlySet<string> = new Set(['algo_local_write_sql', 'algo_local_http'])
+const deduplicatingAlgorithms: ReadonlySet<string> = new Set([
+  'algo_local_write_sql',
+  'algo_local_execute_sql',
+  'algo_local_http',
+])
 
 /** Where a collecting attempt finds its items. The scheduler must leave the folder of the outputs to the worker. */
 export const itemListUri = (artifacts: ArtifactLayout, key: AttemptKey): string =>

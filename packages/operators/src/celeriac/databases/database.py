@@ -14,8 +14,9 @@ from ..compat import zip
 from ..connections import Connection
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from .result_columns import ResultColumn
-from .statement import Statement, Syntax
-from .target import TableName, Target, TargetColumn
+from .sql_text import Syntax
+from .statement import Statement
+from .target import Identifier, TableName, Target, TargetColumn
 
 PART_BYTES = 8 * 2**20
 PYTHON_CELL_BYTES = 40
@@ -38,7 +39,6 @@ class Database(ABC):
 
     syntax: Syntax
     driver_errors: tuple[type[Exception], ...]
-    name_quote = '"'
     placeholder = "%s"
     table_options = ""
     # Between the columns of an INSERT and its SELECT.
@@ -104,6 +104,45 @@ class Database(ABC):
     def create_stage(self, table: Target, select: str) -> str:
         """Creates a temporary table like the result of `select`, and returns its quoted name."""
 
+    @abstractmethod
+    def run_statement(self, statement: Statement) -> int:
+        """Runs a statement of a script, drops its result, and returns the number of rows that it changed."""
+
+    @abstractmethod
+    def is_in_transaction(self) -> bool: ...
+
+    def find_default_schema(self) -> str:
+        return self.resolve(TableName(None, Identifier("celeriac_writes"))).schema
+
+    def precedes_transaction(self, start: str) -> bool:
+        """Whether a statement at the head of a script runs before its transaction. `start` is its first tokens."""
+        return False
+
+    def commits_implicitly(self, start: str) -> bool:
+        return False
+
+    def prepare_script(self) -> None:  # noqa: B027
+        """Sets the session up for the user's statements."""
+
+    def finish_script(self) -> None:  # noqa: B027
+        """Undoes settings of the user's statements that would keep the receipt from being written."""
+
+    @contextmanager
+    def autocommitting(self) -> Iterator[None]:
+        """Within the block, a statement outside of a transaction commits at once."""
+        yield
+
+    def mark_transaction(self) -> None:  # noqa: B027
+        """Notes the current transaction, for `check_transaction` and `roll_back`."""
+
+    def check_transaction(self) -> str | None:
+        """Says what has ended the marked transaction, or returns None if it is still open."""
+        return None
+
+    def roll_back(self) -> str | None:
+        """Says why changes since the mark stay, or returns None if closing the session will undo them all."""
+        return None
+
     def list_ignored_options(self) -> list[str]:
         """Describes the options of the URL that have no effect here, but would change values in other programs."""
         return []
@@ -127,8 +166,7 @@ class Database(ABC):
         self.execute(f"UPDATE {table} AS t SET {assignments} FROM {stage} AS s WHERE {match}")
 
     def quote(self, name: str) -> str:
-        mark = self.name_quote
-        return mark + name.replace(mark, mark * 2) + mark
+        return self.syntax.quote(name)
 
     def quote_table(self, table: Target) -> str:
         return f"{self.quote(table.schema)}.{self.quote(table.name)}"
@@ -149,8 +187,10 @@ class Database(ABC):
             source = f'connection "{self.connection.name}"'
             # The driver's exception is left out of the traceback, because it may quote the URL.
             if fault.is_transient:
-                raise OperatorError(f"{source}: {cause}") from None
+                place = f" ({statement.name_place(None)})" if statement is not None and statement.number else ""
+                raise OperatorError(f"{source}: {cause}{place}") from None
             if statement is not None:
+                cause += statement.advise_on_names() if "syntax error" in cause else ""
                 raise statement.invalid(f"{cause} ({source})", fault.line) from None
             if subject is not None:
                 raise InvalidInput(f"{subject}: {cause} ({source})") from None

@@ -13,15 +13,17 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 import pymysql
+from pymysql.constants import SERVER_STATUS
 from pymysql.converters import encoders
 from pymysql.cursors import SSCursor
 
 from ..compat import zip
-from ..errors import InvalidInput, OperatorError
+from ..errors import InvalidInput, InvalidParams, OperatorError
 from . import mysql_types as types
 from .database import Database, Fault, Result, split_into_parts
 from .mysql_settings import list_ignored_options, read_settings, read_time_zone
-from .statement import Statement, Syntax, without_zone
+from .sql_text import Syntax
+from .statement import Statement, without_zone
 from .target import TableName, Target, TargetColumn, group_keys
 
 ENCODERS: dict[Any, Any] = encoders
@@ -32,7 +34,9 @@ TRANSIENT_CODES = {1021, 1037, 1040, 1041, 1047, 1053, 1114, *range(1158, 1162),
 TRANSIENT_CODES |= {1969, 2002, 2003, 2006, 2013, 3024, 4031}
 READ_ONLY_CODES = (1290, 1792, 1836)
 PRIMARY_KEY_REQUIRED = (1173, 3750)
-UNKNOWN_TIME_ZONE = 1298
+INCOMPLETE_ROLLBACK, UNKNOWN_TIME_ZONE, UNKNOWN_SAVEPOINT = 1196, 1298, 1305
+# With these, InnoDB may roll the whole transaction back.
+LOCK_CODES = (1205, 1213)
 ROW_NUMBER = "celeriac_row BIGINT AUTO_INCREMENT PRIMARY KEY"
 NEEDS_ESCAPES = re.compile(r"""['"`\\\x00-\x1f]|\*/""")
 WRITING_MODES = "STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION"
@@ -42,7 +46,15 @@ SYNTAX = Syntax(
     escaped_string=ESCAPED_STRING + r'|"(?:[^"\\]|\\.|"")*+"',
     quoted=r'`(?:[^`]|``)*+`|"(?:[^"]|"")*+"',
     comment=r"(?:--(?=\s|$)|#)[^\n]*|/\*.*?\*/",
+    name_quote="`",
+    has_client_commands=True,
 )
+# See "Statements That Cause an Implicit Commit" in MySQL's manual.
+IMPLICIT_COMMIT = re.compile(
+    r"(?!(create|drop) (or replace )?temporary |drop prepare )(create|alter|drop|truncate|rename|grant|revoke|lock"
+    r"|analyze|check|optimize|repair|flush|reset|install|uninstall|cache|load index|set password)\b"
+)
+ENDED = "a statement, such as a procedure with COMMIT, ended the transaction"
 ENGINE = """
     SELECT coalesce(t.engine, 'a view'), e.transactions
     FROM information_schema.tables AS t LEFT JOIN information_schema.engines AS e ON e.engine = t.engine
@@ -51,12 +63,12 @@ ENGINE = """
 
 class Mysql(Database):
     driver_errors = (pymysql.MySQLError,)
-    name_quote = "`"
     table_options = " ENGINE = InnoDB DEFAULT CHARSET = utf8mb4"
     _lock: str | None = None
     _is_lost = False
     _first_line = 1
     _changed_rows = 0
+    _last_code = 0
     _session: Any
 
     def connect(self, timeout_s: float, *, is_writing: bool) -> None:
@@ -68,7 +80,7 @@ class Mysql(Database):
             raise pymysql.OperationalError(0, f"{error}; or connect with TLS") from None
         self._session._read_timeout = None
         self._thread = self._session.thread_id()
-        modes = self.execute("SELECT @@sql_mode")[0][0]
+        self._modes = modes = self.execute("SELECT @@sql_mode")[0][0]
         self.syntax = SYNTAX._replace(escaped_string=ESCAPED_STRING) if "ANSI_QUOTES" in modes else SYNTAX
         if "NO_BACKSLASH_ESCAPES" in modes:
             self.syntax = SYNTAX._replace(escaped_string="(?!)")
@@ -109,7 +121,7 @@ class Mysql(Database):
 
     def diagnose(self, error: Exception, statement: Statement | None) -> Fault:
         code, message = error.args if len(error.args) == 2 else (0, str(error))
-        self._is_lost = code in (2006, 2013)
+        self._is_lost, self._last_code = code in (2006, 2013), code
         line = None
         if match := re.search(r"to use (near .*) at line (\d+)$", message, re.DOTALL):
             message, line = f"syntax error {match[1]}", self._first_line + int(match[2]) - 1
@@ -133,6 +145,65 @@ class Mysql(Database):
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
         return self.execute(f"{start} WHERE ({self._render(condition)}\n)")
+
+    def run_statement(self, statement: Statement) -> int:
+        cursor = self._session.cursor()
+        changed: int = cursor.execute(self._render(statement))
+        is_change = cursor.description is None and statement.words[0] not in ("create", "alter", "select")
+        # The error of a procedure can follow its first results.
+        while cursor.nextset():
+            pass
+        return changed if is_change else 0
+
+    def is_in_transaction(self) -> bool:
+        self.execute("DO 0")  # Only an answer without rows brings the status.
+        return bool(self._session.server_status & SERVER_STATUS.SERVER_STATUS_IN_TRANS)
+
+    def find_default_schema(self) -> str:
+        if self._settings["database"] is None:
+            problem = "the URL names no database to keep the receipt in; add one, or set idempotent: true"
+            raise InvalidParams(f'connection "{self.connection.name}": {problem}')
+        return str(self._settings["database"])
+
+    def precedes_transaction(self, start: str) -> bool:
+        # Such a statement commits, but it destroys nothing and can be repeated.
+        return bool(re.match(r"create (table|schema|database|(unique )?index) if not exists ", start))
+
+    def commits_implicitly(self, start: str) -> bool:
+        return bool(IMPLICIT_COMMIT.match(start))
+
+    def prepare_script(self) -> None:
+        self.execute("SET sql_mode = %s", self._modes)
+
+    @contextmanager
+    def autocommitting(self) -> Iterator[None]:
+        self.execute("SET autocommit = 1")
+        yield
+        self.execute("SET autocommit = 0")
+
+    def mark_transaction(self) -> None:
+        self.execute("SAVEPOINT celeriac")
+
+    def check_transaction(self) -> str | None:
+        try:
+            self.execute("RELEASE SAVEPOINT celeriac")
+        except pymysql.MySQLError as error:
+            if error.args[0] != UNKNOWN_SAVEPOINT:
+                raise
+            return ENDED
+        return None
+
+    def roll_back(self) -> str | None:
+        # Without the code of a server's error, the statement may still be running.
+        if self._is_lost or self._last_code in (0, *LOCK_CODES):
+            return None
+        with suppress(pymysql.MySQLError):
+            if ended := self.check_transaction():
+                return ended
+            self.execute("ROLLBACK")
+            if any(int(code) == INCOMPLETE_ROLLBACK for _, code, _ in self.execute("SHOW WARNINGS")):
+                return "a statement changed a table without transactions, such as one of MyISAM"
+        return None
 
     def _render(self, statement: Statement) -> str:
         """Values become literals, because a prepared statement converts each to the type that its context suggests."""

@@ -19,15 +19,16 @@ from .database import PART_BYTES, Database, Fault, Part, Result
 from .postgresql_settings import read_settings
 from .receipts import RECEIPTS_TABLE
 from .result_columns import ResultColumn
-from .statement import Statement, Syntax
+from .sql_text import Syntax
+from .statement import Statement
 from .target import Identifier, TableName, Target, TargetColumn, group_keys
 
-LONGEST_NAME_BYTES = 63
 CANCEL_TIMEOUT_S = 3
 SIGNAL_CHECK_S = 0.2
 # Lost connections, conflicts between transactions, exhausted resources, shutdowns, I/O errors and timeouts.
 TRANSIENT_STATES = ("08", "40", "53", "57", "58", "55P03", "25P03", "25P04")
 READ_ONLY, NO_PRIVILEGE = "25006", "42501"
+NEEDS_NO_TRANSACTION = ("25001", "2D000")
 # libpq reports no SQLSTATE for a failed login.
 REFUSED_LOGIN = re.compile(
     r"authentication failed|no password supplied|does not exist|pg_hba\.conf|permission denied|not permitted to log in"
@@ -61,6 +62,8 @@ class Postgresql(Database):
         quoted=r'"(?:[^"]|"")*+"|(?P<tag>\$(?:[^\W\d]\w*)?\$).*?(?P=tag)',
         comment=r"--[^\n\r]*|/\*",
         has_nested_comments=True,
+        folds_names=True,
+        longest_name_bytes=63,
     )
     driver_errors = (psycopg.Error,)
     # COPY fills identity columns too.
@@ -109,6 +112,8 @@ class Postgresql(Database):
         if error.sqlstate == NO_PRIVILEGE and RECEIPTS_TABLE in message:
             grant = f"GRANT SELECT, INSERT, DELETE ON {self._receipts} TO {self.quote(self._session.info.user)}"
             message += f", which makes each write happen once; ask its owner for: {grant}"
+        if error.sqlstate in NEEDS_NO_TRANSACTION:
+            message += "; set transaction: false"
         # After a failover, the server's name can briefly lead to the demoted one.
         is_demoted = error.sqlstate == READ_ONLY and self.is_writing
         return Fault(message, is_demoted or error.sqlstate.startswith(TRANSIENT_STATES), line)
@@ -123,6 +128,19 @@ class Postgresql(Database):
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
         return self.execute(self._compose(f"{start} WHERE (", condition, "\n)"))
+
+    def run_statement(self, statement: Statement) -> int:
+        self.execute(self._compose("", statement, ""))
+        return self.count_changed_rows()
+
+    def is_in_transaction(self) -> bool:
+        return self._session.info.transaction_status != psycopg.pq.TransactionStatus.IDLE
+
+    def prepare_script(self) -> None:
+        self._session.add_notice_handler(lambda notice: print(f"{notice.severity}: {notice.message_primary}"))
+
+    def finish_script(self) -> None:
+        self.execute("RESET ROLE")
 
     def _compose(self, start: str, statement: Statement, end: str) -> str:
         """COPY takes no parameters, so libpq quotes the values. Notes where each line ends, for error positions."""
@@ -200,11 +218,6 @@ class Postgresql(Database):
         # At a stricter level, the snapshot would predate the commit that the lock waited for.
         self._begin("ISOLATION LEVEL READ COMMITTED")
         self.execute("SELECT pg_advisory_xact_lock(hashtext('celeriac'), hashtext(%s))", self.quote_table(table))
-
-    def quote(self, name: str) -> str:
-        if len(name.encode()) > LONGEST_NAME_BYTES:
-            raise InvalidInput(f'PostgreSQL would cut the name "{name}" to {LONGEST_NAME_BYTES} bytes; shorten it')
-        return super().quote(name)
 
     @contextmanager
     def creating(self, table: Target, definition: str, *, has_key: bool) -> Iterator[None]:

@@ -6,7 +6,7 @@ import itertools
 import pickle
 import tempfile
 from collections.abc import Generator, Iterator
-from contextlib import closing
+from contextlib import closing, contextmanager
 from typing import Any
 
 import pyarrow as pa
@@ -20,13 +20,21 @@ from .result_columns import ResultColumn
 from .statement import Statement
 
 
-def read_table(ctx: Context, database: Database, query: Statement) -> None:
+@contextmanager
+def stream_tables(
+    ctx: Context, database: Database, query: Statement
+) -> Iterator[tuple[list[ResultColumn], Iterator[pa.Table]]]:
     ctx.progress(0, 0, "running the query")
     with database.explaining(query), database.select(query) as (columns, parts):
         _rename_repeated(ctx, columns)
-        facts = describe_columns({column.name: {"parse": column.parser} for column in columns if column.parser})
         with closing(_convert(columns, _report_progress(ctx, parts))) as tables:
-            rows = store_parts(ctx, 0, tables, facts | {"source": {"connection": database.connection.name}})
+            yield columns, tables
+
+
+def read_table(ctx: Context, database: Database, query: Statement) -> None:
+    with stream_tables(ctx, database, query) as (columns, tables):
+        facts = describe_columns({column.name: {"parse": column.parser} for column in columns if column.parser})
+        rows = store_parts(ctx, 0, tables, facts | {"source": {"connection": database.connection.name}})
     for column in columns:
         for note in column.notes:
             ctx.warn("sql_value_changed", f'column "{column.name}": {note}')

@@ -14,8 +14,9 @@ from ..compat import zip
 from ..errors import InvalidParams
 from . import sqlite_types as types
 from .database import Database, Fault, Result, split_into_parts
+from .sql_text import Syntax, Token
 from .sqlite_dates import match_midnight
-from .statement import Statement, Syntax, Token, without_zone
+from .statement import Statement, without_zone
 from .target import TableName, Target, TargetColumn, group_keys
 
 STEPS_BETWEEN_SIGNALS = 100_000
@@ -32,9 +33,9 @@ class Sqlite(Database):
         string=r"'(?:[^']|'')*+'",
         quoted=r'`(?:[^`]|``)*+`|"(?:[^"]|"")*+"|\[[^\]]*\]',
         comment=r"--[^\n]*|/\*.*?\*/",
+        name_quote="`",
     )
     driver_errors = (sqlite3.Error,)
-    name_quote = "`"
     placeholder = "?"
     _signalled: BaseException | None = None
 
@@ -79,7 +80,8 @@ class Sqlite(Database):
             raise self._signalled from None
         named = re.search(r'near "(.*)":|(?:no such \w+|column name): (.*)', str(error))
         line = statement.find_line(named[1] or named[2]) if statement and named else None
-        return Fault(str(error), _name_error(error).startswith(TRANSIENT_ERRORS), line)
+        advice = "; set transaction: false" if re.search("(within|inside) (a )?transaction", str(error)) else ""
+        return Fault(f"{error}{advice}", _name_error(error).startswith(TRANSIENT_ERRORS), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
         self._cursor = self._session.execute(sql, values)
@@ -90,6 +92,20 @@ class Sqlite(Database):
 
     def execute_where(self, start: str, condition: Statement) -> list[tuple[Any, ...]]:
         return self.execute(f"{start} WHERE ({self._render(condition, '?')}\n)", *self._bind(condition))
+
+    def run_statement(self, statement: Statement) -> int:
+        before = self._session.total_changes
+        for _ in self._session.execute(self._render(statement, "?"), self._bind(statement)):
+            pass
+        # The total includes the work of triggers.
+        return 0 if self._session.total_changes == before else int(self.execute("SELECT changes()")[0][0])
+
+    def is_in_transaction(self) -> bool:
+        return self._session.in_transaction
+
+    def precedes_transaction(self, start: str) -> bool:
+        # Within a transaction, this one is silently ignored.
+        return start.startswith("pragma foreign_keys")
 
     def _bind(self, statement: Statement) -> list[Any]:
         return [without_zone(token.value) for token in match_midnight(statement.tokens) if token.kind == "value"]

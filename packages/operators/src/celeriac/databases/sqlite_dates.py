@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 
-from .statement import Token
+from .sql_text import Token
 
 DATE = re.compile(r"\d{4}-\d\d-\d\d")
 MEMBERSHIP = {"=": " IN ", "==": " IN ", "<>": " NOT IN ", "!=": " NOT IN "}
@@ -21,6 +21,7 @@ class Level:
 
     is_list: bool = False
     is_in_between: bool = False
+    is_in_set: bool = False
 
 
 def match_midnight(tokens: list[Token]) -> list[Token]:
@@ -36,6 +37,8 @@ def match_midnight(tokens: list[Token]) -> list[Token]:
             levels.append(Level(is_list=before == "in" and after not in ("select", "with", "values")))
         elif word == ")":
             levels.pop()
+        elif word in ("set", "where", "returning"):
+            level.is_in_set = word == "set"
         elif word == "between":
             level.is_in_between = True
         elif word == "and" and level.is_in_between:
@@ -47,6 +50,8 @@ def match_midnight(tokens: list[Token]) -> list[Token]:
         # The minus keeps JSON's -> from being read as a comparison.
         while start and words[start - 1] in ("<", ">", "=", "!", "-"):
             start -= 1
+        if level.is_in_set and words[start - 2] in ("set", ","):
+            continue  # An assignment is no comparison.
         operator, midnight = "".join(words[start:at]), token._replace(value=f"{token.value} 00:00:00")
         both = [token, Token("other", ",", token.line), midnight]
         if operator in MEMBERSHIP:

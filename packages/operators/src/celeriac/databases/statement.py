@@ -4,53 +4,46 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Mapping
+from typing import Any
 
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..compat import compile_possessive, zip
+from ..compat import zip
 from ..errors import InvalidParams, did_you_mean
+from .names import BEFORE_TABLES, COMPARISONS, join_bare_names, spell_name_part
+from .sql_text import SqlText, Syntax, Token
 
-REFERENCE = r"\$?\$\{\{\s*((?:parameters|run)\.\w+%s)\s*\}\}"
-SHOWN_LINE_LIMIT = 200
 QUERY_STARTS = ("select", "with", "values", "table", "(")
 
 
-class Syntax(NamedTuple):
-    """Regular expressions for the tokens of a dialect. `string` is a text without backslash escapes."""
+class Statement(SqlText):
+    """Raises InvalidParams unless `text` is a single statement whose placeholders all have values.
 
-    string: str
-    quoted: str
-    comment: str
-    escaped_string: str = "(?!)"
-    has_nested_comments: bool = False
+    `part` makes it one statement of the script `text` instead: its number, and its tokens.
+    """
 
-
-class Token(NamedTuple):
-    """`kind` is `value` for a value to bind, whose `text` is unused."""
-
-    kind: str
-    text: str
-    line: int
-    value: Any = None
-
-
-class Statement:
-    """Raises InvalidParams unless `text` is a single statement whose placeholders all have values."""
-
-    def __init__(self, param: str, text: str, parameters: Mapping[str, Any], syntax: Syntax) -> None:
-        self.param, self._text, self._parameters = param, text.removeprefix("\ufeff"), parameters
-        self._used: set[str] = set()
-        # Other references, such as `item`, count only if the scheduler has bound them. Elsewhere they are plain text.
-        self._reference = REFERENCE % "".join(f"|{re.escape(name)}" for name in parameters if _is_reference(name))
+    def __init__(
+        self,
+        param: str,
+        text: str,
+        parameters: Mapping[str, Any],
+        syntax: Syntax,
+        *,
+        part: tuple[int, list[Token]] | None = None,
+    ) -> None:
+        super().__init__(param, text, parameters, syntax)
+        self.number, self._first_line = (part[0], part[1][0].line) if part else (0, None)
+        self.used: set[str] = set()
         self.tokens: list[Token] = []
         self._code: list[Token] = []
+        written = list(join_bare_names(part[1] if part else self.split()))
         depth, has_ended = 0, False
-        for token in self._split(syntax):
-            has_ended = has_ended or token.text == ";"
-            if token.kind in ("space", "comment") or token.text == ";":
+        for at, token in enumerate(written):
+            is_end = token.text == ";" and not part
+            has_ended = has_ended or is_end
+            if is_end or not token.is_code:
                 self.tokens += [] if has_ended else [token]
                 continue
             if has_ended:
@@ -58,15 +51,14 @@ class Statement:
             depth += (token.text == "(") - (token.text == ")")
             if depth < 0:
                 raise self.invalid("this ) closes nothing", token.line)
-            self.tokens += self._bind(token)
+            self.tokens += self._bind(token, is_qualifier=at + 1 < len(written) and written[at + 1].text == ".")
             self._code.append(token)
         if not self._code:
             raise self.invalid("holds no SQL")
         if depth > 0:
             raise self.invalid("a ( is not closed", self._code[-1].line)
-        # The scheduler may add references that stand in comments.
-        if unused := [name for name in parameters if name not in self._used and not _is_reference(name)]:
-            raise self.invalid(f'parameters has "{unused[0]}", but there is no :{unused[0]} outside of quotes')
+        if not part:
+            self.require_used(self.used)
 
     @property
     def words(self) -> list[str]:
@@ -87,53 +79,38 @@ class Statement:
         wanted = name.rpartition(".")[2].casefold()
         return next((token.line for token in self._code if token.text.strip('"`[]').casefold() == wanted), None)
 
+    def advise_on_names(self) -> str:
+        """A suffix for a syntax error, if a value stands where a table may be meant."""
+        for before, token in zip(self._code, self._code[1:], strict=False):
+            if token.kind == "reference" and before.text.lower() in BEFORE_TABLES:
+                return f"; to use {token.text} as a name, put it in double quotes"
+        return ""
+
+    def name_place(self, line: int | None) -> str:
+        if self.number == 0:
+            return super().name_place(line)
+        return f"{self.param}, statement {self.number}, line {line or self._first_line}"
+
     def invalid(self, problem: str, line: int | None = None) -> InvalidParams:
-        lines = self._text.split("\n")
-        place = self.param
-        if line is not None:
-            line = min(line, len(lines))
-            place += f", line {line}"
-            problem += f", in: {lines[line - 1].strip()[:SHOWN_LINE_LIMIT]}"
-        return InvalidParams(f"{place}: {problem}", problems=[{"param": self.param, "message": problem}])
+        return super().invalid(problem, line or self._first_line)
 
-    def _split(self, syntax: Syntax) -> Iterator[Token]:
-        kinds = {
-            "space": r"\s+",
-            "comment": syntax.comment,
-            "reference": self._reference,
-            "escaped_string": syntax.escaped_string,
-            "string": syntax.string,
-            "quoted": syntax.quoted,
-            "unclosed": r"""['"`]|/\*""",
-            # Neither a cast (a::text) nor a slice (a[1:n]).
-            "name": r"(?<![\w:)\]]):[^\W\d]\w*",
-            "word": r"\w(?:\w|\$(?!\{\{))*",
-            "other": ".",
-        }
-        pattern = compile_possessive("|".join(f"(?P<{kind}>{each})" for kind, each in kinds.items()), re.DOTALL)
-        position, line = 0, 1
-        while match := pattern.match(self._text, position):
-            kind, end = str(match.lastgroup), match.end()
-            if syntax.has_nested_comments and match[0].startswith("/*"):
-                end = _end_of_nested_comment(self._text, position)
-            if kind == "unclosed" or end < 0:
-                raise self.invalid(f"this {match[0][:2]} is not closed", line)
-            text = self._text[position:end]
-            yield Token(kind, text, line)
-            position, line = end, line + text.count("\n")
-
-    def _bind(self, token: Token) -> list[Token]:
+    def _bind(self, token: Token, *, is_qualifier: bool) -> list[Token]:
         kind, text, line, _ = token
-        references = [match for match in re.finditer(self._reference, text) if not match[0].startswith("$$")]
+        references = [match for match in re.finditer(self.reference, text) if not match[0].startswith("$$")]
         if kind == "name":
             value = self._look_up(text[1:], line)
         elif not references:
-            return [token._replace(text=re.sub(self._reference, lambda match: match[0][1:], text))]
+            return [token._replace(text=re.sub(self.reference, lambda match: match[0][1:], text))]
         elif kind == "reference":
             value = self._look_up(references[0][1], line)
+        elif kind == "bare_name" or text[0] in '"`[':
+            if text[0] == '"' and not is_qualifier and self._code and self._code[-1].text.lower() in COMPARISONS:
+                advice = "write it without quotes to compare with its value, or put the column's table before it"
+                raise self.invalid(f"{text} would be the name of a column; {advice}", line)
+            return [Token("quoted", self._spell_name(token), line)]
         elif text.startswith("'") and (kind == "string" or "\\" not in text):
             # A text such as '%${{ parameters.word }}%' becomes one value.
-            value = re.sub(self._reference, lambda match: self._as_text(match, line), text[1:-1].replace("''", "'"))
+            value = re.sub(self.reference, lambda match: self._as_text(match, line), text[1:-1].replace("''", "'"))
         else:
             raise self.invalid(f"{references[0][0]} cannot be bound inside these quotes; write it without them", line)
         if not isinstance(value, list):
@@ -145,6 +122,22 @@ class Statement:
             return [Token("other", "(", line), *items, Token("other", ")", line)]
         return items
 
+    def _spell_name(self, token: Token) -> str:
+        def spell(reference: re.Match[str]) -> str:
+            if reference[0].startswith("$$"):
+                return reference[0][1:]
+            value = self._look_up(reference[1], token.line)
+            if (part := spell_name_part(value)) is None:
+                problem = f"{reference[1]} is part of a name, so it must be a whole number or a text that is not empty"
+                raise self.invalid(f"{problem}; got {json.dumps(value)[:80]}", token.line)
+            return part
+
+        if token.kind != "bare_name":
+            mark = token.text[-1]
+            return self.syntax.quote(re.sub(self.reference, spell, token.text[1:-1].replace(mark * 2, mark)))
+        name = re.sub(self.reference, spell, token.text)
+        return self.syntax.quote(name.encode().lower().decode() if self.syntax.folds_names else name)
+
     def _as_text(self, reference: re.Match[str], line: int) -> str:
         if reference[0].startswith("$$"):
             return reference[0][1:]
@@ -152,29 +145,16 @@ class Statement:
         return value if isinstance(value, str) else json.dumps(value)
 
     def _look_up(self, name: str, line: int) -> Any:
-        self._used.add(name)
-        if name in self._parameters:
-            return self._parameters[name]
+        self.used.add(name)
+        if name in self.parameters:
+            return self.parameters[name]
         if "." in name:
             raise self.invalid(f"{name} has no value; declare it under the document's top-level parameters", line)
-        raise self.invalid(f'parameters has no "{name}"{did_you_mean(name, self._parameters)}', line)
-
-
-def _is_reference(name: str) -> bool:
-    return "." in name or name == "item"
+        raise self.invalid(f'parameters has no "{name}"{did_you_mean(name, self.parameters)}', line)
 
 
 def _value_token(value: Any, line: int) -> Token:
     return Token("value", "", line, json.dumps(value, ensure_ascii=False) if isinstance(value, (dict, list)) else value)
-
-
-def _end_of_nested_comment(text: str, start: int) -> int:
-    depth = 0
-    for mark in re.compile(r"/\*|\*/").finditer(text, start):
-        depth += 1 if mark[0] == "/*" else -1
-        if depth == 0:
-            return mark.end()
-    return -1
 
 
 def without_zone(value: Any, zone: str | None = None) -> Any:

@@ -5,9 +5,12 @@ from __future__ import annotations
 import functools
 import inspect
 import keyword
+import sys
 from collections.abc import Callable
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..text_files import read_text_file
 from .errors import DagError, Json
 from .expressions import to_json
 from .graph import Node, Port, Step, building, is_dataset
@@ -17,6 +20,8 @@ class Algorithm:
     def __init__(self, name: str, manifest: Json | None) -> None:
         self.__name__ = name
         self._inputs = self._outputs = None
+        # The parameter that gets the text of `file`.
+        self._file_of = manifest and manifest["params"]["properties"].get("file", {}).get("x-file-of")
         if manifest is not None:
             self._inputs, self._outputs = (_read_ports(manifest[side]) for side in ("inputs", "outputs"))
             # Jupyter shows these two in its help.
@@ -40,6 +45,8 @@ class Algorithm:
             else:
                 bare = key.removesuffix("_")
                 params[bare if keyword.iskeyword(bare) else key] = to_json(value, f"the parameter {key} of {name}")
+        if self._file_of and params.get("file") is not None and params.get(self._file_of) is None:
+            params[self._file_of] = _read_beside(sys._getframe(1).f_code.co_filename, str(params["file"]))
         details = {"algo_name": name, **({"params": params} if params else {})}
         return graph.add(name.removeprefix("algo_"), Node(details, self._inputs, self._outputs), inputs, id, when)
 
@@ -119,6 +126,16 @@ def describe_signature(manifest: Json) -> inspect.Signature:
         default = make.empty if spec.get("is_required") else spec.get("default")
         parameters.append(make(name, make.KEYWORD_ONLY, default=default))
     return inspect.Signature(sorted(parameters, key=lambda each: each.name in ("id", "when")))
+
+
+def _read_beside(code_file: str, name: str) -> str:
+    """A notebook has no file, so its paths start at the working directory."""
+    path = Path(code_file).parent / name if Path(code_file).is_file() else Path(name)
+    try:
+        return read_text_file(path)
+    except (OSError, UnicodeError) as problem:
+        reason = problem.strerror if isinstance(problem, OSError) else "it is not text in UTF-8 or UTF-16"
+        raise DagError(f"{path} cannot be read: {reason}") from None
 
 
 def _read_ports(ports: list[Json]) -> list[Port]:

@@ -15,6 +15,8 @@ from ..errors import Json
 
 REFERENCE = re.compile(r"(\$?)\$\{\{\s*((?:parameters|run|operators|item)\.[^{}\n]*[^{}\s]|item)\s*\}\}")
 _SQL_TEXT = r"""'[^']*'|--[^\n]*|/\*.*?\*/|\$?\$\{\{[^{}]*\}\}"""
+_BRACES = r"(?<!\$)\$\{\{[^{}]*\}\}"
+_BARE_NAME = rf"(?P<name>(?:\b\w+{_BRACES}|(?<=\.){_BRACES}|{_BRACES}(?=[\w.]))(?:\w|{_BRACES})*)"
 _SQL_NAME = r"""(?:"[^"]*"|\b[^\W\d]\w*)"""
 
 
@@ -36,6 +38,8 @@ class Filler:
         if not isinstance(value, str) or language not in ("text/plain", "application/sql"):
             return value
         if language == "application/sql":
+            if spec.get("x-dialect") == "bound":
+                return re.sub(rf'{_BARE_NAME}|{_SQL_TEXT}|"[^"]*"|`[^`]*`', self._fill_bound, value, flags=re.S)
             return re.sub(rf'{_SQL_TEXT}|"[^"]*"', self._fill_sql, value, flags=re.S)
         if (whole := REFERENCE.fullmatch(value)) and not whole[1]:
             return self.look_up(whole[2])
@@ -44,6 +48,13 @@ class Filler:
     def _fill_text(self, found: re.Match[str]) -> str:
         text = self._spell_reference(found)
         return quote(text, safe="!*'()") if not found[1] and _is_in_url_query(found) else text
+
+    def _fill_bound(self, token: re.Match[str]) -> str:
+        """A worker binds the values and quotes the names. This shows the statement that the database gets."""
+        text = f'"{token[0]}"' if token["name"] else token[0]
+        if (mark := text[0]) not in '"`':
+            return self._fill_sql(token)
+        return REFERENCE.sub(lambda found: self._spell_reference(found).replace(mark, mark * 2), text)
 
     def _fill_sql(self, token: re.Match[str]) -> str:
         if token[0].startswith(("--", "/*")):
