@@ -30,6 +30,7 @@ import { countedFor, countUpstream } from './upstream.ts'
 import { beginAttempt, onNotYet, onWaitEvent } from './waiting.ts'
 import { wakeOfTask } from './wake.ts'
 import { onLeaseExpired, onReturned, replaceUndelivered } from './worker-loss.ts'
+import { markUnlisted } from './unlisted-values.ts'
 
 export type Advance =
   | {
@@ -229,7 +230,7 @@ function onStarted(
 
 function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
   const { forEach, condition } = draft.operator(task.ordinal)
-  let { result } = event
+  let result = markUnlisted(draft, task, event.result)
   if (forEach !== undefined) result = { ...result, ...collectItems(draft, task) }
   if (condition !== undefined && result.skipped !== undefined)
     result = { ...result, skipped: unquoteVerdict(result.skipped) }

@@ -7,6 +7,7 @@ import type { PlanOperator } from './plan.ts'
 import type { OperatorTask, TaskFailure, TaskWait } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import type { IgnoredWhy } from './staleness.ts'
+import { markUnlisted } from './unlisted-values.ts'
 
 /** A `for_each` waits for its items, and each of them for a child. */
 export const isCall = ({ wait, forEach }: PlanOperator): boolean =>
@@ -34,7 +35,9 @@ export function onChildEnded(
 ): IgnoredWhy | null {
   const { ordinal, attemptId: childId, wait } = task
   if ('result' in outcome) {
-    draft.finish(task, outcome.result.skipped === undefined ? 'succeeded' : 'skipped', outcome)
+    draft.finish(task, outcome.result.skipped === undefined ? 'succeeded' : 'skipped', {
+      result: markUnlisted(draft, task, outcome.result),
+    })
     return null
   }
   if (draft.isStopping(ordinal)) draft.finish(task, 'cancelled', {})

@@ -145,6 +145,7 @@ export function collectItems(
     state === 'succeeded' && result !== null ? valuesOf(result) : {},
   )
   const offered = new Set(rows.flatMap((row) => Object.keys(row)))
+  for (const { result } of items) for (const name of result?.unlisted ?? []) offered.delete(name)
   const referred = draft.plan.operators
     .flatMap((operator) => (operator.itemOf === undefined ? placeholdersIn(operator) : []))
     .flatMap(({ from, key = '' }) => (from === task.ordinal && offered.has(key) ? key : []))

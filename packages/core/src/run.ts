@@ -45,6 +45,8 @@ export interface TaskResult {
   readonly metrics: Readonly<Record<string, number>>
   /** Present when the operator set values for those downstream. */
   readonly values?: JsonObject
+  /** The names of an item's values that are too much for a list. A whole run is read and held without them. */
+  readonly unlisted?: readonly string[]
   /** The form of all that `valuesOf` returns. */
   readonly values_form?: ValueForm
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */

@@ -41,7 +41,7 @@ export interface EngineDeps {
   /** Returns the output ports on which the operator may commit a view, if there are any. */
   readonly viewPorts?: (run: Run, operator: PlanOperator) => readonly number[] | undefined
   /** Replaces the artifact store for the files that the engine writes itself. */
-  readonly putArtifact?: (uri: string, content: string) => Promise<void>
+  readonly putArtifact?: (uri: string, content: AsyncIterable<string>) => Promise<void>
   /** Is told what each batch has stored, before anything is published. It must return at once. */
   readonly onCommitted?: (runs: Iterable<ChangedRun>) => void
   /** Is told which models a batch has registered versions of. It must return at once. */

@@ -184,8 +184,10 @@ export class World {
     return { broker, program }
   }
 
-  #putArtifact(process: SimProcess, uri: string, content: string): Promise<void> {
+  async #putArtifact(process: SimProcess, uri: string, parts: AsyncIterable<string>): Promise<void> {
     const { random, weather } = this
+    let content = ''
+    for await (const part of parts) content += part
     return new Promise((resolve, reject) => {
       process.after(latency(random, weather.storeMs, weather.storeSlowness), 'artifact', () => {
         if (this.isFaulty && random.chance(0.2))

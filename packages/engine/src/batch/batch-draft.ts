@@ -3,6 +3,7 @@ import {
   applyAdvance,
   isFinalRunState,
   newOperatorTask,
+  withoutUnlisted,
   type AdvanceContext,
   type AppError,
   type AttemptWrite,
@@ -134,6 +135,7 @@ export class BatchDraft {
       const tasks = [...ordinals].flatMap((ordinal) => cached.run.tasks[ordinal] ?? [])
       cached.storedVersion = head.version
       for (const { ordinal, state, attempt } of tasks) cached.storedTasks[ordinal] = { state, attempt }
+      for (const task of tasks) cached.run.tasks[task.ordinal] = withoutUnlisted(task)
       return { head, plan, tasks }
     })
   }

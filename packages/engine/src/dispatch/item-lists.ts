@@ -1,20 +1,22 @@
 import { isStoreFailure, objectAt } from '@celeriac/artifacts'
 import {
-  listForm,
+  AppError,
   listItems,
   messageOf,
   stringifyExact,
   valuesOf,
   type ArtifactRef,
-  type Exact,
+  type OperatorTask,
   type Run,
 } from '@celeriac/core'
+import { isOutage } from '@celeriac/runtime'
 import { failedForGood } from '../batch/incoming.ts'
 import { itemListUri } from './attempt-message.ts'
 import { failureOf } from './outbox.ts'
 import { stillReady, type DispatchDeps, type PassOn, type ReadyAttempt } from './ready-attempt.ts'
 
 const retryMs = 2_000
+const partCharacters = 1_048_576
 
 /**
  * The attempt that collects the tables of a `for_each` reads its items from a file, because they would
@@ -50,7 +52,7 @@ export class ItemLists {
   }
 
   async #write(attempt: ReadyAttempt): Promise<void> {
-    const { artifacts, cache, clock, inbox, logger, putArtifact = putObject } = this.#deps
+    const { artifacts, cache, clock, inbox, logger, store, putArtifact = putObject } = this.#deps
     const { run, runId, ordinal, attemptId, operator } = attempt
     const release = (next: PassOn): void => {
       this.#writing.delete(attemptId)
@@ -59,9 +61,9 @@ export class ItemLists {
     this.#writing.add(attemptId)
     try {
       const uri = itemListUri(artifacts, { runId, operatorId: operator.id, attempt: attempt.attempt })
-      await putArtifact(uri, stringifyExact(itemList(run, ordinal), 'integer'))
+      await putArtifact(uri, spellList(run, ordinal, store))
     } catch (error) {
-      if (!isStoreFailure(error))
+      if (!isStoreFailure(error) && !isOutage(error))
         return release(() => inbox.send(runId, failedForGood(attempt, failureOf(error))))
       const fields = { err: messageOf(error), run_id: runId, operator_id: operator.id }
       logger.warn(fields, 'list of items not stored; it is tried again')
@@ -73,23 +75,53 @@ export class ItemLists {
 
 const isCollector = ({ operator }: ReadyAttempt): boolean => operator.forEach !== undefined
 
-async function putObject(uri: string, content: string): Promise<void> {
+async function putObject(uri: string, content: AsyncIterable<string>): Promise<void> {
   const { store, key } = objectAt(uri)
-  await store.put(key, content)
+  const encode = async function* (): AsyncGenerator<Uint8Array> {
+    for await (const text of content) yield Buffer.from(text)
+  }
+  await store.upload(key, encode())
 }
 
-function itemList({ plan, tasks }: Run, ordinal: number): Exact {
-  const items = listItems(tasks, ordinal).flatMap(({ state, item, result }) => {
-    if (state !== 'succeeded' || item === undefined || result === null) return []
-    const outputs = Object.fromEntries(Object.entries(result.outputs).map(toOutput))
-    const value = { index: item.index, item: item.value, outputs, values: valuesOf(result) }
-    return { value, form: { '.item': item.form ?? null, '.values': result.values_form ?? null } }
-  })
-  const ports = plan.operators[ordinal]?.forEach?.tablePorts ?? []
-  return {
-    value: { ports, items: items.map(({ value }) => value) },
-    form: { '.items': listForm(items.map(({ form }) => form)) },
+/** The JSON of the list, in parts. The worker makes a table of the values if no item has one for a port. */
+async function* spellList(run: Run, ordinal: number, store: DispatchDeps['store']): AsyncGenerator<string> {
+  const ports = run.plan.operators[ordinal]?.forEach?.tablePorts ?? []
+  const items = listItems(run.tasks, ordinal).filter(({ state }) => state === 'succeeded')
+  const hasTable = (port: number): boolean =>
+    items.some(({ result }) => result?.outputs[port]?.type === 'Table')
+  const needsValues = !ports.every(hasTable)
+  let text = `{"ports":${JSON.stringify(ports)},"items":[`
+  for (const [at, held] of items.entries()) {
+    const task = needsValues && held.result?.unlisted ? await readWhole(run, held, store) : held
+    text += (at === 0 ? '' : ',') + spellItem(task)
+    if (text.length < partCharacters) continue
+    yield text
+    text = ''
   }
+  yield `${text}]}`
+}
+
+async function readWhole(
+  { head, plan }: Run,
+  held: OperatorTask,
+  store: DispatchDeps['store'],
+): Promise<OperatorTask> {
+  const operatorId = plan.operators[held.ordinal]?.id ?? ''
+  const task = (await store.findOperatorTask({ runId: head.id, operatorId }))?.task
+  const values = task?.result?.values ?? {}
+  if (task !== undefined && held.result?.unlisted?.every((name) => Object.hasOwn(values, name))) return task
+  throw new AppError(
+    'TASK_INVALID_PARAMS',
+    `the values of ${operatorId} are no longer stored; rerun that item`,
+  )
+}
+
+function spellItem({ item, result }: OperatorTask): string {
+  if (item === undefined || result === null) throw new TypeError('an item that has succeeded has a result')
+  const outputs = Object.fromEntries(Object.entries(result.outputs).map(toOutput))
+  const value = { index: item.index, item: item.value, outputs, values: valuesOf(result) }
+  const form = { '.item': item.form ?? null, '.values': result.values_form ?? null }
+  return stringifyExact({ value, form }, 'integer')
 }
 
 const toOutput = ([port, { uri, type }]: [string, ArtifactRef]) => [port, { uri, type }] as const

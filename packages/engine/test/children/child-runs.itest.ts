@@ -1,3 +1,4 @@
+import { text } from 'node:stream/consumers'
 import { AppError, defaultRetryPolicy } from '@celeriac/core'
 import { failed, succeeded, type Script } from '@celeriac/testkit'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -27,7 +28,7 @@ beforeAll(async () => {
     createChildren: realCreator(harness.store),
     async putArtifact(uri, content) {
       if (isArtifactStoreDown && ++refusedWrites) throw new AppError('STORE_UNAVAILABLE', 'down')
-      files.set(uri, content)
+      files.set(uri, await text(content))
     },
   })
   await harness.startWorker((attempt) => (scripts.get(attempt.operatorId) ?? succeeded)(attempt), 16)

@@ -2,7 +2,7 @@ import { itemOperator, parseItemId, withItems, type DagPlan, type OperatorTaskRe
 import type { Database, Operation, Statement } from '../database.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
-import { taskArray, toTask, type TaskRow } from './operator-task-row.ts'
+import { listedTaskArray, taskArray, toTask, type TaskRow } from './operator-task-row.ts'
 import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
 
 /**
@@ -15,7 +15,7 @@ const runWithTasks: Statement = {
     select ${runHeadColumns}, d.name as dag_name, r.submitted_by,
       r.state <> 'queued' or r.admitted_at is not null as is_admitted,
       (
-        select coalesce(json_agg(${taskArray} order by t.ordinal), '[]')
+        select coalesce(json_agg(${listedTaskArray} order by t.ordinal), '[]')
         from operator_tasks t where t.run_id = r.id
       ) as tasks
     from runs r join dags d on d.id = r.dag_id

@@ -14,7 +14,7 @@ import {
  * An operator task as one JSON array, in a hand-written statement; the table must be called `t`. A task that is still as it
  * was created is only its ordinal. Every run starts with those, and building the array is most of what loading it costs.
  */
-export const taskArray = `
+const selectTask = (result: string): string => `
   case when (t.state, t.attempt, t.retries, t.losses, t.is_leased) = ('pending', 0, 0, 0, false) and num_nonnulls(
     t.attempt_id, t.ready_at, t.started_at, t.finished_at, t.retry_at,
     t.worker, t.error, t.result, t.progress, t.wait, t.item
@@ -24,8 +24,16 @@ export const taskArray = `
     round(date_part('epoch', t.started_at) * 1000),
     round(date_part('epoch', t.finished_at) * 1000),
     round(date_part('epoch', t.retry_at) * 1000),
-    t.worker, t.error, t.result, t.progress, t.losses, t.is_leased, t.wait, t.item
+    t.worker, t.error, ${result}, t.progress, t.losses, t.is_leased, t.wait, t.item
   ) end`
+
+export const taskArray = selectTask('t.result')
+
+/** For reading all tasks of a run, whose items may have gigabytes of unlisted values. */
+export const listedTaskArray = selectTask(`
+  case when t.item is not null and t.result ? 'unlisted' then jsonb_set(
+    t.result, '{values}', (t.result -> 'values') - array(select jsonb_array_elements_text(t.result -> 'unlisted'))
+  ) else t.result end`)
 
 export type TaskRow = number | FullRow
 
