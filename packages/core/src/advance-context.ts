@@ -1,3 +1,4 @@
+import type { DryRunRules } from './effects.ts'
 import type { Instant } from './json.ts'
 
 /** What `advance` needs from outside: time, chance and ids. */
@@ -9,4 +10,6 @@ export interface AdvanceContext {
   readonly newAttemptId: () => string
   /** How long a cancelled run waits for its running attempts to report their end. */
   readonly cancelGraceMs: number
+  /** Without it, a dry run skips every algorithm. */
+  readonly dryRun?: DryRunRules | undefined
 }

@@ -15,7 +15,7 @@ import type { AdvanceContext } from './advance-context.ts'
 import { unquoteVerdict } from './condition-text.ts'
 import type { Instant } from './json.ts'
 import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEvent } from './engine-event.ts'
-import { collectItems } from './fan-out.ts'
+import { collectItems } from './item-values.ts'
 import { countItems, withItems } from './items.ts'
 import type { DagPlan } from './plan.ts'
 import { onRerunRequested, onSkipRequested } from './rerun.ts'
@@ -231,7 +231,7 @@ function onStarted(
 function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
   const { forEach, condition } = draft.operator(task.ordinal)
   let result = markUnlisted(draft, task, event.result)
-  if (forEach !== undefined) result = { ...result, ...collectItems(draft, task) }
+  if (forEach !== undefined) result = collectItems(draft, task, result)
   if (condition !== undefined && result.skipped !== undefined)
     result = { ...result, skipped: unquoteVerdict(result.skipped) }
   draft.finish(task, result.skipped === undefined ? 'succeeded' : 'skipped', {

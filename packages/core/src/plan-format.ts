@@ -5,11 +5,17 @@ import { placeholdersIn, type Placeholder } from './template.ts'
 export const newestPlanFormat = 3
 
 /**
- * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know. The
- * database keeps such a scheduler from writing the runs of these plans.
+ * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know, and 3
+ * if one of 0.3 would. The database keeps such a scheduler from writing the runs of these plans.
  */
-export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 =>
-  timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 =>
+  operators.some(needsFormat3) ? 3 : timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+
+const needsFormat3 = (operator: PlanOperator): boolean =>
+  operator.triggerRule === 'unless_failed' ||
+  operator.forEach?.allowsItemFailure === true ||
+  operator.algoName === 'algo_local_execute_sql' ||
+  placeholdersIn(operator).some(({ encoding }) => encoding !== undefined)
 
 const needsFormat2 = (operator: PlanOperator): boolean =>
   (operator.wait ?? operator.forEach ?? operator.allowFailure ?? operator.onTimeout) !== undefined ||

@@ -66,6 +66,8 @@ export interface PlanForEach {
   readonly templates?: readonly Template[]
   /** How many items may be under way at a time; null = no limit. */
   readonly maxActive: number | null
+  /** Present when it succeeds with the items that have succeeded, even if others have failed. */
+  readonly allowsItemFailure?: true
   /** The output ports whose tables are appended. With none, no worker is needed to collect the results. */
   readonly tablePorts: readonly number[]
 }

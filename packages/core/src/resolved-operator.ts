@@ -5,7 +5,7 @@ import type { DagPlan, PlanCondition, PlanOperator } from './plan.ts'
 import { isLateReference, referenceName, referredForm, referredValue, type Reference } from './run-context.ts'
 import type { OperatorTask, RunHead, TaskItem } from './run.ts'
 import { fillExact, isLateTemplate, type Placeholder, type Template } from './template.ts'
-import { lateExact, valuesOf } from './values.ts'
+import { applyGapRule, gapRuleOf, lateExact, valuesOf, type GapRule } from './values.ts'
 import { partOf, replaceParts, type Exact } from './value-form.ts'
 
 type Head = Pick<RunHead, 'id' | 'context'>
@@ -41,13 +41,13 @@ export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
 export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
   operator.templates === undefined
     ? operator
-    : withTemplates(operator, operator.templates, exactValuesIn(source, source.task(operator.ordinal)?.item))
+    : withTemplates(operator, operator.templates, exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)))
 
 export const exactValuesIn =
-  (source: ValueSource, item?: TaskItem) =>
+  (source: ValueSource, item?: TaskItem, gaps?: GapRule) =>
   (placeholder: Placeholder): Exact =>
     isLateReference(placeholder)
-      ? lateExact(placeholder, source, item)
+      ? lateExact(placeholder, source, item, gaps)
       : requiredValue(placeholder, source.head)
 
 export const valuesIn =
@@ -134,8 +134,8 @@ function namedValues(expression: string, source: number, { plan, tasks }: RunSoF
   if (task?.state !== 'succeeded' || task.result === null) return []
   return Object.entries(valuesOf({ ...task.result, metrics: {} })).flatMap(([key, value]): NamedValue[] => {
     const name = `${plan.operators[source]?.id}.${key}`
-    return expression.includes(`"${name}"`)
-      ? [{ name, type: 'json', value, form: partOf(task.result?.values_form, key) }]
-      : []
+    if (!expression.includes(`"${name}"`)) return []
+    const found = { value, form: partOf(task.result?.values_form, key) }
+    return [{ name, type: 'json', ...applyGapRule(found, task, key, 'kept_unless_hidden') }]
   })
 }

@@ -1,5 +1,6 @@
 import type { AdvanceContext } from './advance-context.ts'
 import type { Effect, EndedAttempt, Fact } from './engine-event.ts'
+import { keepGoodItems } from './item-values.ts'
 import { noItems, recountItem, withItems } from './items.ts'
 import type { Instant } from './json.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
@@ -157,7 +158,7 @@ export class RunDraft {
     outcome: Partial<Pick<OperatorTask, 'result' | 'error' | 'worker' | 'startedAt'>>,
   ): void {
     const {
-      result = task.result,
+      result = task.result ?? keepGoodItems(this, task, state),
       error = task.error,
       worker = task.worker,
       startedAt = task.startedAt,

@@ -1,3 +1,4 @@
+import type { DryOutcome } from './effects.ts'
 import type { ErrorCode } from './error-codes.ts'
 import type { Instant, JsonObject, JsonValue } from './json.ts'
 import type { DagPlan, PoolChoice } from './plan.ts'
@@ -49,6 +50,10 @@ export interface TaskResult {
   readonly unlisted?: readonly string[]
   /** The form of all that `valuesOf` returns. */
   readonly values_form?: ValueForm
+  /** Present when lists of a `for_each` hold nulls: for each list, the places of the items that gave no value. */
+  readonly gaps?: Readonly<Record<string, readonly number[]>>
+  /** Present when the lists come from the good items alone, so that not even code gets their gaps. */
+  readonly hidesGaps?: true
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
@@ -59,6 +64,8 @@ export interface TaskResult {
   readonly written_dataset?: JsonObject
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
+  /** Present when a dry run has skipped the operator. */
+  readonly dryRun?: DryOutcome
   /** Present when somebody skipped the operator after it had failed. */
   readonly skippedBy?: string
   /** Present when the operator uses the cache, or a partial run did not run it. */
@@ -113,6 +120,8 @@ export interface TaskItem {
   readonly index: number
   readonly value: JsonValue
   readonly form?: ValueForm
+  /** It stands for an item of another `for_each` that gave no value. */
+  readonly isGap?: true
 }
 
 /** One operator within one run. Replaced, never changed in place. */

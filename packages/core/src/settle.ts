@@ -1,9 +1,11 @@
 import { awaitsStoppedChild } from './child-calls.ts'
+import { skipDependent } from './dry-run.ts'
 import { beginFanOut, continueFanOut, dropItems } from './fan-out.ts'
 import type { RunDraft } from './run-draft.ts'
 import { placeholdersIn } from './template.ts'
 import { countedAs, decideByCounts } from './trigger-rules.ts'
 import { isFinally } from './upstream.ts'
+import { valuesOf } from './values.ts'
 import { beginAttempt } from './waiting.ts'
 
 /** Applies the trigger rule of a pending task, or moves a `for_each` on. Items are begun by their operator alone. */
@@ -13,6 +15,8 @@ export function decideTask(draft: RunDraft, ordinal: number): void {
   if (forEach !== undefined && task.state === 'waiting') return continueFanOut(draft, task, forEach)
   if (task.state !== 'pending' || task.item !== undefined) return
   const ruled = decideByCounts(triggerRule, draft.countsOf(ordinal))
+  if (draft.head.isDryRun && (ruled === 'run' || ruled === 'skip') && skipDependent(draft, task, ruled))
+    return dropItems(draft, ordinal, 'skipped')
   const verdict = ruled === 'run' && lacksExcusedValue(draft, ordinal) ? 'skip' : ruled
   if (verdict === 'wait') return
   if (verdict === 'run')
@@ -26,9 +30,14 @@ export function decideTask(draft: RunDraft, ordinal: number): void {
 function lacksExcusedValue(draft: RunDraft, ordinal: number): boolean {
   const operator = draft.operator(ordinal)
   if ((operator.templates ?? operator.forEach) === undefined || operator.condition !== undefined) return false
-  return placeholdersIn(operator).some(({ from }) => {
+  const { triggerRule } = draft.operator(operator.guard ?? ordinal)
+  const goesOnAfterFailure = triggerRule === 'finally' || triggerRule === 'all_done'
+  return placeholdersIn(operator).some(({ from, key = '' }) => {
     if (from === undefined) return false
-    const { state } = draft.task(from)
+    const { state, result } = draft.task(from)
+    // A `for_each` that did not succeed still has the values of its good items, if there are any.
+    if (goesOnAfterFailure && state !== 'succeeded' && result?.hidesGaps)
+      return !Object.hasOwn(valuesOf(result), key)
     return state === 'failed'
       ? draft.operator(from).allowFailure
       : state === 'skipped' && isFinally(operator, draft.plan)

@@ -6,6 +6,7 @@ export const triggerRules = [
   'all_done',
   'one_success',
   'none_failed',
+  'unless_failed',
   'one_failed',
   'always',
   'finally',
@@ -42,6 +43,7 @@ export const decideTrigger = (rule: TriggerRule, upstream: readonly OperatorTask
  * | all_done, finally | all final | – | – |
  * | one_success | any succeeded | all final, none succeeded, any failed | all skipped |
  * | none_failed | all final, none failed | any failed | all skipped |
+ * | unless_failed | all final, none failed | any failed | – |
  * | one_failed | any failed | – | all final, none failed |
  * | always | at once | – | – |
  *
@@ -67,6 +69,9 @@ export function decideByCounts(rule: TriggerRule, upstream: Readonly<UpstreamCou
       if (failed > 0) return 'upstream_failed'
       if (open > 0) return 'wait'
       return succeeded > 0 ? 'run' : 'skip'
+    case 'unless_failed':
+      if (failed > 0) return 'upstream_failed'
+      return open > 0 ? 'wait' : 'run'
     case 'one_failed':
       if (failed > 0) return 'run'
       return open > 0 ? 'wait' : 'skip'

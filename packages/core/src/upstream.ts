@@ -19,6 +19,8 @@ export function countedFor(
   source: PlanOperator,
   task: OperatorTask,
 ): keyof UpstreamCounts {
+  // What only follows an effect goes on in a dry run. `skipDependent` stops what needs its results.
+  if (task.result?.dryRun !== undefined) return task.result.dryRun.isUndecided ? 'skipped' : 'succeeded'
   const isExcused =
     task.state === 'failed' ? source.allowFailure === true : task.result?.skippedBy !== undefined
   if (!isExcused || target.triggerRule === 'one_failed') return countedAs(task.state)

@@ -1,9 +1,10 @@
 import { AppError } from './app-error.ts'
 import type { JsonObject, JsonValue } from './json.ts'
+import type { PlanOperator } from './plan.ts'
 import { referenceName } from './run-context.ts'
 import type { OperatorTask, TaskItem, TaskResult } from './run.ts'
 import { placementFault, type Placeholder } from './template.ts'
-import { partOf, type Exact } from './value-form.ts'
+import { exactItems, listForm, partOf, type Exact } from './value-form.ts'
 
 /** The values of one operator, as JSON. They travel in its result message, which may have 256 KiB. */
 export const maxValuesBytes = 200_000
@@ -20,16 +21,45 @@ export function valuesOf({ metrics, values, returned }: TaskResult): JsonObject 
   return { ...metrics, result: returned.value, ...(isMapping(returned.value) && returned.value), ...values }
 }
 
+/** What becomes of the gaps in a list of a `for_each`. A gap that is not dropped is null. */
+export type GapRule = 'kept' | 'dropped' | 'kept_unless_hidden'
+
+/** Code may pair a list with another by position, so it keeps the gaps. Other systems would take a null for an argument. */
+export function gapRuleOf({ algoName, connectionParams, wait }: PlanOperator): GapRule {
+  if (/^algo_(local|dc)_python$/.test(algoName)) return 'kept_unless_hidden'
+  const passesOn = (connectionParams ?? wait) !== undefined || algoName === 'algo_local_values'
+  return passesOn ? 'dropped' : 'kept_unless_hidden'
+}
+
+/** The places in the list `name` of the items that were skipped, failed or gave no such value. */
+export function listGaps({ result, wait }: OperatorTask, name: string): readonly number[] {
+  if (result?.gaps !== undefined) return Object.hasOwn(result.gaps, name) ? (result.gaps[name] ?? []) : []
+  // Release 0.3 recorded no gaps.
+  const list = wait?.items === undefined ? undefined : result?.values?.[name]
+  return Array.isArray(list) ? list.flatMap((value, index) => (value === null ? index : [])) : []
+}
+
+/** Applies the rule to the value `name` of the task. */
+export function applyGapRule(found: Exact, task: OperatorTask, name: string, rule: GapRule): Exact {
+  const { value, form } = found
+  const isKept = rule === 'kept' || (rule === 'kept_unless_hidden' && task.result?.hidesGaps !== true)
+  const gaps = new Set(isKept ? [] : listGaps(task, name))
+  if (gaps.size === 0 || !Array.isArray(value)) return found
+  const good = exactItems({ value, form }).filter((_, index) => !gaps.has(index))
+  return { value: good.map((each) => each.value), form: listForm(good.map((each) => each.form)) }
+}
+
 /** Looks up an item or a value from upstream. Throws TASK_INVALID_PARAMS if it is missing or unsafe in its place. */
 export function lateExact(
   placeholder: Placeholder,
   source: { task(ordinal: number): OperatorTask | undefined },
   item: TaskItem | undefined,
+  gaps: GapRule = 'kept_unless_hidden',
 ): Exact {
   const found =
     placeholder.scope === 'item'
       ? itemValue(placeholder, item)
-      : upstreamValue(placeholder, source.task(placeholder.from ?? -1))
+      : upstreamValue(placeholder, source.task(placeholder.from ?? -1), placeholder.place === 'sql_value' ? 'dropped' : gaps)
   const fault = placementFault(placeholder, found.value)
   if (fault === null) return found
   throw unfit(placeholder, `${fault}; got ${showJson(found.value)}`)
@@ -45,15 +75,15 @@ function itemValue(placeholder: Placeholder, item: TaskItem | undefined): Exact 
   throw unfit(placeholder, `is missing in item ${item.index}, which is ${showJson(item.value)}`)
 }
 
-function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined): Exact {
-  if (task?.state !== 'succeeded' || task.result === null)
+function upstreamValue(placeholder: Placeholder, task: OperatorTask | undefined, gaps: GapRule): Exact {
+  if (task?.result == null || (task.state !== 'succeeded' && task.result.hidesGaps !== true))
     throw unfit(
       placeholder,
       `is missing, because that operator's state is ${task?.state ?? 'unknown'}; run this one only after it has succeeded`,
     )
   const values = valuesOf(task.result)
   const value = ownValue({ value: values, form: task.result.values_form }, placeholder.key ?? '')
-  if (value !== undefined) return value
+  if (value !== undefined) return applyGapRule(value, task, placeholder.key ?? '', gaps)
   if (task.result.returned?.isCutOff === true)
     throw unfit(placeholder, 'is missing, because the task returned too much to keep; return less')
   const names = Object.keys(values).slice(0, 20).join(', ')

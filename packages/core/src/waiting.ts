@@ -1,6 +1,7 @@
 /** Operators that wait for a time, a poll, a decision or a child run. Only a wake or an event moves them on. */
 import { AppError, isAppError } from './app-error.ts'
 import { cancelChild, endAtTimeout, onChildEnded } from './child-calls.ts'
+import { skipEffects } from './dry-run.ts'
 import type { EngineEvent, NotYetEvent } from './engine-event.ts'
 import type { Instant } from './json.ts'
 import type { PlanOperator, PlanWait } from './plan.ts'
@@ -19,6 +20,7 @@ const noResult = { outputs: {}, metrics: {}, compat: [] } as const
 
 /** Begins the next attempt of a pending or retried task: on a worker, or in the engine if it only waits. */
 export function beginAttempt(draft: RunDraft, task: OperatorTask): void {
+  if (draft.head.isDryRun && skipEffects(draft, task)) return
   const operator = draft.operator(task.ordinal)
   const { wait } = operator
   // The only attempt of a `for_each` that can be retried is the one that collects its tables.

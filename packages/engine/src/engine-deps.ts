@@ -1,6 +1,6 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
-import type { Broker, Clock, PlanOperator, Pool, Run, Store, WorkerGroup } from '@celeriac/core'
+import type { Broker, Clock, DryRunRules, PlanOperator, Pool, Run, Store, WorkerGroup } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import type { CreateChildren } from './children/child-request.ts'
 import type { ChangedRun } from './runs/run-cache.ts'
@@ -38,6 +38,8 @@ export interface EngineDeps {
   readonly createChildren?: CreateChildren
   /** Throws if the items and upstream values that were filled into an operator's params do not fit its algorithm. */
   readonly checkParams?: (operator: PlanOperator) => void
+  /** Without it, a dry run skips every algorithm. */
+  readonly dryRun?: DryRunRules
   /** Returns the output ports on which the operator may commit a view, if there are any. */
   readonly viewPorts?: (run: Run, operator: PlanOperator) => readonly number[] | undefined
   /** Replaces the artifact store for the files that the engine writes itself. */

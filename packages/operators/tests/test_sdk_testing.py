@@ -138,6 +138,42 @@ def test_an_error_says_what_to_supply_even_if_the_operator_may_fail(add, advice)
     assert f"test(inputs={advice})" in str(raised.value)
 
 
+@operator
+def export_shop(ctx: StepContext, shop: str) -> None:
+    assert shop != "broken"
+    ctx.value("shop", shop)
+
+
+def test_later_operators_go_on_with_the_good_items():
+    @dag
+    def lenient():
+        exported = export_shop(item).for_each(["oslo", "broken", "rome"]).options(allow_failure="items")
+        echo(exported.shop)
+        export_shop(item).for_each(exported.shop)
+
+    run = lenient.test()
+    assert run.values("echo") == {"said": ["oslo", "rome"]}
+    assert [each["state"] for each in run.items("export_shop_2")] == ["succeeded", "skipped", "succeeded"]
+
+
+def test_a_cleanup_gets_the_good_items_of_a_failed_list():
+    @dag
+    def strict():
+        echo(export_shop(item).for_each(["oslo", "broken"]).shop).options(trigger_rule="finally")
+
+    run = strict.test(check=False)
+    assert (run.state, run.values("echo")) == ("failed", {"said": ["oslo"]})
+
+
+@pytest.mark.parametrize(("rule", "state"), [("none_failed", "skipped"), ("unless_failed", "succeeded")])
+def test_only_unless_failed_runs_after_skips_alone(rule, state):
+    @dag
+    def loading():
+        echo("load").after(export_shop(item).for_each([])).options(trigger_rule=rule)
+
+    assert loading.test().operators["echo"]["state"] == state
+
+
 def test_supplied_results_reach_later_operators():
     @dag
     def workflow():

@@ -93,9 +93,10 @@ export function SwitchField({
   operator: { details },
   faults,
   onChange,
-}: SettingsFormProps & { readonly setting: 'allow_failure' | 'materialize' }) {
+}: SettingsFormProps & { readonly setting: 'allow_failure' | 'allow_item_failure' | 'materialize' }) {
   const { t } = useTranslation('editor')
-  const isOn = details[setting] === true
+  const [key, onValue] = setting === 'allow_item_failure' ? (['allow_failure', 'items'] as const) : [setting, true]
+  const isOn = details[key] === onValue
   return (
     <FieldFrame
       label={t(`settings.${setting}`)}
@@ -108,7 +109,7 @@ export function SwitchField({
             {...names}
             type="checkbox"
             checked={isOn}
-            onChange={({ target }) => onChange(setting, target.checked || undefined)}
+            onChange={({ target }) => onChange(key, target.checked ? onValue : undefined)}
           />
           {t(isOn ? 'form.yes' : 'form.no')}
         </label>
@@ -145,6 +146,7 @@ export function FailureFields(props: SettingsFormProps) {
         </FieldFrame>
       )}
       {(flow !== 'approval' || isAllowed) && <SwitchField {...props} setting="allow_failure" />}
+      {('for_each' in details || details['allow_failure'] === 'items') && <SwitchField {...props} setting="allow_item_failure" />}
     </>
   )
 }

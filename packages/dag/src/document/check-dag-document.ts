@@ -7,6 +7,7 @@ import { type BundleUse, listBundleUses } from '../steps/bundle-uses.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph, checkTriggerRules } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
+import { checkSkips } from './checks/check-skips.ts'
 import { finallyEdges, referenceEdges } from './checks/implied-edges.ts'
 import { checkItemIds } from './checks/read-for-each.ts'
 import { checkWiring } from './checks/check-wiring.ts'
@@ -109,10 +110,8 @@ function checkParts(
   const cached = cachedOperators(shape, operators, problems)
   const inputs = checkWiring(operators, edges, problems)
   const conditions = readConditions(parts, problems)
-  const stated = edges.edges.concat(
-    conditionEdges(conditions),
-    referenceEdges(scope.late?.reads ?? [], operators, problems),
-  )
+  const valueEdges = referenceEdges(scope.late?.reads ?? [], operators, problems)
+  const stated = edges.edges.concat(conditionEdges(conditions), valueEdges)
   const allEdges = stated.concat(
     finallyEdges(operators, { written: edges.edges, all: stated }, limits, problems),
   )
@@ -120,6 +119,7 @@ function checkParts(
   const timeoutMs = readRunTimeout(shape.timeouts, scope.late !== null, problems)
   const parameters = scope.close(shape.schedule === null ? undefined : shape.writtenSchedule)
   checkTriggerRules(operators, allEdges, problems)
+  checkSkips({ shape, conditions, edges: stated, valueEdges }, problems)
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
   const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()

@@ -159,7 +159,13 @@ export class EventApplier {
     const { head, plan, tasks } = cached.run
     let disposition
     try {
-      const context = { now: clock.now(), draw: random(), newAttemptId, cancelGraceMs }
+      const context = {
+        now: clock.now(),
+        draw: random(),
+        newAttemptId,
+        cancelGraceMs,
+        dryRun: this.#deps.dryRun,
+      }
       disposition = draft.apply(cache, cached, event, context)
     } catch (error) {
       runs.setAside(head.id, error)

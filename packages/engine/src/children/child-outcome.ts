@@ -24,6 +24,19 @@ export function childOutcome(child: EndedChild, output: string | undefined): Chi
   const empty = { outputs: {}, metrics: {}, compat: [], values: { run_id: head.id } }
   if (output === undefined) return { result: empty }
   const task = tasks[plan.operators.findIndex(({ id }) => id === output)]
+  if (task?.result?.dryRun !== undefined) {
+    const { outputs, dryRun } = task.result
+    const needs = `${output} of the child run ${head.id}`
+    const skipped = `dry run: it needs ${needs}, which was skipped`
+    return {
+      result: {
+        ...empty,
+        outputs,
+        skipped,
+        dryRun: { needs, ...(dryRun.isUndecided && { isUndecided: true }) },
+      },
+    }
+  }
   if (task?.state === 'skipped')
     return { result: { ...empty, skipped: `${output} was skipped in the child run ${head.id}` } }
   if (task?.state !== 'succeeded' || task.result === null) {

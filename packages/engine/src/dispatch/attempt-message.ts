@@ -92,6 +92,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       ...(operator.cache && {
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
       }),
+      ...(run.head.isDryRun && { isDryRun: true }),
       ...(viewPorts && { viewPorts }),
       ...(operator.resources &&
         (operator.executor === 'dc'

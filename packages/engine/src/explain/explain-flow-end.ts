@@ -25,9 +25,15 @@ export function explainFlowSuccess({ operator, task }: Subject): Reason | null {
   const { wait, result } = task
   if (wait === undefined) return null
   if (wait.items !== undefined)
-    return reason('items_done', `its ${counted(wait.items, 'item')} ended without a failure`, {
-      total: wait.items,
-    })
+    return reason(
+      result?.metrics['failed_items'] ? 'item_failures_allowed' : 'items_done',
+      result?.metrics['failed_items']
+        ? `${result.metrics['failed_items']} of its ${counted(wait.items, 'item')} failed, which is allowed`
+        : `its ${counted(wait.items, 'item')} ended without a failure`,
+      {
+        total: wait.items,
+      },
+    )
   if (operator.wait?.kind === 'approval')
     return decided('approved', result?.values?.['by'], result?.values?.['comment'])
   if (operator.wait?.kind === 'run')
@@ -94,6 +100,9 @@ const timedOut = ({ operator: { timeoutMs } }: Subject, outcome: string, why: st
 export function explainFlowSkip(subject: Subject): Reason | null {
   const { operator, task, facts } = subject
   const { skipped, skippedBy: by } = task.result ?? {}
+  if (task.result?.dryRun !== undefined)
+    return reason('dry_run', skipped ?? 'dry run', { reason: skipped ?? '' })
+  if (task.item?.isGap) return reason('item_gap', `it was skipped, because ${skipped}`)
   if (by !== undefined) return reason('skipped_by_hand', `it had failed, and ${by} skipped it`, { by })
   if (skipped !== undefined && task.wait?.items !== undefined)
     return reason('no_items', `it was skipped, because ${skipped}`, { total: task.wait.items })

@@ -93,6 +93,9 @@ export const reasonCodes = {
   value_unusable: 'A value that it refers to is missing, or does not fit its place.',
   failure_allowed: 'It has `allow_failure`, so its failure does not fail the run.',
   needs_allowed_failure: 'It was skipped, because it needs an operator whose failure is allowed.',
+  dry_run: 'The run is dry, and the operator has effects or needs something from one that has.',
+  item_gap: 'It stands for an item that was skipped, failed or gave no value.',
+  item_failures_allowed: 'Some of its items failed, and it has `allow_failure: items`.',
   skipped_by_hand: 'It had failed, and somebody skipped it.',
 } as const satisfies Record<string, string>
 export type ReasonCode = keyof typeof reasonCodes

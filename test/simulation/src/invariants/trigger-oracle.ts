@@ -78,15 +78,15 @@ export function allowedByTrigger(
       if (rule === 'all_success') return succeeded === total
       if (rule === 'all_done' || rule === 'finally') return isOver
       if (rule === 'one_success') return succeeded > 0
-      return isOver && failed === 0 && succeeded > 0
+      return isOver && failed === 0 && (succeeded > 0 || rule === 'unless_failed')
     case 'skipped':
       // A verdict falls as early as it is certain: what fails later does not change it.
       if (rule === 'all_success') return skipped > 0
-      if (rule === 'all_done' || rule === 'finally' || rule === 'always') return false
+      if (rule === 'all_done' || rule === 'finally' || rule === 'always' || rule === 'unless_failed') return false
       if (rule === 'one_failed') return total > 0 && isOver && failed === 0
       return total > 0 && skipped === total
     case 'upstream_failed':
-      if (rule === 'all_success' || rule === 'none_failed') return failed > 0
+      if (rule === 'all_success' || rule === 'none_failed' || rule === 'unless_failed') return failed > 0
       return rule === 'one_success' && isOver && succeeded === 0 && failed > 0
   }
 }

@@ -41,7 +41,7 @@ class Attempts:
 
     def run(self, name: str, node: Node, wired: Json, look_up: Callable[[str], Any]) -> Json:
         """Raises CeleriacError if the caller must supply something, or else the operator's error."""
-        manifest = _find_manifest(node.details.get("algo_name", ""))
+        manifest = find_manifest(node.details.get("algo_name", ""))
         algo_name = manifest.get("algo_name", "")
         arguments = _fill_arguments(node.details, manifest, look_up)
         if algo_name == _PYTHON:
@@ -95,7 +95,7 @@ def _ask_for_result(node: Node, reason: str) -> CeleriacError:
     return CeleriacError(f"{reason}; supply its result, as in {example}, where a dict holds its values")
 
 
-def _find_manifest(name: str) -> Json:
+def find_manifest(name: str) -> Json:
     """It is empty for a wait, a task, a child run, and an algorithm that only the server has."""
     manifests = load_manifests().values()
     full_name = find_full_name(name, manifests)
@@ -140,10 +140,10 @@ def _rename_params(manifest: Json, written: Json) -> Json:
         if key == spec.get("x-complement-name") and isinstance(value, int | float):
             value = round(1 - value, 15)
         elif spec.get("x-algorithm") and isinstance(value, str):
-            value = _find_manifest(value).get("algo_name", value)
+            value = find_manifest(value).get("algo_name", value)
         params[name] = value
     for name, spec in specs.items():
-        if isinstance(params.get(name), dict) and (nested := _find_manifest(params.get(spec.get("x-params-of"), ""))):
+        if isinstance(params.get(name), dict) and (nested := find_manifest(params.get(spec.get("x-params-of"), ""))):
             params[name] = _rename_params(nested, params[name])
     return params
 

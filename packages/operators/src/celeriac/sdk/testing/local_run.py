@@ -34,10 +34,16 @@ class Outcome:
     items: list[Outcome] | None = None
     # Further fields of the operator in the HTTP API.
     facts: Json = field(default_factory=dict)
+    # Its lists come from the good items alone, so that not even code gets their gaps.
+    hides_gaps: bool = False
 
     def read_values(self) -> Json:
         plain = self.result.get("metrics", {}) | self.result.get("values", {})
         return dict(decode(plain, self.result.get("values_form")))
+
+    def list_gaps(self, name: str) -> set[int]:
+        """The places in the list `name` of the items that were skipped, failed or gave no such value."""
+        return {index for index, each in enumerate(self.items or ()) if name not in each.read_values()}
 
     def describe(self) -> Json:
         view: Json = {"id": self.id, "state": self.state, "error": self.error and describe(self.error)}

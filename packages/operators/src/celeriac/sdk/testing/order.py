@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from ..errors import DagError
 from ..graph import Node
+from .local_run import Outcome
 from .references import find_owner, list_references, read_condition
 
 
@@ -32,14 +33,15 @@ class Order:
                 f"the operators {', '.join(cycle.args[1][1:])} wait for each other; remove an after()"
             ) from None
 
-    def find_obstacle(self, node: Node, states: Mapping[str, str], *, is_condition: bool = False) -> str | None:
+    def find_obstacle(self, node: Node, outcomes: Mapping[str, Outcome], *, is_condition: bool = False) -> str | None:
         """The state that the operator, or its condition, ends in without running. None means that it runs."""
+        states = {name: outcomes[name].state for name in self.upstream[node.id]}
         rule = node.details.get("trigger_rule", "all_success")
         referred = [] if is_condition else self._referred[node.id]
         read = [] if is_condition else [*referred, *(source.id for source, _ in node.sources.values())]
 
         def is_excused(name: str) -> bool:
-            return states[name] == "failed" and bool(self._nodes[name].details.get("allow_failure"))
+            return states[name] == "failed" and self._nodes[name].details.get("allow_failure") is True
 
         def count_as(name: str) -> str:
             if not is_excused(name) or rule == "one_failed":
@@ -50,12 +52,18 @@ class Order:
         is_ruled = is_condition or "when" not in node.details or rule == "all_success"
         if is_ruled and (obstacle := _apply_rule(rule, set(map(count_as, self.upstream[node.id])))):
             return obstacle
-        lacks_value = any(is_excused(name) or (states[name] == "skipped" and rule == "finally") for name in referred)
-        return "skipped" if lacks_value else None
+
+        def lacks_value(reference: str) -> bool:
+            if (name := find_owner(reference, self._nodes)) is None:
+                return False
+            if rule in ("finally", "all_done") and states[name] != "succeeded" and outcomes[name].hides_gaps:
+                return reference.removeprefix(f"{name}.") not in outcomes[name].read_values()
+            return is_excused(name) or (states[name] == "skipped" and rule == "finally")
+
+        return "skipped" if not is_condition and any(map(lacks_value, _list_values(node))) else None
 
     def _list_referred(self, node: Node) -> list[str]:
-        names = [name.partition(".") for name in list_references(node.details)]
-        return [owner for scope, _, rest in names if scope == "operators" and (owner := find_owner(rest, self._nodes))]
+        return [owner for name in _list_values(node) if (owner := find_owner(name, self._nodes))]
 
     def _list_upstream(self, node: Node) -> list[str]:
         _, names = read_condition(node.details.get("when", ""))
@@ -67,12 +75,20 @@ class Order:
         ]
 
 
+def _list_values(node: Node) -> list[str]:
+    names = [name.partition(".") for name in list_references(node.details)]
+    return [rest for scope, _, rest in names if scope == "operators"]
+
+
 def _apply_rule(rule: str, seen: set[str]) -> str | None:
     failure = "upstream_failed" if "failed" in seen else None
     obstacles = {
         "all_success": failure or ("skipped" if "skipped" in seen else None),
         "one_success": None if "succeeded" in seen else failure or "skipped",
-        "none_failed": failure or (None if "succeeded" in seen else "skipped"),
+        **dict.fromkeys(
+            ["none_failed", "none_failed_min_one_success"], failure or (None if "succeeded" in seen else "skipped")
+        ),
+        "unless_failed": failure,
         "one_failed": None if failure else "skipped",
         **dict.fromkeys(["all_done", "always", "finally"]),
     }
