@@ -37,6 +37,7 @@ import {
   reportPools,
   PoolCatalog,
   createTaskBroker,
+  createDryRunRules,
   createViewPorts,
   Fleet,
   listConnections,
@@ -145,6 +146,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
     checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
+    dryRun: createDryRunRules(parts.algorithms),
     viewPorts: createViewPorts(parts.algorithms, parts.tableViews ?? 'auto', workers),
     createChildren: childCreator({ store, algorithms: parts.algorithms, admission }),
     onCommitted: (runs) => {

@@ -26,7 +26,8 @@ test("the engine's commit is planned once per connection", async () => {
   const plannedInside: unknown[] = []
   client.on('notice', ({ where }) => where?.includes('commit_batch') === true && plannedInside.push(where))
   await client.query('set debug_print_plan = on; set client_min_messages = log')
-  const commitNothing = () => client.query(`select commit_batch('{}', '{}', null, 0, null, 0, null, null, 0)`)
+  const commitNothing = () =>
+    client.query(`select commit_batch('{}', '{}', null, 0, null, 0, null, null, 0, 3)`)
   await commitNothing()
   expect(plannedInside.splice(0)).not.toEqual([])
   await commitNothing()

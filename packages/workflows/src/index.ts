@@ -35,6 +35,7 @@ export {
   modelStateView,
   modelView,
 } from './models/views.ts'
+export { createDryRunRules } from './runs/dry-run-rules.ts'
 export { checkConnectionUses, type ConnectionDeps } from './dags/unknown-connections.ts'
 export { readFairSchedulerFile } from './pools/fair-scheduler-file.ts'
 export { poolMetricTable, reportPools } from './pools/metrics.ts'

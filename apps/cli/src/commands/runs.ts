@@ -22,6 +22,7 @@ import {
   wholeNumber,
   type PageFlags,
 } from './options.ts'
+import { dryRunLines } from '../output/dry-run-lines.ts'
 import { selectionOf, withSelection, type SelectionFlags } from './selection-options.ts'
 import { tagOption } from './tag-option.ts'
 
@@ -130,7 +131,7 @@ export async function showSubmittedRun(
   const recomputesAll = flags.replaces !== undefined && (flags.from ?? flags.only) === undefined
   if (flags.json !== true)
     io.out(
-      `run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}${submitted.is_draft ? ' (draft)' : ''}`,
+      `run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}${submitted.is_dry_run ? ' (dry run)' : submitted.is_draft ? ' (draft)' : ''}`,
     )
   if (flags.json !== true && reuse !== undefined)
     io.out(
@@ -164,6 +165,6 @@ function printRun(run: RunView, cli: Cli): void {
 function printEnd(run: RunView, { io }: Cli): void {
   const metrics = metricsTable(run, io)
   if (metrics !== '') io.out(`\n${metrics}`)
-  for (const line of [...valueLines(run), ...heldVersionLines(run)]) io.out(line)
+  for (const line of [...valueLines(run), ...heldVersionLines(run), ...dryRunLines(run)]) io.out(line)
   for (const line of failureLines(run, io)) io.out(line)
 }

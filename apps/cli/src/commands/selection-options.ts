@@ -4,7 +4,8 @@ import { Option, type Command } from 'commander'
 import { runIdOf } from '../client/run-reference.ts'
 import { collect } from '../setting-options.ts'
 
-export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases'> {
+export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases' | 'dry_run'> {
+  readonly dryRun?: boolean
   readonly moveAliases?: boolean
   readonly plan?: boolean
 }
@@ -26,19 +27,23 @@ export const withSelection = (command: Command): Command =>
       new Option(
         '--replaces <run>',
         'stand in for this finished run: keep its due time, values and trigger',
-      ).conflicts(['reuse', 'draft']),
+      ).conflicts(['reuse', 'draft', 'dryRun']),
     )
     .option('--no-cache', 'recompute everything and overwrite the cached outputs')
     .option('--draft', 'a draft run: schedules and aliases stay as they are, and nobody is notified')
-    .option('--move-aliases', 'move aliases even in a draft, or with outputs for an older due time')
     .addOption(
-      new Option('--plan', 'dry run: show what would run and what would be reused').conflicts('watch'),
+      new Option(
+        '--dry-run',
+        'a draft run that skips writes, commands, HTTP calls, tasks and deployments, and reports them',
+      ).conflicts('moveAliases'),
     )
+    .option('--move-aliases', 'move aliases even in a draft, or with outputs for an older due time')
+    .addOption(new Option('--plan', 'only show what would run and what would be reused').conflicts('watch'))
 
 /** What was not asked for is left out, so that the request also suits a server without these fields. */
 export const selectionOf = async (
   client: Client,
-  { from, to, only, reuse, replaces, cache, draft, moveAliases }: SelectionFlags,
+  { from, to, only, reuse, replaces, cache, draft, dryRun, moveAliases }: SelectionFlags,
 ) => ({
   ...(from && { from }),
   ...(to && { to }),
@@ -47,5 +52,6 @@ export const selectionOf = async (
   ...(replaces !== undefined && { replaces: await runIdOf(client, replaces) }),
   ...(cache === false && { cache }),
   ...(draft === true && { draft }),
+  ...(dryRun === true && { dry_run: true }),
   ...(moveAliases === true && { move_aliases: true }),
 })

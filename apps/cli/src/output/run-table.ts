@@ -17,8 +17,8 @@ export const tagColumn = {
 /** The mark comes first, because a narrow terminal cuts off the end. */
 export const dagColumn = {
   title: 'dag',
-  value: (run: Pick<RunSummaryView, 'dag_name' | 'dag_version' | 'is_draft'>): string =>
-    `${run.is_draft ? '(draft) ' : ''}${run.dag_name} v${run.dag_version}`,
+  value: (run: Pick<RunSummaryView, 'dag_name' | 'dag_version' | 'is_draft' | 'is_dry_run'>): string =>
+    `${run.is_dry_run ? '(dry run) ' : run.is_draft ? '(draft) ' : ''}${run.dag_name} v${run.dag_version}`,
   shrinksTo: 8,
 }
 

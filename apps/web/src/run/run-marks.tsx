@@ -4,7 +4,7 @@ import { Tag } from '../learn/tag.tsx'
 
 type MarkedRun = Pick<
   RunSummaryView,
-  'is_draft' | 'is_partial' | 'is_backfill' | 'superseded_by' | 'cached_operators'
+  'is_draft' | 'is_dry_run' | 'is_partial' | 'is_backfill' | 'superseded_by' | 'cached_operators'
 > &
   Pick<ExperimentView, 'is_training'>
 
@@ -14,7 +14,9 @@ export function RunMarks({ run }: { readonly run: MarkedRun }) {
   const { cached_operators: cached = 0 } = run
   return (
     <>
-      {run.is_draft === true && <Tag tone="wait">{t('marks.trial')}</Tag>}
+      {run.is_draft === true && (
+        <Tag tone="wait">{t(run.is_dry_run === true ? 'marks.dry' : 'marks.trial')}</Tag>
+      )}
       {run.is_training === true && <Tag>{t('marks.training')}</Tag>}
       {run.is_partial === true && <Tag tone="warn">{t('marks.partial')}</Tag>}
       {run.is_backfill === true && <Tag>{t('origin.backfill')}</Tag>}

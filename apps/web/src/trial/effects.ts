@@ -1,9 +1,10 @@
 import { isPythonStep } from '@celeriac/dag'
 import { manifestOf, type DagDocument, type Operator } from '../document/document.ts'
 
-export type EffectKind = 'table' | 'file' | 'dataset' | 'model' | 'command' | 'http' | 'dag' | 'task' | 'code'
+export type EffectKind =
+  'table' | 'file' | 'dataset' | 'model' | 'command' | 'http' | 'dag' | 'task' | 'code' | 'other'
 
-/** Something that an operator does outside its run, and that a trial does too. */
+/** Something that an operator does outside its run, and that a trial does too unless it is dry. */
 export interface Effect {
   readonly operator: Operator
   readonly kind: EffectKind
@@ -14,6 +15,7 @@ export interface Effect {
 /** The kind of effect, and the parameters that name its target. */
 const effects: Readonly<Record<string, readonly [EffectKind, ...string[]]>> = {
   write_sql: ['table', 'connection', 'table', 'mode'],
+  execute_sql: ['table', 'connection'],
   write_file: ['file', 'path'],
   write: ['table', 'connection', 'table', 'path', 'mode'],
   write_dataset: ['dataset', 'id', 'name'],
@@ -24,9 +26,6 @@ const effects: Readonly<Record<string, readonly [EffectKind, ...string[]]>> = {
   run: ['dag', 'dag'],
 }
 
-/** Built-in algorithms that are not deterministic, or have no outputs, and still only read. */
-const readers = /^(sql|join|collect|condition|values|load_model|(read|wait)_(sql|jdbc|file|table)|test_\w+)$/
-
 export const listEffects = (document: DagDocument, ids: readonly string[]): readonly Effect[] =>
   ids.flatMap((id) => {
     const operator = document.operators.get(id)
@@ -34,7 +33,7 @@ export const listEffects = (document: DagDocument, ids: readonly string[]): read
   })
 
 function findEffect({ manifests }: DagDocument, operator: Operator): Effect | null {
-  const { taskName, flow, algoName, params } = operator
+  const { taskName, flow, params } = operator
   if (taskName !== null) return { operator, kind: 'task', target: taskName }
   const manifest = manifestOf(manifests, operator)
   const name = flow ?? manifest?.algo_name.replace(/^algo_(local|dc)_/, '') ?? ''
@@ -45,9 +44,11 @@ function findEffect({ manifests }: DagDocument, operator: Operator): Effect | nu
       .filter((part) => typeof part === 'string' || typeof part === 'number')
     return { operator, kind, target: parts.join(' · ') }
   }
-  if (flow !== null || manifest === undefined || readers.test(name)) return null
-  // Code cannot be inspected. Without outputs it exists for its effects, and a manifest can declare that it has some.
-  const isDeclared =
-    !isPythonStep(algoName) && (manifest.deterministic === false || manifest.category === 'deploy')
-  return isDeclared || manifest.outputs.length === 0 ? { operator, kind: 'code', target: '' } : null
+  if (flow !== null || manifest === undefined) return null
+  if (manifest.effects?.every((each) => each === 'code') !== true)
+    return { operator, kind: 'other', target: '' }
+  // Code cannot be inspected, and runs in a dry run too. Without outputs it exists for its effects.
+  const isSuspect =
+    manifest.effects.length > 0 && (manifest.outputs.length === 0 || !isPythonStep(operator.algoName))
+  return isSuspect ? { operator, kind: 'code', target: '' } : null
 }

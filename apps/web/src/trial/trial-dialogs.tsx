@@ -5,6 +5,7 @@ import { useEditorState } from '../canvas/editor-state.ts'
 import { useTitles } from '../canvas/titles.ts'
 import { ValuesDialog } from '../run/start/values-dialog.tsx'
 import { errorText } from '../text/server-text.ts'
+import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Fault } from '../ui/fault.tsx'
 import { Checkbox } from '../ui/fields.tsx'
@@ -78,11 +79,20 @@ function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
     <Dialog
       title={t('trial.effects')}
       onClose={starter.dismiss}
+      actions={
+        <Button
+          look="danger"
+          isDisabled={isBusy}
+          onPress={() => starter.confirm({ isReal: true, isRemembered })}
+        >
+          {t('trial.runReal')}
+        </Button>
+      }
       confirm={{
-        children: t('trial.runAnyway'),
-        look: 'danger',
+        children: t('trial.runDry'),
+        autoFocus: true,
         isDisabled: isBusy,
-        onPress: () => starter.confirm(isRemembered),
+        onPress: () => starter.confirm({ isReal: false, isRemembered }),
       }}
     >
       <Stack>

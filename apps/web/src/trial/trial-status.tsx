@@ -25,7 +25,9 @@ export function TrialStatus({ id, onClear }: { readonly id: string; readonly onC
       <span role="status">
         {run !== undefined && (
           <>
-            {run.is_draft === true ? t('trial.title') : t('trial.ofVersion', { version: run.dag_version })}
+            {run.is_draft === true
+              ? t(run.is_dry_run === true ? 'trial.dry' : 'trial.title')
+              : t('trial.ofVersion', { version: run.dag_version })}
             <State state={run.state} />
           </>
         )}

@@ -17,6 +17,8 @@ interface PlannedTrial extends PreparedTrial {
   readonly values: RunValues | null
   /** The run to take upstream outputs from. Without it, the server chooses one. */
   readonly reuse?: string
+  /** The user has asked for its effects. Any other trial is a dry run. */
+  readonly isReal?: boolean
 }
 
 /** A question that must be answered before the trial starts. */
@@ -35,7 +37,7 @@ export interface TrialStarter {
   readonly question: TrialQuestion | null
   /** Continues after the values were entered, or with another scope. */
   readonly plan: (trial: PreparedTrial, values: RunValues | null) => void
-  readonly confirm: (isRemembered: boolean) => void
+  readonly confirm: (choice: { readonly isReal: boolean; readonly isRemembered: boolean }) => void
   /** The first error in the document that keeps the trial from starting. */
   readonly obstacle: string | null
   readonly error: unknown
@@ -56,7 +58,8 @@ export function useStartTrial(
   const [question, setQuestion] = useState<TrialQuestion | null>(null)
   const [obstacle, setObstacle] = useState<string | null>(null)
   const [error, setError] = useState<unknown>(null)
-  const allowed = useRef(new Set<string>())
+  /** For each effect that is not asked about again, whether it is carried out. */
+  const choices = useRef(new Map<string, boolean>())
   /** Closing a dialog while its request is under way must not start the trial after all. */
   const isDismissed = useRef(false)
 
@@ -69,9 +72,10 @@ export function useStartTrial(
     await work().catch(setError)
     editor.set({ isStartingTrial: false })
   }
-  const queryOf = ({ scope, values, reuse }: PlannedTrial) => ({
+  const queryOf = ({ scope, values, reuse, isReal }: PlannedTrial) => ({
     name,
     draft: true,
+    ...(isReal !== true && { dry_run: true }),
     ...(scope.kind !== 'all' && { [scope.kind]: scope.operator }),
     ...(values !== null && { parameters: JSON.stringify(values) }),
     ...(reuse !== undefined && { reuse }),
@@ -91,7 +95,8 @@ export function useStartTrial(
   /** Prefers the outputs that the canvas shows, as long as they are up to date. */
   const findPlan = async (trial: PlannedTrial): Promise<readonly [PlannedTrial, RunPlanView]> => {
     const { scope, text, document } = trial
-    const source = scope.kind === 'only' ? findSourceRun(trials.runs, document, scope.operator) : undefined
+    const runs = trials.runs.filter((run) => trial.isReal !== true || run.is_dry_run !== true)
+    const source = scope.kind === 'only' ? findSourceRun(runs, document, scope.operator) : undefined
     if (source !== undefined) {
       const named = { ...trial, reuse: source.id }
       const plan = await api.planRun(text, queryOf(named)).catch(() => null)
@@ -99,17 +104,20 @@ export function useStartTrial(
     }
     return [trial, await api.planRun(text, queryOf(trial))]
   }
-  const plan = async (prepared: PreparedTrial, values: RunValues | null): Promise<void> => {
-    const asked = { ...prepared, values }
+  const plan = async (prepared: PreparedTrial, values: RunValues | null, isReal = false): Promise<void> => {
+    const { scope, text, document, declared } = prepared
+    const asked = { scope, text, document, declared, values, isReal }
     try {
       const [trial, { operators }] = await findPlan(asked)
       if (isDismissed.current) return
       const running = operators.filter(({ action }) => action === 'run').map(({ id }) => id)
       const effects = listEffects(trial.document, running)
-      if (effects.every((effect) => allowed.current.has(effectKey(effect, values)))) await submit(trial)
+      const chosen = effects.map((effect) => choices.current.get(effectKey(effect, values)))
+      if (isReal || chosen.every((choice) => choice === false)) await submit(trial)
+      // A real trial cannot reuse dry ones, so it is planned again.
+      else if (chosen.every((choice) => choice === true)) await plan(prepared, values, true)
       else setQuestion({ kind: 'effects', trial, effects })
     } catch (cause) {
-      const { scope } = prepared
       if (isDismissed.current) return
       if (scope.kind === 'only' && hasCode(cause, 'CONFLICT_OUTPUTS_UNAVAILABLE'))
         return setQuestion({ kind: 'noInputs', trial: asked, operator: scope.operator, why: cause })
@@ -140,11 +148,12 @@ export function useStartTrial(
     error,
     start: (scope) => void attempt(() => start(scope)),
     plan: (trial, values) => void attempt(() => plan(trial, values)),
-    confirm(isRemembered) {
+    confirm({ isReal, isRemembered }) {
       if (question?.kind !== 'effects') return
       const { trial, effects } = question
-      if (isRemembered) for (const effect of effects) allowed.current.add(effectKey(effect, trial.values))
-      void attempt(() => submit(trial))
+      if (isRemembered)
+        for (const effect of effects) choices.current.set(effectKey(effect, trial.values), isReal)
+      void attempt(() => (isReal ? plan(trial, trial.values, true) : submit(trial)))
     },
     dismiss() {
       isDismissed.current = true

@@ -13,7 +13,7 @@ const own = {
   ...catalog.get('describe')!,
   algo_name: 'post_report',
   plain_name: 'post_report',
-  deterministic: false,
+  effects: undefined,
 }
 const empty = emptyDocumentWith(new ManifestIndex([...catalog.all(), own]))
 const documentOf = (text: string) => readDocument(opened(text).data, empty)
@@ -119,7 +119,7 @@ test.each([
   ['{ run: nightly }', 'dag', 'nightly'],
   ['{ task: mail.send }', 'task', 'mail.send'],
   ['{ algo_name: python, params: { code: pass, outputs: [] } }', 'code', ''],
-  ['{ algo_name: post_report }', 'code', ''],
+  ['{ algo_name: post_report }', 'other', ''],
 ])('a trial asks before it runs %s', (operator, kind, target) => {
   const effects = listEffects(documentOf(`dag: { operator_details: { it: ${operator} } }`), ['it'])
   expect(effects).toMatchObject([{ kind, target }])

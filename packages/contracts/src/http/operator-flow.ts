@@ -68,5 +68,17 @@ export const operatorFlowFields = {
     .literal(true)
     .exactOptional()
     .describe('Present when it also runs after a cancel or a timeout.'),
+  dry_run: z
+    .object({
+      effects: z
+        .array(z.string())
+        .describe('What it would have changed, as in a manifest, or `task` or `undeclared`.'),
+      params: jsonObjectSchema
+        .nullable()
+        .describe('What it would have run with. Secrets are masked, and long values are cut.'),
+      needs: z.string().nullable().describe('What it would have read from another skipped operator.'),
+    })
+    .exactOptional()
+    .describe('Present when a dry run has skipped it.'),
   skipped_by: z.string().exactOptional().describe('Who skipped it after it had failed.'),
 }

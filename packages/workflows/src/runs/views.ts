@@ -2,6 +2,7 @@ import type { OperatorTaskView, RunSummaryView, RunView } from '@celeriac/contra
 import type {
   AttemptRecord,
   DagPlan,
+  DryOutcome,
   ItemCounts,
   OperatorTask,
   RunHead,
@@ -64,6 +65,12 @@ export function runView(run: RunRecord | RunOutline, attempts: readonly AttemptR
   }
 }
 
+const dryRunView = ({ effects = [], params, needs }: DryOutcome) => ({
+  effects: [...effects],
+  params: params ?? null,
+  needs: needs ?? null,
+})
+
 /** Where many operators are listed, each shows this many characters of its values. */
 const listedValuesRoom = 2_000
 
@@ -125,6 +132,7 @@ function taskView(
         ? null
         : { value: result.returned.value, is_cut_off: result.returned.isCutOff },
     skipped: result?.skipped ?? null,
+    ...(result?.dryRun && { dry_run: dryRunView(result.dryRun) }),
     ...(result?.warnings && { warnings: [...result.warnings] }),
     ...(result?.reuse && { reuse: result.reuse }),
     upstream: operator.upstream.map(idOf),

@@ -46,7 +46,9 @@ export function NewRunDialog({ run, newer, onClose, ...given }: NewRunDialogProp
   const declared = dag?.parameters ?? []
   const parameters = editedValues(run, declared, edits)
   const isReplacing = isFinalRun(run.state) && run.is_draft !== true && run.parent === undefined
-  const source = isReplacing ? { replaces: run.id } : { reuse: run.id, draft: run.is_draft }
+  const source = isReplacing
+    ? { replaces: run.id }
+    : { reuse: run.id, draft: run.is_draft, dry_run: run.is_dry_run }
   const body = { version, ...source, parameters }
   // Values decide which outputs are out of date. A run of everything needs its plan only for the inherited values.
   const planBody = scope.kind === 'all' ? { ...body, parameters: {} } : body

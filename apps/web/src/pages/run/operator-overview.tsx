@@ -56,6 +56,14 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
       )}
       <Warnings warnings={operator.warnings} />
       {skipped !== null && <p>{skipped}</p>}
+      {operator.dry_run?.params != null && (
+        <Facts
+          facts={Object.entries(operator.dry_run.params).map(([name, value]) => [
+            name,
+            <JsonText key={name} value={value} />,
+          ])}
+        />
+      )}
       {state === 'running' && progress?.total === 0 && <p>{progress.message}</p>}
       {state === 'running' && progress !== null && progress.total > 0 && (
         <label>

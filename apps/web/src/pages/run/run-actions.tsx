@@ -70,6 +70,7 @@ function EndedRunActions({ run }: { readonly run: RunView }) {
     version: run.dag_version,
     values: run.context && spellValues(run.context),
     isDraft: run.is_draft,
+    isDryRun: run.is_dry_run,
   }
   const continuing = { label: t('part.rest'), icon: StepForward, act: () => setScope({ kind: 'rest' }) }
   const retrying = {

@@ -78,7 +78,7 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         </Link>
       )}
       {run.trigger === 'event' && <span>{t('origin.event')}</span>}
-      {run.is_draft === true && <span>{t('origin.draft')}</span>}
+      {run.is_draft === true && <span>{t(run.is_dry_run === true ? 'origin.dry' : 'origin.draft')}</span>}
       {run.pool !== undefined && <span>{t('fact.pool', { pool: run.pool })}</span>}
       {run.priority !== undefined && <span>{t('fact.priority', { seconds: run.priority })}</span>}
       {run.ignores_cache === true && <span>{t('fact.noCache')}</span>}

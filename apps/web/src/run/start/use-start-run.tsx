@@ -17,6 +17,7 @@ export interface RunWish {
   /** What the form begins with in place of the defaults. */
   readonly values?: RunValues | undefined
   readonly isDraft?: boolean | undefined
+  readonly isDryRun?: boolean | undefined
   /** Opens the form even if the document has no parameters, for options such as the pool. */
   readonly asksOptions?: boolean
 }
@@ -50,7 +51,13 @@ export function useStartRun(): RunStarter {
     submit.mutate(
       {
         dag,
-        body: { version, parameters, draft: wish.isDraft, ...optionsToSend(options) } as BodyOf<'runDag'>,
+        body: {
+          version,
+          parameters,
+          draft: wish.isDraft,
+          dry_run: wish.isDryRun,
+          ...optionsToSend(options),
+        } as BodyOf<'runDag'>,
       },
       {
         onSuccess: ({ id }) =>

@@ -113,16 +113,18 @@ class Client:
         parameters: Mapping[str, Any] | None = None,
         *,
         draft: bool = False,
+        dry_run: bool = False,
         idempotency_key: str | None = None,
         **options: Any,
     ) -> Run:
         """Starts a run of a `@dag` function, a YAML file, YAML text, or the name of a registered DAG.
 
-        A `draft` changes neither the newest version, the schedule nor any alias. `options` are those of the HTTP API,
-        such as `pool`, `cache`, `only`, and `version` for a registered DAG.
+        A `draft` changes neither the newest version, the schedule nor any alias. A `dry_run` is a draft that also skips
+        writes, commands, HTTP calls, tasks and deployments, but not Python operators. `options` are those of the HTTP
+        API, such as `pool`, `cache`, `only`, and `version` for a registered DAG.
         """
         values = None if parameters is None else write_parameters(parameters)
-        options = omit_none({**options, "draft": draft or None})
+        options = omit_none({**options, "draft": draft or None, "dry_run": dry_run or None})
         key, document = idempotency_key or _create_key(), _load_document(dag)
         if document is None:
             body = omit_none({**options, "parameters": values})

@@ -188,6 +188,7 @@ class CurrentRun:
     trigger = Expression("run.trigger", is_name=True)
     is_backfill = Expression("run.is_backfill", is_name=True)
     is_draft = Expression("run.is_draft", is_name=True)
+    is_dry_run = Expression("run.is_dry_run", is_name=True)
 
 
 current_run = CurrentRun()

@@ -26,7 +26,8 @@ def draw_run(view: Json, url: str, relocate: Relocate) -> Card:
     operators = view["operators"]
     if len(operators) > MAX_ROWS:
         operators = sorted(operators, key=lambda each: each["state"] not in ("failed", "running", "waiting"))
-    card = Card(f"run {view['id']} of {view['dag_name']} v{view['dag_version']}: {view['state']}", url)
+    kind = "dry run" if view.get("is_dry_run") else "run"
+    card = Card(f"{kind} {view['id']} of {view['dag_name']} v{view['dag_version']}: {view['state']}", url)
     rows = [
         [each["id"], each["state"], _describe_duration(each), _describe_detail(each, relocate)] for each in operators
     ]

@@ -72,11 +72,13 @@ class Program:
     def has_fit(self) -> bool:
         return self._callable is None or inspect.isclass(self._callable)
 
-    def run(self, inputs: dict[str, Any], outputs: list[tuple[str, str]]) -> tuple[list[Any], dict[str, Any]]:
+    def run(
+        self, inputs: dict[str, Any], outputs: list[tuple[str, str]], is_dry_run: bool = False
+    ) -> tuple[list[Any], dict[str, Any]]:
         """A table or a report for each (name, type) of `outputs`, and the step's values. Callables are models."""
         tables = [value for value in inputs.values() if isinstance(value, Packed)]
         values = {name: self._open_input(value) for name, value in inputs.items()}
-        ctx = StepContext()
+        ctx = StepContext(is_dry_run=is_dry_run)
         with self._running(), pickle_as_script():
             returned = self._call(values, ctx)
         results = [

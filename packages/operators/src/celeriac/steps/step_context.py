@@ -13,9 +13,13 @@ PARAMETER = "ctx"
 
 
 class StepContext:
-    """A function gets one by declaring a parameter named `ctx`."""
+    """A function gets one by declaring a parameter named `ctx`.
 
-    def __init__(self) -> None:
+    A dry run runs the function too. If `is_dry_run` is true, it should change nothing outside the run.
+    """
+
+    def __init__(self, *, is_dry_run: bool = False) -> None:
+        self.is_dry_run = is_dry_run
         self._values = Values()
 
     @property
