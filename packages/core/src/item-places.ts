@@ -3,7 +3,9 @@ import { newOperatorTask, type OperatorTask, type TaskItem } from './run.ts'
 import type { RunDraft } from './run-draft.ts'
 import { isSameExact } from './value-form.ts'
 
-export type ListEntry = Omit<TaskItem, 'of' | 'index' | 'form'> & { readonly form?: TaskItem['form'] | undefined }
+export type ListEntry = Omit<TaskItem, 'of' | 'index' | 'form'> & {
+  readonly form?: TaskItem['form'] | undefined
+}
 
 export function assignItems(draft: RunDraft, of: number, list: readonly ListEntry[]): void {
   const earlier = draft.fanOut(of).ordinals.map((ordinal) => draft.task(ordinal))
@@ -25,9 +27,13 @@ export function assignItems(draft: RunDraft, of: number, list: readonly ListEntr
   for (const [index, task] of earlier.entries()) {
     const entry = list[index]
     if (entry !== undefined && hasOutcomeFor(task, entry)) continue
-    if (hasOutcome(task)) {
+    // The unlisted values of an item are only in its own row, so its outcome cannot move.
+    if (hasOutcome(task) && task.result?.unlisted === undefined) {
       const key = keyOf(task.item)
-      displaced.set(key, displaced.get(key) ?? []).get(key)?.push(task)
+      displaced
+        .set(key, displaced.get(key) ?? [])
+        .get(key)
+        ?.push(task)
     }
     if (entry !== undefined && task.state !== 'pending') draft.reset(task.ordinal)
     const item = draft.task(task.ordinal)
@@ -64,8 +70,21 @@ function moveOutcome(draft: RunDraft, source: OperatorTask, target: OperatorTask
   const message = `it ran as ${draft.operator(source.ordinal).id}, before the list changed; its log is there`
   // A model version or a data set is registered only once.
   const { deployment: _deployed, written_dataset: _written, ...kept } = source.result ?? noResult
-  const result = source.result && { ...kept, warnings: [...(kept.warnings ?? []), { code: 'item_moved', message }] }
-  draft.put({ ...target, state, error, worker, startedAt, finishedAt, result, attempt: target.attempt + 1, attemptId: null })
+  const result = source.result && {
+    ...kept,
+    warnings: [...(kept.warnings ?? []), { code: 'item_moved', message }],
+  }
+  draft.put({
+    ...target,
+    state,
+    error,
+    worker,
+    startedAt,
+    finishedAt,
+    result,
+    attempt: target.attempt + 1,
+    attemptId: null,
+  })
   if ((source.item?.index ?? 0) < length) return
   draft.reset(source.ordinal)
   draft.finish(draft.task(source.ordinal), 'skipped', {})
