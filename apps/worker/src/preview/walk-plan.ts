@@ -66,7 +66,7 @@ async function preview(
 ): Promise<StepReport> {
   const foreign = whyForeign(operator)
   if (foreign !== null) return skippedReport(foreign)
-  const head = { id, ...(context && { context }) }
+  const head = { id, isDryRun: true, ...(context && { context }) }
   const valueSources = listValueSources(operator).map((ordinal) => visits.get(ordinal))
   const { inputs, certainties, isComplete } = gatherInputs(operator, visits)
   const states = operator.upstream.map((ordinal) =>

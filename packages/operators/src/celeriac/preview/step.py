@@ -65,7 +65,7 @@ class Step:
         self.manifest, self.given = find_manifest(self._task["algo_name"]), self._task["params"]
         self.given = params.prepare(self._task["algo_name"], self.manifest["params"], self.given)
         self.manifest = with_declared_ports(self.manifest, self.given)
-        return Context(self._task, self.manifest, self.given)
+        return Context(self._task | {"is_dry_run": True}, self.manifest, self.given)
 
     def check(self, ctx: Context) -> dict[str, Any]:
         """Checks what can be checked without running the operator: its SQL, and the columns that it names."""
