@@ -155,7 +155,7 @@ test('a segment is written again if its key was free only because of a join', as
   expect(await readAll()).toEqual(['start', ...numbers(4), 'late'])
 })
 
-test('an outage delays the end for half a minute, and neither loses nor repeats a line', async () => {
+test('an outage delays the end for 20 seconds, and neither loses nor repeats a line', async () => {
   const { openWriter, readAll, clock } = await setup()
   let [isDown, failures] = [true, 0]
   // The first write arrives, but its answer is lost.
@@ -169,7 +169,7 @@ test('an outage delays the end for half a minute, and neither loses nor repeats 
   await expect.poll(() => [failures, clock.pending], { interval: 1 }).toEqual([1, 1])
   writer.append(numbers(6).map(line))
   const closed = writer.close()
-  clock.advance(30_000)
+  clock.advance(20_000)
   await closed
   isDown = false
   await expect.poll(() => clock.pending, { interval: 1 }).toBe(1)

@@ -35,7 +35,8 @@ def define(monkeypatch):
 
 def test_commands_are_read_as_the_worker_reads_them(define):
     for case in CASES["accepted"]:
-        assert define(case["given"]) == Connection("tool", "command", "", {}, case["command"], case["cwd"], case["env"])
+        fields = {name: value for name, value in case.items() if name != "given"}
+        assert define(case["given"]) == Connection("tool", "command", "", **fields)
     for case in CASES["refused"]:
         with pytest.raises(InvalidParams, match=case["message"]) as raised:
             define(case["given"])
@@ -114,3 +115,24 @@ def test_a_check_finds_the_program_without_running_it(tmp_path):
     assert "not in this worker's PATH" in results[1]["message"]
     assert results[2]["message"].endswith('as in ["dbt", "…"]')
     assert not (tmp_path / "ran").exists()
+
+
+def test_a_cancel_sends_the_signal_of_the_connection_and_logs_what_the_program_then_prints(task, capsys):
+    code = """
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
+print("started", flush=True)
+os.kill(os.getppid(), signal.SIGUSR1)
+signal.sigwait([signal.SIGINT])
+print("more than a pipe holds " * 9000, "\\nthe query is cancelled")
+"""
+
+    def cancel(*_):
+        raise Cancelled
+
+    previous = signal.signal(signal.SIGUSR1, cancel)
+    try:
+        with pytest.raises(Cancelled):
+            execute(task(code, stop_signal="SIGINT", stop_grace_s=25))
+    finally:
+        signal.signal(signal.SIGUSR1, previous)
+    assert "the query is cancelled" in capsys.readouterr().out

@@ -5,6 +5,7 @@ import json
 import shutil
 import subprocess
 import sys
+import threading
 import uuid
 from pathlib import Path
 
@@ -278,3 +279,16 @@ def test_a_frame_keeps_its_index_also_from_the_cache(on_s3):
         code = "def run(inputs, params): return inputs[0].reset_index()"
         got = on_s3.run("algo_local_python", {"code": code}, made.out())
         assert (made.raw["reuse"]["kind"], got.columns()) == (reuse, {"index": [7], "a": [1]})
+
+
+def test_a_command_that_has_finished_succeeds_although_the_store_has_stopped_answering(on_s3, proxy, monkeypatch):
+    released = threading.Event()
+    monkeypatch.setattr("celeriac.finished_work.STORE_WAIT_S", 0.2)
+    proxy.fault = lambda method, _: (403, "") if method == "PUT" and released.wait(60) else None
+    tool = {"kind": "command", "url": "", "command": ["echo", "done"]}
+    try:
+        result = on_s3.run("algo_local_command", {"connection": "tool"}, connections={"tool": tool}).raw
+    finally:
+        released.set()
+    assert result["values"]["stdout"] == "done"
+    assert "artifact store" in result["warnings"][0]["message"]

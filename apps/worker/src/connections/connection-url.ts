@@ -12,6 +12,9 @@ export interface Connection {
   readonly command?: readonly string[]
   readonly cwd?: string | null
   readonly env?: Readonly<Record<string, string>>
+  /** How the program is asked to end, and how long it then has. Python has the defaults. */
+  readonly stop_signal?: string
+  readonly stop_grace_s?: number
 }
 
 export interface ConnectionDefinition {

@@ -11,7 +11,7 @@ import { SegmentWriter } from './segment-writer.ts'
  */
 export interface LogWriter {
   append(lines: readonly LogLine[]): void
-  /** Resolves when everything appended so far is written, or after half a minute if an object store is unreachable. */
+  /** Resolves when everything appended so far is written, or after 20 seconds if an object store is unreachable. */
   flush(): Promise<void>
   /** Flushes; later lines are dropped. Idempotent. */
   close(): Promise<void>

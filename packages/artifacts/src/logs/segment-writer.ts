@@ -9,8 +9,11 @@ const longestPauseMs = 5_000
 const pausePerAge = 1 / 30
 /** A buffer that is this full is uploaded without a pause. */
 const urgentFill = 0.25
-/** The result of an attempt waits this long for an unreachable store. The upload goes on after that. */
-const maxWaitMs = 30_000
+/**
+ * The result of an attempt waits this long for an unreachable store. The upload goes on after that. A result at the time
+ * limit must still reach the scheduler within its grace of 30 seconds.
+ */
+const maxWaitMs = 20_000
 /** A closed log is given up after this long, so that a worker does not collect them without end. */
 const giveUpAfterMs = 3_600_000
 

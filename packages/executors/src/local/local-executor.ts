@@ -70,6 +70,15 @@ export interface LocalExecutor extends Executor {
   readonly parentPid: number | undefined
 }
 
+/** After the grace of its program, Python needs a moment to kill it and to answer. */
+const answerS = 3
+
+/** How long the attempt may need to end because a command's connection has a grace of its own, or 0. */
+function findStopSeconds({ connections = {} }: OperatorAttempt): number {
+  const graces = Object.values(connections).map((each) => (each as JsonObject)['stop_grace_s'])
+  return Math.max(0, ...graces.map((graceS) => (typeof graceS === 'number' ? graceS + answerS : 0)))
+}
+
 /**
  * Runs attempts in a pool of warm Python processes on this machine; see `python-pool.ts` for how it heals and
  * `pool-child.ts` for what one process goes through. Running the same attempt id again while it runs gives the running
@@ -106,8 +115,13 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   const run = (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
     const running = attempts.get(attempt.attemptId)
     if (running !== undefined) return running
+    const stopS = findStopSeconds(attempt)
+    const { softTimeLimitS: softS, timeLimitS: hardS } = attempt
     const local = new LocalAttempt({
-      attempt,
+      attempt:
+        stopS === 0 || softS === null || hardS === null
+          ? attempt
+          : { ...attempt, timeLimitS: Math.max(hardS, softS + stopS) },
       listener,
       deliveryId: `d${++deliveries}`,
       pool,
@@ -116,7 +130,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
       clock,
       memoryBytes: limits.memoryBytes,
       stopNoticeMs: limits.stopNoticeMs ?? 0,
-      graceMs: limits.cancelGraceMs,
+      graceMs: Math.max(limits.cancelGraceMs, stopS * 1_000),
       logs: limits.logs,
     })
     return attempts.start(local)

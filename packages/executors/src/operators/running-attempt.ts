@@ -52,6 +52,14 @@ interface AttemptOwner {
 const startedDelayMs = 20
 /** An attempt sends at most two PROGRESS messages a second. */
 const progressIntervalMs = 500
+/** A log takes this long to close only if the store does not answer. */
+const slowLogMs = 15_000
+
+function blameStore(outcome: AttemptOutcome): AttemptOutcome {
+  if (outcome.status !== 'failed' || outcome.failure.code !== 'TASK_TIMED_OUT') return outcome
+  const message = `${outcome.failure.message}; the artifact store did not answer, and waiting for it counts against the limit`
+  return { ...outcome, failure: { ...outcome.failure, message } }
+}
 
 /**
  * An attempt from its start to the ack of its delivery:
@@ -137,13 +145,15 @@ export class RunningAttempt extends ReceivedTask {
     const { clock, logs, publisher } = this.#deps
     const beganAt = clock.now()
     const cancelHandOver = this.#scheduleHandOver(beganAt, owner)
-    const outcome = await (this.#isPlaced ? this.#executeLeased(owner) : this.#execute())
+    const ended = await (this.#isPlaced ? this.#executeLeased(owner) : this.#execute())
     this.#isExecuting = false
     this.#cancelStarted?.()
     this.#cancelProgress?.()
     cancelHandOver?.()
     owner.onExecuted(this, clock.now() - (this.startedAt ?? beganAt))
-    await logs.close(this.attempt, pollNoteOf(outcome))
+    const endedAt = clock.now()
+    await logs.close(this.attempt, pollNoteOf(ended))
+    const outcome = clock.now() - endedAt < slowLogMs ? ended : blameStore(ended)
     // What the engine hears last must be the end, and who guards the attempt must be settled by then.
     if (this.#handingOver !== null) await this.#handingOver
     if (this.#goesBack(outcome)) await this.#tellReturned()

@@ -20,8 +20,6 @@ INHERITED = ("PATH", "HOME", "USER", "LANG", "LC_ALL", "TZ", "TMPDIR", "CUDA_VIS
 LONGEST_LINE_BYTES = 256 << 10
 CHUNK_BYTES = 64 << 10
 LOOK_EVERY_S = 0.1
-# Shorter than the worker's own grace, after which it kills this process.
-TERMINATE_GRACE_S = 2.0
 DRAIN_S = 1.0
 
 # Gets the name of the stream and some whole lines.
@@ -50,7 +48,9 @@ def find_program(connection: Connection) -> str:
     raise InvalidParams(f"{where}: {program} {problem}; install it, or correct the connection")
 
 
-def run_program(arguments: Sequence[str], cwd: str, env: Mapping[str, str], on_lines: OnLines) -> int:
+def run_program(
+    arguments: Sequence[str], cwd: str, env: Mapping[str, str], on_lines: OnLines, stop_signal: str, stop_grace_s: float
+) -> int:
     """Returns the exit code, or minus the number of a signal. The whole group is killed however this ends."""
     pipe = subprocess.PIPE
     with subprocess.Popen(
@@ -60,9 +60,13 @@ def run_program(arguments: Sequence[str], cwd: str, env: Mapping[str, str], on_l
             _relay_output(process, on_lines)
             return process.wait()
         except BaseException:
-            _signal_group(process, signal.SIGTERM)
+            _signal_group(process, signal.Signals[stop_signal])
+            deadline = time.monotonic() + stop_grace_s
+            # A program that reports its clean-up must not block on a full pipe. The log itself may be what failed.
+            with contextlib.suppress(Exception):
+                _relay_output(process, on_lines, deadline)
             with contextlib.suppress(subprocess.TimeoutExpired):
-                process.wait(TERMINATE_GRACE_S)
+                process.wait(max(0, deadline - time.monotonic()))
             raise
         finally:
             _signal_group(process, signal.SIGKILL)
@@ -73,11 +77,14 @@ def _signal_group(process: subprocess.Popen[bytes], number: int) -> None:
         os.killpg(process.pid, number)
 
 
-def _relay_output(process: subprocess.Popen[bytes], on_lines: OnLines) -> None:
-    """Returns when both streams have ended. A background process may keep them open, so it gets only a moment."""
+def _relay_output(process: subprocess.Popen[bytes], on_lines: OnLines, deadline: float | None = None) -> None:
+    """Returns when both streams have ended, or at the deadline.
+
+    Without one, a background process that keeps them open after the program has ended gets only a moment.
+    """
     assert process.stdout is not None
     assert process.stderr is not None
-    partial, deadline = {"stdout": b"", "stderr": b""}, None
+    partial = {"stdout": b"", "stderr": b""}
 
     def relay(name: str, lines: list[bytes]) -> None:
         texts = (line[:LONGEST_LINE_BYTES].decode(errors="replace").removesuffix("\r") for line in lines)

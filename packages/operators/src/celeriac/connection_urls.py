@@ -18,6 +18,8 @@ SCHEMES = {
     "https": "https",
 }
 HOST = r"(?:[\w.%-]*|\[[0-9a-fA-F:.]+\])(?::\d{1,5})?"
+STOP_SIGNALS = ("SIGTERM", "SIGINT", "SIGHUP", "SIGQUIT")
+LONGEST_STOP_GRACE_S = 25
 AMBIGUOUS = 'has no clear host and port; percent-encode the password, or write {"url": "…", "password": "…"}'
 
 
@@ -42,7 +44,7 @@ def read_definition(text: str) -> tuple[str, str, dict[str, str]]:
 
 
 def read_command(text: str) -> dict[str, Any] | None:
-    """Returns `command`, `cwd` and `env`, or None if the text defines no command. Raises as `read_definition` does."""
+    """Returns `command`, `cwd`, `env` and stop settings, or None for no command. Raises as `read_definition` does."""
     try:
         given = json.loads(text)
     except ValueError:
@@ -52,7 +54,7 @@ def read_command(text: str) -> dict[str, Any] | None:
     command, cwd, env = given["command"], given.get("cwd"), given.get("env", {})
     command = [command] if isinstance(command, str) else command
     if not (
-        given.keys() <= {"command", "cwd", "env"}
+        given.keys() <= {"command", "cwd", "env", "stop_signal", "stop_grace_s"}
         and isinstance(command, list)
         and isinstance(env, dict)
         and all(isinstance(each, str) and "\0" not in each for each in [*command, given.get("cwd", ""), *env.values()])
@@ -64,7 +66,12 @@ def read_command(text: str) -> dict[str, Any] | None:
         raise ValueError('must have an absolute path as its "cwd"')
     if cwd is None and "/" in command[0][1:] and not command[0].startswith("/"):
         raise ValueError('names its program by a relative path, so it needs a "cwd"')
-    return {"command": command, "cwd": cwd, "env": env}
+    if given.get("stop_signal", "SIGTERM") not in STOP_SIGNALS:
+        raise ValueError(f'must have one of {", ".join(STOP_SIGNALS)} as its "stop_signal"')
+    grace_s = given.get("stop_grace_s", 0)
+    if type(grace_s) not in (int, float) or not 0 <= grace_s <= LONGEST_STOP_GRACE_S:
+        raise ValueError(f'must have from 0 to {LONGEST_STOP_GRACE_S} seconds as its "stop_grace_s"')
+    return {**given, "command": command, "cwd": cwd, "env": env}
 
 
 def _read_json(text: str) -> dict[str, Any]:

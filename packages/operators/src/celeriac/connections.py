@@ -34,6 +34,7 @@ class Connection:
     """`url` starts with postgresql://, mysql://, sqlite:///, http:// or https://, and its user and password are
     percent-encoded. `headers` holds the configured HTTP headers, with `Authorization` for a token or a password.
     A connection of the kind `command` has no URL, but `command` (the program and its first arguments), `cwd` and `env`.
+    To stop its program, Celeriac sends `stop_signal` and waits for `stop_grace_s`.
     """
 
     name: str
@@ -43,6 +44,8 @@ class Connection:
     command: Sequence[str] = field(default_factory=list, repr=False, hash=False)
     cwd: str | None = None
     env: Mapping[str, str] = field(default_factory=dict, repr=False, hash=False)
+    stop_signal: str = "SIGTERM"
+    stop_grace_s: float = 2
 
     def __post_init__(self) -> None:
         if self.kind == "http" and self._parts.username and "authorization" not in map(str.lower, self.headers):

@@ -11,12 +11,12 @@ import signal
 import sys
 from typing import Any
 
-from ..artifacts import storage
 from ..commands import build_environment, find_program, run_program
 from ..compat import scratch_directory
 from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidParams, OperatorError
+from ..finished_work import record_finished_work
 from ..foreign_values import format_value, offer_values, parse_json
 from ..values import UNSTORABLE
 
@@ -61,8 +61,7 @@ def run(ctx: Context) -> None:
     # The keys come before the line itself, which doubles them and may not fit any more.
     keys = [(name, value) for name, value in fields.items() if name != "stdout"]
     offer_values(ctx, [("exit_code", code), *keys, ("stdout", output.last_stdout)], connection)
-    # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.
-    storage.write_bytes(ctx.outputs.place("ran"), b"")
+    record_finished_work(ctx)
 
 
 def read_args(ctx: Context) -> list[str]:
@@ -82,7 +81,9 @@ def execute(ctx: Context, connection: Connection, arguments: list[str], output: 
     scratch = os.environ.get("CELERIAC_SCRATCH_DIR")
     with scratch_directory("celeriac-command-", scratch) as empty:
         try:
-            return run_program(arguments, connection.cwd or empty, env, output.add)
+            return run_program(
+                arguments, connection.cwd or empty, env, output.add, connection.stop_signal, connection.stop_grace_s
+            )
         except OSError as problem:
             if problem.errno == errno.E2BIG:
                 raise ctx.invalid("args", "are too long for this system; pass the path of a file instead") from None

@@ -13,10 +13,10 @@ from http import HTTPStatus
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from ..artifacts import storage
 from ..connections import Connection, find_connection
 from ..context import Context
 from ..errors import InvalidInput, OperatorError
+from ..finished_work import record_finished_work
 from ..foreign_values import format_value, offer_values, parse_json
 from ..http_bodies import encode_body, list_pairs
 from ..http_requests import (
@@ -64,8 +64,7 @@ def run(ctx: Context) -> None:
     else:
         ctx.warn("value_left_out", f"other operators cannot read the response's body, because {fault}")
     offer_values(ctx, values, connection)
-    # Only an attempt that wrote something is committed, and without a commit a redelivery would send it again.
-    storage.write_bytes(ctx.outputs.place("ran"), b"")
+    record_finished_work(ctx)
 
 
 def encode_query(ctx: Context, connection: Connection) -> str:
