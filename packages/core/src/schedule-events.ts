@@ -81,20 +81,24 @@ export interface EventPlan {
 /**
  * Decides what the events fire. They are taken one by one, oldest first, so the result does not depend on how often a
  * scheduler looks.
+ *
+ * If several dates have waited for a data set or a model, only the latest fires, unless `firesEachDate`. That is for a target
+ * which reads its times, and so does other work for each date.
  */
 export function planEventFirings(
   sources: readonly EventSource[],
   events: readonly ScheduleEvent[],
   lastDueAt: Instant | null,
+  { firesEachDate = false } = {},
 ): EventPlan {
   const news = new News(sources)
   const firings: EventFiring[] = []
   for (const event of events) {
     news.add(event)
-    const causes = news.takeCauses(event)
-    if (causes === null) continue
-    const after = firings.at(-1)?.dueAt ?? lastDueAt ?? Number.NEGATIVE_INFINITY
-    firings.push({ dueAt: Math.max(event.at, after + 1), causes })
+    for (const causes of news.takeCauses(event).slice(firesEachDate ? 0 : -1)) {
+      const after = firings.at(-1)?.dueAt ?? lastDueAt ?? Number.NEGATIVE_INFINITY
+      firings.push({ dueAt: Math.max(event.at, after + 1), causes })
+    }
   }
   // mutation point: waiting-news-dropped (firings)
   return { firings, kept: news.all() }
@@ -140,13 +144,15 @@ class News {
     else this.#addDated(event, event.times)
   }
 
-  /** Returns the causes of a firing if this event, just added, completes the news of every source. Forgets that news. */
-  takeCauses({ times }: ScheduleEvent): readonly ScheduleEvent[] | null {
-    // Several dates may have waited for a data set or a model. Taking the oldest would lag further behind each time.
+  /** The causes of each date for which this event, just added, completes the news of every source, oldest first. Forgets them. */
+  takeCauses({ times }: ScheduleEvent): readonly (readonly ScheduleEvent[])[] {
     const candidates = times === undefined ? [...this.listDates(), null] : [times.due_date]
     const date = candidates.find((each) => !this.forDate(each).includes(null))
-    if (date === undefined) return null
-    const causes = this.forDate(date).filter((event) => event !== null)
+    if (date === undefined) return []
+    const earlier = this.listDates().filter((each) => date !== null && each < date)
+    const causes = [...earlier.toReversed(), date]
+      .map((each) => this.forDate(each))
+      .filter((events): events is readonly ScheduleEvent[] => !events.includes(null))
     const dagCount = this.#sources.filter((source) => 'dag' in source).length
     // Later dates go on waiting, or a backfill would discard the news of today.
     for (const [each, events] of this.#byDate)

@@ -57,6 +57,14 @@ test.each<[string, EventSource[], string, string[], string[]]>([
   expect(plan.kept.map(({ id }) => id)).toEqual(kept)
 })
 
+test('for a target that reads its times, each date that waited for a data set fires, oldest first', () => {
+  const { firings, kept } = planEventFirings([a, seven], eventsOf(['a2', 'a1', '7']), null, {
+    firesEachDate: true,
+  })
+  expect(firings.map(({ causes }) => causes.map(({ id }) => id).join(' '))).toEqual(['a1#1 7#2', 'a2#0 7#2'])
+  expect(kept).toEqual([])
+})
+
 test('the firings are the same however often a scheduler looks, are in order, and use no event twice', () => {
   const names = fc.array(fc.constantFrom('a1', 'a2', 'a1w', 'a2w', 'b1', 'b2', 'b2w', '7'), { maxLength: 30 })
   const lists = fc.shuffledSubarray<EventSource>([a, b, seven], { minLength: 1 })

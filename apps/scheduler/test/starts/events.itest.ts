@@ -217,3 +217,17 @@ describe('registration', () => {
     await expect(register('child', {}, writes(11))).rejects.toThrow('child → data set 11 → parent → child')
   })
 })
+
+test('a run that skipped all its work is no event, although its clean-up ran', async () => {
+  const operators = {
+    load: { algo_name: 'algo_local_sql', params: { query: 'SELECT 1' }, depends_on: 'arrived' },
+    arrived: { wait: { approval: { message: 'Is it there?' } }, timeout: '1ms', on_timeout: 'skip' },
+    tidy: { algo_name: 'algo_local_pass_through', depends_on: 'load', trigger_rule: 'finally' },
+  }
+  await site.call('POST', 'dags', JSON.stringify({ name: 'idle', dag: { operator_details: operators } }))
+  await register('after-idle', after({ dag: 'idle' }))
+  await run('idle')
+  await register('idle')
+  const { id } = await run('idle')
+  expect((await firings('after-idle', 1))[0].causes).toMatchObject([{ run_id: id }])
+})

@@ -5,12 +5,15 @@ import {
   type FireRequest,
   type PendingEvent,
   type ScheduleRecord,
+  type Store,
 } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { inParallel } from './in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
 import { withTrace } from '../runs/run-trace.ts'
+import { findScheduledDag } from '../schedules/coverage.ts'
+import { findTimesRead } from '../schedules/times-read.ts'
 import { findStarter } from '../schedules/resolve-start.ts'
 import { eventFiringId } from '../schedules/schedule-times.ts'
 
@@ -54,7 +57,9 @@ async function requestOf(
     const { isSeen: _, ...event } = pending
     return event
   })
-  const { firings, kept } = planEventFirings(sourcesOf(schedule), events, schedule.lastDueAt)
+  const { firings, kept } = planEventFirings(sourcesOf(schedule), events, schedule.lastDueAt, {
+    firesEachDate: await readsTimes(schedule, deps.store),
+  })
   const due: FireRequest['due'][number][] = []
   if (firings.length > 0) {
     const startOf = (await findStarter(schedule.target, deps))(schedule)
@@ -66,6 +71,13 @@ async function requestOf(
     }
   }
   return { schedule, cause: 'event', due, news: { read, kept }, missed: null, nextDueAt: null, start: unused }
+}
+
+/** It matters only if DAG sources can wait for another kind of source, so other schedules are spared the look-up. */
+async function readsTimes(schedule: ScheduleRecord, store: Store): Promise<boolean> {
+  const isMixed = new Set(sourcesOf(schedule).map((source) => 'dag' in source)).size > 1
+  const dag = isMixed ? await findScheduledDag(schedule, store) : null
+  return dag !== null && (await findTimesRead(dag.plan, store)).size > 0
 }
 
 /** Every firing brings a start of its own. */

@@ -64,6 +64,8 @@ test('two beats fire each due date once while the runs of two sources end in any
     ending.isDone = true
   }
   await Promise.all(passes)
+  // Each beat may have found the schedule locked by the other in its last pass.
+  await passUntilIdle(beats[0])
   expect((await causesOf(single)).flat().map(String).toSorted()).toEqual(firsts.toSorted())
   const heads = await Promise.all(
     (await harness.firings(both)).map(({ id }) => harness.store.findRunHead(id)),
