@@ -27,3 +27,22 @@ export function subtractIntervals(whole: Interval, covers: readonly Interval[]):
   }
   return startAt < whole.endAt ? [...rest, { startAt, endAt: whole.endAt }] : rest
 }
+
+const dayMs = 86_400_000
+
+/**
+ * The instants of a date, where `dateOf` gives the local date of an instant. The edges are searched for, because in some time
+ * zones a change of the clocks leaves midnight out.
+ */
+export function findDay(date: string, dateOf: (instant: Instant) => string): Interval {
+  const findFirst = (holds: (at: Instant) => boolean): Instant => {
+    let [before, first] = [Date.parse(date) - dayMs, Date.parse(date) + 2 * dayMs]
+    while (first - before > 1) {
+      const middle = Math.floor((before + first) / 2)
+      if (holds(middle)) first = middle
+      else before = middle
+    }
+    return first
+  }
+  return { startAt: findFirst((at) => dateOf(at) >= date), endAt: findFirst((at) => dateOf(at) > date) }
+}

@@ -2,16 +2,16 @@
 import { requests, type Client } from '@celeriac/client'
 import { maxChangedRuns, type ChangedRunsView, type ChangedRunView } from '@celeriac/contracts/http'
 import { runStates, type RunState } from '@celeriac/core'
-import { InvalidArgumentError, Option, type Command } from 'commander'
+import { Option, type Command } from 'commander'
 import { usageFault } from '../cli-fault.ts'
 import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import type { Io } from '../io.ts'
 import { gridLines, runChangeLines } from '../output/grid-lines.ts'
+import { readDueRange, withDueRange, type DueRangeFlags } from './due-range.ts'
 import { withPage, type PageFlags } from './options.ts'
 
-interface RangeFlags extends RemoteFlags {
-  readonly from?: string
-  readonly until?: string
+interface RangeFlags extends RemoteFlags, DueRangeFlags {
   readonly state?: RunState
   readonly drafts?: boolean
 }
@@ -26,24 +26,15 @@ interface ChangeFlags extends RangeFlags {
 /** Small requests stay far below the time limit of the server. */
 const runsPerRequest = 25
 
-function instant(text: string): string {
-  const isIso = /^\d{4}-\d\d-\d\d(T.+(Z|[+-]\d\d:\d\d))?$/.test(text) && !Number.isNaN(Date.parse(text))
-  // JavaScript reads February 30 as a day in March.
-  if (isIso && new Date(text.slice(0, 10)).toISOString().startsWith(text.slice(0, 10)))
-    return new Date(text).toISOString()
-  throw new InvalidArgumentError('expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z')
-}
-
 const withRange = (command: Command): Command =>
-  withServer(command)
-    .argument('<dag>', 'name or id of the DAG')
-    .option('--from <time>', 'only runs due at or after this time, or this day in UTC', instant)
-    .option('--until <time>', 'only runs due before this time, or before this day in UTC', instant)
-    .option('--drafts', 'include draft runs')
+  withDueRange(withServer(command).argument('<dag>', 'name or id of the DAG')).option(
+    '--drafts',
+    'include draft runs',
+  )
 
 const withChange = (command: Command): Command =>
   withRange(command)
-    .option('--all', 'every matching run; required without --from and --until')
+    .option('--all', 'every matching run; required without a range')
     .option('--plan', 'dry run: show what would happen to each run')
 
 const stateOption = (description: string, states: readonly RunState[]): Option =>
@@ -54,8 +45,10 @@ export function addHistoryCommands(dags: Command, cli: Cli): void {
     .description('show the runs of a DAG by due time, with the state of each operator')
     .addOption(stateOption('only runs in this state', runStates))
     .action(async (dag: string, flags: RangeFlags & PageFlags) => {
-      const { limit, cursor, state, from, until, drafts } = flags
-      const grid = await (await connect(flags)).getDagGrid(dag, { limit, cursor, state, from, until, drafts })
+      const { limit, cursor, state, drafts } = flags
+      const client = await connect(flags)
+      const range = await readDueRange(client, dag, flags, cli.io)
+      const grid = await client.getDagGrid(dag, { limit, cursor, state, ...range, drafts })
       printResult(cli.io, flags, grid, () => gridLines(grid, cli.io))
     })
 
@@ -81,11 +74,11 @@ async function change(
   flags: ChangeFlags,
   { io, end }: Cli,
 ): Promise<void> {
-  const { all, from, until, plan = false, newest, superseded } = flags
-  if (all !== true && !plan && from === undefined && until === undefined)
+  const { all, from, to, until, plan = false, newest, superseded } = flags
+  if (all !== true && !plan && (from ?? to ?? until) === undefined)
     throw usageFault('choose the runs with --from and --until, or pass --all')
   const client = await connect(flags)
-  const runs = await findRuns(client, dag, states, flags)
+  const runs = await findRuns(client, dag, states, flags, io)
   const send = async (ids: readonly string[], isPlan: boolean): Promise<ChangedRunView[]> =>
     (await client.changeRuns({ action, runs: ids, newest, superseded, dry_run: isPlan })).items
   // The plan sees all runs together, and puts them in order.
@@ -105,9 +98,11 @@ async function findRuns(
   client: Client,
   dag: string,
   state: readonly RunState[],
-  { from, until, drafts }: RangeFlags,
+  flags: RangeFlags,
+  io: Io,
 ): Promise<string[]> {
-  const query = { state, from, until, drafts, limit: 200, cells_since: new Date().toISOString() }
+  const range = await readDueRange(client, dag, flags, io)
+  const query = { state, ...range, drafts: flags.drafts, limit: 200, cells_since: new Date().toISOString() }
   const ids: string[] = []
   for await (const { id } of client.paginate(requests.getDagGrid(dag, query)))
     if (ids.push(id) > maxChangedRuns)

@@ -20,7 +20,7 @@ export interface Timetable extends Pick<DueTimes, 'next'> {
   /** The last due time before the instant. Null if there is none. */
   previous(instant: Instant): Instant | null
   /** The date in the schedule's time zone. */
-  dateOf(instant: Instant): string
+  readonly dateOf: (instant: Instant) => string
   /** By default the interval begins at the due time before, whether or not that one was fired. */
   timesAt(dueAt: Instant, previous?: Instant): RunTimes
 }

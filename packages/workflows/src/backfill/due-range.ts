@@ -1,9 +1,8 @@
 import type { BackfillBody } from '@celeriac/contracts'
-import { AppError, type Instant, type RunTimes } from '@celeriac/core'
+import { AppError, findDay, type Instant, type RunTimes } from '@celeriac/core'
 import type { Timetable } from '@celeriac/dag'
 import { setImmediate } from 'node:timers/promises'
 
-const dayMs = 86_400_000
 export const maxDueTimes = 10_000
 /** Other requests get a turn after so many due times of a calendar. */
 const dueTimesPerTurn = 200
@@ -16,8 +15,8 @@ export function readBounds(
   timetable: Timetable,
   { from, to }: Pick<BackfillBody, 'from' | 'to'>,
 ): readonly [start: Instant, end: Instant] {
-  const start = from.includes('T') ? Date.parse(from) : firstNear(from, (at) => timetable.dateOf(at) >= from)
-  const end = to.includes('T') ? Date.parse(to) : firstNear(to, (at) => timetable.dateOf(at) > to) - 1
+  const start = from.includes('T') ? Date.parse(from) : findDay(from, timetable.dateOf).startAt
+  const end = to.includes('T') ? Date.parse(to) : findDay(to, timetable.dateOf).endAt - 1
   if (end < start) throw backfillRefused(`from (${from}) is after to (${to})`)
   return [start, end]
 }
@@ -45,15 +44,4 @@ export async function dueRange(
     if (range.length % dueTimesPerTurn === 0) await setImmediate()
   }
   return range
-}
-
-/** The edge of a day is searched for, because in some time zones a change of the clocks leaves midnight out. */
-function firstNear(date: string, holds: (at: Instant) => boolean): Instant {
-  let [before, first] = [Date.parse(date) - dayMs, Date.parse(date) + 2 * dayMs]
-  while (first - before > 1) {
-    const middle = Math.floor((before + first) / 2)
-    if (holds(middle)) first = middle
-    else before = middle
-  }
-  return first
 }
