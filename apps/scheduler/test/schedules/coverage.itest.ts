@@ -180,6 +180,22 @@ describe('catch_up: since_success', () => {
     )
   })
 
+  test('does not repeat a failed run whose interval a later run has taken over', async () => {
+    const dag = await time.begin(schedule)
+    await time.visit('02T02:00')
+    await time.end(dag, 'failed')
+    await time.visit('03T02:00')
+    const [failed, later] = await time.runs(dag)
+    expect(await time.attention(dag, 'failed_runs')).toBeUndefined()
+    const bulk = await time.call('POST', 'run-changes', { action: 'rerun', runs: [failed!.id] })
+    expect(bulk.body.items).toMatchObject([{ reason: 'superseded', other_run_id: later!.id }])
+    for (const [path, body] of [
+      [`runs/${failed!.id}/rerun`, {}],
+      [`dags/${dag}/runs`, { replaces: failed!.id }],
+    ] as const)
+      expect((await time.call('POST', path, body)).body.detail).toContain(`${later!.id} has taken over`)
+  })
+
   test('leaves the interval of an open run to that run', async () => {
     const dag = await time.begin(schedule)
     await time.visit('02T02:00', '04T02:00')

@@ -10,6 +10,7 @@ import { sql } from 'drizzle-orm'
 import type { Database, Statement } from '../database.ts'
 import { epochMsText } from '../schema/columns.ts'
 import { inlined, rowsOf } from '../sql-rows.ts'
+import { absorbingRun } from './absorbing-run.ts'
 import { haveSameValues, latestReplacement } from './replacements.ts'
 
 const since = `to_timestamp($1::float8 / 1000)`
@@ -59,12 +60,15 @@ const failedRuns: Statement = {
   name: 'group_failed_runs',
   text: `
     with recent as materialized (
-      select id, dag_id, dag_version, state, context, original_id, backfill_limit, created_at, finished_at from runs
+      select id, dag_id, dag_version, state, context, original_id, backfill_limit, submitted_by, schedule_name, created_at,
+        finished_at
+      from runs
       where state = 'failed' and not is_draft and parent_id is null and finished_at >= ${since}
       order by finished_at desc limit $2
     ), unfixed as materialized (
       select id, dag_id, dag_version, finished_at as at from recent r
       where not ((select id from (${latestReplacement}) n) is not null or ${isTakenOver} or ${isRepeatedByHand})
+        and (${absorbingRun}) is null
     ), plans as materialized (
       select v.dag_id, v.dag_version, o.ids, o.allowed from (select distinct dag_id, dag_version from unfixed) v
       cross join lateral (

@@ -20,6 +20,7 @@ import {
 } from '@celeriac/core'
 import { runMessage, type RunEvent } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
+import { refuseAbsorbedRun } from './absorbed-runs.ts'
 import type { Admission } from './admission.ts'
 
 export interface ChangeRunDeps {
@@ -86,6 +87,7 @@ export async function requestRerun(
       details: { run_id: runId, state: run.state },
     })
   requireSomethingToRerun(run, from)
+  if (run.head.context !== undefined) await refuseAbsorbedRun(runId, deps.store)
   if (only && from !== 'failed') refuseStaleApproval(run, from)
   const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head

@@ -3,6 +3,7 @@ import type { Operation, Statement } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
 import { epochMsText } from '../../schema/columns.ts'
 import { isUuid } from '../../uuid.ts'
+import { absorbingRun } from '../absorbing-run.ts'
 import { haveSameValues, latestReplacement } from '../replacements.ts'
 import { triggerOfRun } from '../run-head.ts'
 
@@ -33,7 +34,7 @@ const columns = `
   coalesce(r.selection ?| array['from', 'to', 'only'], false) as "isPartial",
   r.backfill_limit as "backfillLimit", r.event_depth as "eventDepth", coalesce(r.original_id, r.id) as "originalId",
   r.covers_original is true as "coversOriginal",
-  coalesce((select id from (${latestReplacement}) n), ${repeatedBy}) as "supersededBy"`
+  coalesce((select id from (${latestReplacement}) n), ${repeatedBy}, (${absorbingRun})) as "supersededBy"`
 
 /** `$3` is the earliest time. `$4` to `$6` are the key that all listed runs lie before. */
 const matches = `
