@@ -1,6 +1,8 @@
+import datetime
+
 import pytest
 
-from celeriac import Client
+from celeriac import CeleriacError, Client
 from celeriac.sdk.transport import Transport
 
 
@@ -20,3 +22,13 @@ def test_a_wait_without_progress_still_prints_warnings(monkeypatch, capsys):
     run = Client("http://127.0.0.1:1", token="t").get_run("1").wait(progress=False)
     assert capsys.readouterr() == ("", "warning: tidy: no rows\n")
     assert run.warnings == ["tidy: no rows"]
+
+
+def test_a_run_takes_a_due_date_but_no_datetime_without_a_time_zone(monkeypatch):
+    sent = []
+    monkeypatch.setattr(Transport, "send", lambda _self, _method, _path, body, **_: sent.append(body) or {"id": "1"})
+    client = Client("http://127.0.0.1:1", token="t")
+    client.run("sales", due_at=datetime.date(2026, 1, 31))
+    assert sent == [{"due_at": "2026-01-31"}]
+    with pytest.raises(CeleriacError, match="time zone"):
+        client.run("sales", due_at=datetime.datetime.fromisoformat("2026-01-31T02:00"))

@@ -62,8 +62,9 @@ export {
   type ScheduleDeps,
 } from './schedules/edit-schedule.ts'
 export { checkDocumentSources } from './schedules/check-sources.ts'
-export { loadScheduleViews, releaseSchedule } from './schedules/schedule-waits.ts'
-export { dismissMissingIntervals, findMissingIntervals } from './schedules/missing-intervals.ts'
+export { checkHandTimes, chooseDueTime } from './runs/hand-times.ts'
+export { describeSchedule, loadScheduleViews, releaseSchedule } from './schedules/schedule-waits.ts'
+export { dismissMissingIntervals } from './schedules/missing-intervals.ts'
 export { dueAfter } from './schedules/schedule-times.ts'
 export { documentScheduleView, firingView, scheduleChanged, scheduleView } from './schedules/views.ts'
 export { plainTaskView } from './tasks/plain-task-view.ts'

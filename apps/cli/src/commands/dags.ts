@@ -136,6 +136,7 @@ export const dagCommands: AddCommands = (program, cli) => {
       }
       const { pool, priority, idempotencyKey } = flags
       const submitted = await client.runDag(name, { ...body, pool, priority }, { idempotencyKey })
+      for (const { message } of flags.json === true ? [] : submitted.warnings) io.err(`warning: ${message}`)
       await showSubmittedRun(client, submitted, cli, flags)
     })
 

@@ -61,6 +61,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const firing = await (await connect(flags)).triggerSchedule(name)
+      for (const warning of flags.json === true ? [] : (firing.warnings ?? [])) io.err(`warning: ${warning}`)
       printResult(io, flags, firing, () =>
         firing.run_id === null ? `task ${firing.task_id ?? ''}` : `run ${firing.run_id}`,
       )

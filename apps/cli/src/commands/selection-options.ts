@@ -7,6 +7,7 @@ import { collect } from '../setting-options.ts'
 export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases' | 'dry_run'> {
   readonly dryRun?: boolean
   readonly moveAliases?: boolean
+  readonly due?: string
   readonly plan?: boolean
 }
 
@@ -29,6 +30,12 @@ export const withSelection = (command: Command): Command =>
         'stand in for this finished run: keep its due time, values and trigger',
       ).conflicts(['reuse', 'draft', 'dryRun']),
     )
+    .addOption(
+      new Option(
+        '--due <time>',
+        "run for this due time or day, with the schedule's interval (default: now, with an empty interval)",
+      ).conflicts('replaces'),
+    )
     .option('--no-cache', 'recompute everything and overwrite the cached outputs')
     .option('--draft', 'a draft run: schedules and aliases stay as they are, and nobody is notified')
     .addOption(
@@ -43,13 +50,14 @@ export const withSelection = (command: Command): Command =>
 /** What was not asked for is left out, so that the request also suits a server without these fields. */
 export const selectionOf = async (
   client: Client,
-  { from, to, only, reuse, replaces, cache, draft, dryRun, moveAliases }: SelectionFlags,
+  { from, to, only, reuse, replaces, due, cache, draft, dryRun, moveAliases }: SelectionFlags,
 ) => ({
   ...(from && { from }),
   ...(to && { to }),
   ...(only && { only }),
   ...(reuse !== undefined && { reuse: await runIdOf(client, reuse) }),
   ...(replaces !== undefined && { replaces: await runIdOf(client, replaces) }),
+  ...(due !== undefined && { due_at: due }),
   ...(cache === false && { cache }),
   ...(draft === true && { draft }),
   ...(dryRun === true && { dry_run: true }),

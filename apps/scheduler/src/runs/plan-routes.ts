@@ -6,8 +6,10 @@ import {
   planRunQuerySchema,
 } from '@celeriac/contracts'
 import type { DagPlan } from '@celeriac/core'
+import type { DocumentSchedule } from '@celeriac/dag'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
+  chooseDueTime,
   findDag,
   planSelection,
   type SelectedRun,
@@ -46,13 +48,13 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     answers,
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
     async handle({ query, body }, deps) {
-      const { name, planJson } = await deps.documents.do('check', body, query.name)
+      const { name, planJson, schedule } = await deps.documents.do('check', body, query.name)
       // A DAG that has only drafts has no newest version.
       const known =
         (await deps.store.findDagVersion({ idOrName: name })) ??
         (await deps.store.findDagVersion({ idOrName: name, version: 1 }))
       const dag = { dagId: known?.dagId ?? null, name, plan: JSON.parse(planJson) as DagPlan }
-      return planned({ dag, parameters: query.parameters }, query, deps)
+      return planned({ dag, parameters: query.parameters, documentSchedule: schedule }, query, deps)
     },
   }),
   defineRoute({
@@ -74,11 +76,20 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   }),
 ]
 
-async function planned(run: SelectedRun, request: SelectionRequest, deps: RunPlanDeps): Promise<RouteAnswer> {
+async function planned(
+  run: SelectedRun & { readonly documentSchedule?: DocumentSchedule | null },
+  request: SelectionRequest,
+  deps: RunPlanDeps,
+): Promise<RouteAnswer> {
   const selection = selectionOf(request) ?? {}
   const plan = await planSelection(
     deps.newId(),
-    { ...run, replaces: request.replaces, ...trialOf(request) },
+    {
+      ...run,
+      ...(await chooseDueTime(run, request, deps.store)),
+      replaces: request.replaces,
+      ...trialOf(request),
+    },
     selection,
     deps,
   )

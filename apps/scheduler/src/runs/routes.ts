@@ -10,8 +10,11 @@ import {
   submitRunQuerySchema,
 } from '@celeriac/contracts'
 import type { HeldVersion } from '@celeriac/core'
+import type { DocumentSchedule } from '@celeriac/dag'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
+  checkHandTimes,
+  chooseDueTime,
   registerDocument,
   requirePool,
   runNotFound,
@@ -76,7 +79,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       const idempotencyKey = idempotencyKeyOf(headers)
       const { pool, priority } = query
       await requirePool(pool, deps.store)
-      const { version, warnings, schedule, changedSchedules } = await registerDocument(
+      const { version, warnings, schedule, changedSchedules, documentSchedule } = await registerDocument(
         body,
         query.name,
         deps,
@@ -90,6 +93,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       const submittedBy = nameOf(caller)
       const submission = {
         dag: version,
+        documentSchedule,
         idempotencyKey,
         isVersionExplicit: true,
         parameters: query.parameters,
@@ -198,7 +202,7 @@ export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) 
 const heldVersionView = ({ operatorId, ...version }: HeldVersion) => ({ operator_id: operatorId, ...version })
 
 async function submit(
-  asked: Submission,
+  asked: Submission & { readonly documentSchedule?: DocumentSchedule | null },
   request: SelectionRequest,
   told: {
     readonly warnings: readonly ProblemView[]
@@ -210,6 +214,7 @@ async function submit(
   const selection = selectionOf(request)
   const submission = {
     ...asked,
+    ...(await chooseDueTime(asked, request, deps.store)),
     replaces: request.replaces,
     ...trialOf(request),
     ...(request.move_aliases === true && { movesAliases: true }),
@@ -217,6 +222,8 @@ async function submit(
   const { head, isNew, sourceId } = selection
     ? await submitSelection(submission, selection, deps)
     : { ...(await submitRun(submission, deps)), sourceId: undefined }
+  // A run that takes its times from another was not given them here.
+  const doubts = sourceId === undefined ? await checkHandTimes(asked, head, deps.store) : []
   return {
     status: 202,
     headers: { location: `/api/v1/runs/${head.id}` },
@@ -228,6 +235,7 @@ async function submit(
       ...(head.isDryRun && { is_dry_run: true }),
       ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
       ...told,
+      warnings: [...told.warnings, ...doubts],
     },
   }
 }

@@ -28,7 +28,8 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
     ],
     takesWork: true,
     async handle({ params }, deps) {
-      return { status: 202, body: firingView(await triggerSchedule(params.name, deps)) }
+      const { warnings, ...firing } = await triggerSchedule(params.name, deps)
+      return { status: 202, body: { ...firingView(firing), ...(warnings && { warnings }) } }
     },
   }),
   defineRoute({

@@ -14,7 +14,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import {
   dismissMissingIntervals,
   dueAfter,
-  findMissingIntervals,
+  describeSchedule,
   loadScheduleViews,
   scheduleView,
   findSchedule,
@@ -41,9 +41,7 @@ async function shown(
   store: Store,
   headers: IncomingHttpHeaders = {},
 ): Promise<RouteAnswer> {
-  const view = scheduleFor(headers, (await loadScheduleViews([schedule], store))(schedule))
-  const missing = await findMissingIntervals(schedule, store)
-  return { status: 200, body: { ...view, ...(missing !== null && { missing }) } }
+  return { status: 200, body: scheduleFor(headers, await describeSchedule(schedule, store)) }
 }
 
 const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<RouteAnswer> => ({

@@ -228,7 +228,7 @@ test('removing the data set of a schedule warns, and the failed firing is notifi
 })
 
 // This test comes last, because it deletes the finished runs of all the others.
-test('after retention a backfill says which due times it cannot know about', async () => {
+test('after retention a backfill keeps what its schedule has covered, and says which other due times it cannot know about', async () => {
   await register(documentOf('pruned', daily))
   await finish(idsOf(await backfill('pruned', 3, { from: '2024-01-02' })))
   await site.store.retireRuns({
@@ -241,6 +241,8 @@ test('after retention a backfill says which due times it cannot know about', asy
     (await backfill('pruned', 4, { dry_run: true, ...more })).items.map(
       (item: { action: string; is_unknown?: true }) => (item.is_unknown ? 'unknown' : item.action),
     )
-  expect(await plan()).toEqual(['run', 'unknown', 'unknown', 'run'])
-  expect(await plan({ reprocess: 'unknown' })).toEqual(['run', 'run', 'run', 'run'])
+  expect(await plan()).toEqual(['run', 'keep', 'keep', 'run'])
+  const when = { cron: daily.schedule }
+  expect(await plan({ when })).toEqual(['run', 'unknown', 'unknown', 'run'])
+  expect(await plan({ when, reprocess: 'unknown' })).toEqual(['run', 'run', 'run', 'run'])
 })

@@ -57,7 +57,11 @@ test('a database of d37ee63 keeps its runs and schedules, and goes on with them'
   const often = (await store.findSchedule('often'))!
   const before = await beats.firings(often)
   await (await beats.beat({ broker: await harness.connect() })).passOnce()
-  const [fired, ...more] = (await beats.firings(often)).slice(before.length)
+  const [missed, fired, ...more] = (await beats.firings(often)).slice(before.length)
+  // Tracking begins at the last due time of the old release, so all the time since then is recorded as missed.
+  const lastDueAt = before.findLast(({ cause }) => cause === 'due')?.dueAt
+  expect(often.tracked).toEqual({ startAt: lastDueAt, endAt: lastDueAt })
+  expect(missed).toMatchObject({ reason: 'missed', intervalStart: lastDueAt, dueAt: fired?.intervalStart })
   expect([fired?.state, more]).toEqual(['started', []])
   await harness.waitFor(fired!.id, 'succeeded')
   expect((await store.findDagVersion({ idOrName: 'nightly' }))?.version).toBe(2)

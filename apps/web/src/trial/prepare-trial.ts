@@ -14,6 +14,7 @@ export interface PreparedTrial {
   readonly text: string
   readonly document: DagDocument
   readonly declared: readonly Declaration[]
+  readonly readsInterval: boolean
 }
 
 export interface Blocked {
@@ -24,10 +25,14 @@ export interface Blocked {
 /** Validates the open document. A partial trial is not blocked by unfinished operators that it does not need. */
 export async function prepareTrial(editor: Editor, scope: TrialScope): Promise<PreparedTrial | Blocked> {
   const { text, document } = await editor.session.settled()
-  const { problems, parameters = [] } = await api.validateDag(documentBodyOf(editor, text))
+  const {
+    problems,
+    parameters = [],
+    reads_interval: readsInterval = false,
+  } = await api.validateDag(documentBodyOf(editor, text))
   const errors = problems.filter(({ severity }) => severity === 'error')
   const [first] = errors
-  if (first === undefined) return { scope, text, document, declared: parameters }
+  if (first === undefined) return { scope, text, document, declared: parameters, readsInterval }
   if (scope.kind === 'all') return { obstacle: first, problems }
 
   const needed = new Set([scope.operator, ...reachedFrom(document, scope.operator, 'upstream')])
@@ -37,7 +42,13 @@ export async function prepareTrial(editor: Editor, scope: TrialScope): Promise<P
   const part = await writeWithout(editor, text, others)
   const verdict = await api.validateDag(documentBodyOf(editor, part))
   return verdict.valid
-    ? { scope, text: part, document, declared: verdict.parameters ?? [] }
+    ? {
+        scope,
+        text: part,
+        document,
+        declared: verdict.parameters ?? [],
+        readsInterval: verdict.reads_interval === true,
+      }
     : { obstacle: first, problems }
 }
 

@@ -3,6 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { ApiError } from '../api/client.ts'
 import { useEditorState } from '../canvas/editor-state.ts'
 import { useTitles } from '../canvas/titles.ts'
+import { DueField } from '../run/start/due-field.tsx'
 import { ValuesDialog } from '../run/start/values-dialog.tsx'
 import { errorText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
@@ -31,7 +32,13 @@ export function TrialDialogs({ starter }: { readonly starter: TrialStarter }) {
           error={error instanceof ApiError ? error : null}
           onStart={(values) => starter.plan(question.trial, values)}
           onClose={dismiss}
-        />
+        >
+          <DueField
+            value={starter.due}
+            readsInterval={question.trial.readsInterval}
+            onChange={starter.setDue}
+          />
+        </ValuesDialog>
       )
     case 'effects':
       return <EffectsDialog effects={question.effects} starter={starter} isBusy={isBusy} />

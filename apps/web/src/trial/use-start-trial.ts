@@ -5,6 +5,7 @@ import { api, ApiError, requests } from '../api/client.ts'
 import { queryClient, readQuery, refresh } from '../api/queries.ts'
 import { useEditor, type TrialScope } from '../canvas/editor-state.ts'
 import { show } from '../canvas/navigate.ts'
+import { dueToSend } from '../run/start/due-field.tsx'
 import { useRunKey } from '../run/start/run-key.ts'
 import { spellValues, valuesToSend, type RunValues } from '../run/start/run-values.ts'
 import { problemText } from '../text/server-text.ts'
@@ -38,6 +39,9 @@ export interface TrialStarter {
   /** Continues after the values were entered, or with another scope. */
   readonly plan: (trial: PreparedTrial, values: RunValues | null) => void
   readonly confirm: (choice: { readonly isReal: boolean; readonly isRemembered: boolean }) => void
+  /** The due time of the trials, as it was typed. It is kept from one trial to the next. */
+  readonly due: string
+  readonly setDue: (due: string) => void
   /** The first error in the document that keeps the trial from starting. */
   readonly obstacle: string | null
   readonly error: unknown
@@ -56,6 +60,7 @@ export function useStartTrial(
   const editor = useEditor()
   const runKey = useRunKey()
   const [question, setQuestion] = useState<TrialQuestion | null>(null)
+  const [due, setDue] = useState('')
   const [obstacle, setObstacle] = useState<string | null>(null)
   const [error, setError] = useState<unknown>(null)
   /** For each effect that is not asked about again, whether it is carried out. */
@@ -75,6 +80,7 @@ export function useStartTrial(
   const queryOf = ({ scope, values, reuse, isReal }: PlannedTrial) => ({
     name,
     draft: true,
+    ...dueToSend(due),
     ...(isReal !== true && { dry_run: true }),
     ...(scope.kind !== 'all' && { [scope.kind]: scope.operator }),
     ...(values !== null && { parameters: JSON.stringify(values) }),
@@ -105,8 +111,8 @@ export function useStartTrial(
     return [trial, await api.planRun(text, queryOf(trial))]
   }
   const plan = async (prepared: PreparedTrial, values: RunValues | null, isReal = false): Promise<void> => {
-    const { scope, text, document, declared } = prepared
-    const asked = { scope, text, document, declared, values, isReal }
+    const { scope, text, document, declared, readsInterval } = prepared
+    const asked = { scope, text, document, declared, readsInterval, values, isReal }
     try {
       const [trial, { operators }] = await findPlan(asked)
       if (isDismissed.current) return
@@ -137,13 +143,15 @@ export function useStartTrial(
       return editor.host.openForm()
     }
     const { values } = trials.kept
-    if (trial.declared.length === 0) return plan(trial, null)
+    if (trial.declared.length === 0 && !trial.readsInterval && due === '') return plan(trial, null)
     // Trying one step after another keeps the values; only the whole draft asks every time.
     if (scope.kind !== 'all' && values !== null) return plan(trial, valuesToSend(trial.declared, values))
     setQuestion({ kind: 'values', trial, given: values ?? spellValues(trials.runs[0]?.context) })
   }
   return {
     question,
+    due,
+    setDue,
     obstacle,
     error,
     start: (scope) => void attempt(() => start(scope)),

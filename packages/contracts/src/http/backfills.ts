@@ -2,27 +2,19 @@ import { runStates } from '@celeriac/core'
 import { scheduleSpecSchema } from '@celeriac/dag/schemas'
 import { z } from 'zod'
 import { instantSchema } from './common.ts'
-import { givenParametersSchema } from './run-context.ts'
+import { dayOrTimeSchema, givenParametersSchema } from './run-context.ts'
 import { scheduleNameSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
-
-const boundSchema = z
-  .union([z.iso.date(), z.iso.datetime({ offset: true })], {
-    error: 'expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z',
-  })
-  .refine((at) => !/^\d{4}-/.test(at) || (at >= '1971' && at < '9999'), {
-    message: 'expected a year from 1971 to 9998',
-  })
 
 export const reprocessKinds = ['none', 'failed', 'unknown', 'all', 'missing'] as const
 
 export const backfillBodySchema = named(
   'BackfillBody',
   z.strictObject({
-    from: boundSchema.describe(
+    from: dayOrTimeSchema.describe(
       "Start of the range, inclusive. A date is a whole day in the schedule's time zone.",
     ),
-    to: boundSchema.describe('End of the range, inclusive: a time or a day.'),
+    to: dayOrTimeSchema.describe('End of the range, inclusive: a time or a day.'),
     schedule: scheduleNameSchema
       .optional()
       .describe("The schedule to take times and parameters from. Default: the DAG's schedule."),

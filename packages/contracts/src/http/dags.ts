@@ -11,7 +11,7 @@ import {
 } from './common.ts'
 import { gridRunSchema } from './dag-grid.ts'
 import { operatorKindSchema } from './operator-flow.ts'
-import { declaredParametersField } from './run-context.ts'
+import { declaredParametersField, readsIntervalField } from './run-context.ts'
 import { changedSchedulesField, documentScheduleField, scheduleSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
@@ -181,6 +181,7 @@ export const dagSchema = named(
     document: jsonObjectSchema.describe('The document as data; keys that Celeriac does not know are kept.'),
     operators: z.array(dagOperatorSchema),
     parameters: declaredParametersField,
+    reads_interval: readsIntervalField,
     timeout_s: z.number().optional().describe('Present when a run may take only so long from its start.'),
   }),
 )
@@ -209,6 +210,7 @@ export const validationSchema = named(
     operator_count: z.number().int(),
     problems: z.array(problemSchema),
     parameters: declaredParametersField,
+    reads_interval: readsIntervalField,
   }),
 )
 export type ValidationView = z.output<typeof validationSchema>

@@ -6,6 +6,14 @@ import { formField } from '../value-form.ts'
 
 export { givenParametersSchema }
 
+export const dayOrTimeSchema = z
+  .union([z.iso.date(), z.iso.datetime({ offset: true })], {
+    error: 'expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z',
+  })
+  .refine((at) => !/^\d{4}-/.test(at) || (at >= '1971' && at < '9999'), {
+    message: 'expected a year from 1971 to 9998',
+  })
+
 /** The body of such a request is the document, so its values are one JSON text in the query. */
 export const parametersQueryField = z
   .string()
@@ -20,7 +28,9 @@ export const runContextField = z
     form: formField('`parameters`'),
     due_at: instantSchema,
     due_date: z.string().describe("In the schedule's time zone."),
-    interval_start: instantSchema.describe('The due time before this one.'),
+    interval_start: instantSchema.describe(
+      'Where the interval before this one ended: usually the previous due time.',
+    ),
     interval_end: instantSchema,
     interval_date: z.string().describe('The day on which the interval starts.'),
   })
@@ -47,3 +57,10 @@ export const declaredParametersField = z
   )
   .optional()
   .describe('The parameters that a run accepts. Present when the document has `parameters`.')
+
+export const readsIntervalField = z
+  .boolean()
+  .optional()
+  .describe(
+    'True: the document reads the interval of its run, which is empty for a run by hand without `due_at`.',
+  )

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { fieldChangeSchema } from '../reuse.ts'
 import { flagSchema, jsonObjectSchema, textSchema } from './common.ts'
 import { registerDagQuerySchema } from './dags.ts'
-import { parametersQueryField } from './run-context.ts'
+import { dayOrTimeSchema, parametersQueryField } from './run-context.ts'
 import { named } from './schema-registry.ts'
 
 const operatorIds = z
@@ -33,6 +33,11 @@ export const selectionFields = {
     .optional()
     .describe(
       'Id of a finished run that the new one stands in for. Implies `reuse`. The new run keeps its trigger, pool and alias rules.',
+    ),
+  due_at: dayOrTimeSchema
+    .optional()
+    .describe(
+      "The due time of the run, which then has the interval that the DAG's schedule gives it. A date stands for that day's only due time. Default: now, with an empty interval.",
     ),
   cache: z.boolean().optional().describe(aboutCache),
   draft: z.boolean().optional().describe(aboutDraft),

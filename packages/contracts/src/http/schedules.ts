@@ -270,6 +270,10 @@ export const firingSchema = named(
       .string()
       .nullable()
       .describe('The error message of a failed firing, or how many due times were skipped.'),
+    warnings: z
+      .array(z.string())
+      .optional()
+      .describe('Present if a triggered run covers time that another covers too.'),
     run_id: z.string().nullable().describe('The run that it started.'),
     task_id: z.string().nullable().describe('The task that it started.'),
     created_at: instantSchema,

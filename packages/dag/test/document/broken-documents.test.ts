@@ -59,6 +59,11 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_pool',
   'unknown_connection',
   'failing_schedule',
+  // See apps/scheduler/test/schedules/due-times.itest.ts.
+  'dropped_intervals',
+  'sources_never_agree',
+  'empty_interval',
+  'repeated_interval',
   // These need the other DAGs and schedules of the server.
   'event_cycle',
   'dag_cycle',

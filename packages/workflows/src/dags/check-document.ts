@@ -25,6 +25,7 @@ import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import type { CallingDocument } from '../children/check-calls.ts'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
+import { listTimesRead, type TimeName } from '../schedules/times-read.ts'
 import type { FollowingDocument } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { isBuiltinAlgorithm } from './builtin-algorithms.ts'
@@ -101,6 +102,7 @@ export function validateDocument(
   /** Its plan has only the operators that run other DAGs. */
   readonly caller?: CallingDocument
   readonly follower?: FollowingDocument
+  readonly timesRead?: readonly TimeName[]
 } {
   try {
     const { source, name, parsed } = parse(sent, givenName, rules)
@@ -109,10 +111,12 @@ export function validateDocument(
     const dagName = name ?? nameByHash(contentHashOf(source, parsed.plan))
     const calls = parsed.plan.operators.filter(({ wait }) => wait?.kind === 'run')
     const effects = effectsOf(dagName, parsed.plan, rules.algorithms)
-    const mayCycle = parsed.schedule?.afterPath !== undefined || effects.writes.length + calls.length > 0
+    const needsServer = parsed.schedule !== null || effects.writes.length + calls.length > 0
+    const timesRead = [...new Set(listTimesRead(parsed.plan))]
     return {
       ...(calls.length > 0 && { caller: { name: dagName, plan: { operators: calls }, source } }),
-      ...(mayCycle && { follower: { ...effects, source, schedule: parsed.schedule } }),
+      ...(needsServer && { follower: { ...effects, source, schedule: parsed.schedule } }),
+      ...(timesRead.length > 0 && { timesRead }),
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
       ...(parsed.bundleUses && { bundleUses: parsed.bundleUses }),

@@ -7,13 +7,15 @@ import {
   type RegisteredDag,
   type Store,
 } from '@celeriac/core'
-import type { DatasetUse, AlgorithmCatalog } from '@celeriac/dag'
+import type { DatasetUse, AlgorithmCatalog, DocumentSchedule } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools, poolUsesOf } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
+import { checkSchedule } from '../schedules/schedule-warnings.ts'
+import { findTimesRead } from '../schedules/times-read.ts'
 import { contentHashOf, invalidDag } from './check-document.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
@@ -23,6 +25,8 @@ import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './un
 
 export interface RegisteredDocument extends RegisteredDag {
   readonly operatorCount: number
+  /** The schedule as the document has it, even if it was not applied. */
+  readonly documentSchedule: DocumentSchedule | null
   readonly datasetUses: readonly DatasetUse[]
   readonly warnings: readonly ProblemView[]
   /** Names of the schedules that start this version from now on, in place of another. */
@@ -93,6 +97,7 @@ export async function registerDocument(
   const following = isChange ? (await store.listDagSchedules(version)).filter(followsNewest) : []
   return {
     ...registered,
+    documentSchedule: schedule,
     operatorCount,
     datasetUses,
     warnings: [
@@ -100,6 +105,7 @@ export async function registerDocument(
       ...(await checkPools(poolUsesOf(version.plan), store)),
       ...checkConnectionUses(connectionUsesOf(version.plan), deps),
       ...checkTaskOperators(version.plan, deps),
+      ...(settings === null ? [] : await checkSchedule(settings, await findTimesRead(plan, store), store)),
       ...(await checkNextFirings(following, deps)),
     ],
     changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),

@@ -5,6 +5,9 @@ import type { AlgorithmCatalog } from '@celeriac/dag'
 import { checkDagCalls } from '../children/check-calls.ts'
 import { checkPools } from '../pools/unknown-pools.ts'
 import { checkDocumentSources } from '../schedules/check-sources.ts'
+import { settingsAt } from '../schedules/schedule-times.ts'
+import { checkSchedule } from '../schedules/schedule-warnings.ts'
+import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
 import type { DocumentChecks } from './document-work.ts'
 import type { SentDocument } from './sent-document.ts'
 import { checkBundles } from './step-code.ts'
@@ -25,6 +28,7 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     bundleUses = [],
     caller,
     follower,
+    timesRead: ownTimes = [],
     ...verdict
   } = await deps.documents.do('validate', sent)
   const missing = [
@@ -32,11 +36,23 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
     ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
     ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
   ]
+  const timesRead = new Set([
+    ...ownTimes,
+    ...(caller === undefined ? [] : await findTimesRead(caller.plan, deps.store)),
+  ])
+  const { schedule = null } = follower ?? {}
+  const rules = schedule && settingsAt(0, schedule.spec, { ...schedule.settings, enabled: true })
   const problems = [
     ...missing,
     ...verdict.problems,
     ...(await checkPools(poolUses, deps.store)),
     ...checkConnectionUses(connectionUses, deps),
+    ...(rules === null ? [] : await checkSchedule(rules, timesRead, deps.store)),
   ]
-  return { ...verdict, valid: verdict.valid && missing.length === 0, problems }
+  return {
+    ...verdict,
+    ...(includesInterval(timesRead) && { reads_interval: true }),
+    valid: verdict.valid && missing.length === 0,
+    problems,
+  }
 }

@@ -9,6 +9,7 @@ import type {
   PlanOperator,
 } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
+import { includesInterval, listTimesRead } from '../schedules/times-read.ts'
 
 export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
   id: dag.dagId,
@@ -30,6 +31,7 @@ export const dagView = (dag: DagVersionRecord): DagView => ({
   document: inWrittenOrder(dag),
   operators: operatorViews(dag.plan),
   ...(dag.plan.parameters && { parameters: dag.plan.parameters.map(parameterView) }),
+  ...(includesInterval(listTimesRead(dag.plan)) && { reads_interval: true }),
   ...(dag.plan.timeoutMs !== undefined && { timeout_s: dag.plan.timeoutMs / 1_000 }),
 })
 

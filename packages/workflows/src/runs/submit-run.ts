@@ -158,7 +158,16 @@ function requireSameRequest(head: RunHead, submission: Submission): void {
     head.isDraft === submission.isDraft &&
     head.isDryRun === submission.isDryRun &&
     (head.movesAliases === true) === (submission.movesAliases === true)
-  if (isSameDag && isSameTurn && isSameEffect && isSamePart && asksForSameValues(head, submission)) return
+  const isSameTime = submission.times === undefined || submission.times.due_at === head.context?.due_at
+  if (
+    isSameDag &&
+    isSameTime &&
+    isSameTurn &&
+    isSameEffect &&
+    isSamePart &&
+    asksForSameValues(head, submission)
+  )
+    return
   throw new AppError('CONFLICT_IDEMPOTENCY_KEY', 'the idempotency key was used for a different request', {
     details: { idempotency_key: idempotencyKey, run_id: head.id },
   })

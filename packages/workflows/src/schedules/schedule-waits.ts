@@ -10,7 +10,12 @@ import {
   type Store,
 } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
+import { findScheduledDag } from './coverage.ts'
 import { findSchedule } from './dag-schedules.ts'
+import { findMissingIntervals } from './missing-intervals.ts'
+import { valuesOf } from './resolve-start.ts'
+import { checkSchedule } from './schedule-warnings.ts'
+import { findTimesRead } from './times-read.ts'
 import { eventView, scheduleView } from './views.ts'
 
 /** Reads the latest failure of these schedules and what they wait for. Returns the function that shows one of them. */
@@ -34,6 +39,18 @@ export async function loadScheduleViews(
       ...(wait && waitView(schedule, wait)),
     }
   }
+}
+
+/** One schedule, with what is too costly to find out for a whole list. */
+export async function describeSchedule(schedule: ScheduleRecord, store: Store): Promise<ScheduleView> {
+  const view = (await loadScheduleViews([schedule], store))(schedule)
+  const missing = await findMissingIntervals(schedule, store)
+  const dag = await findScheduledDag(schedule, store)
+  const timesRead =
+    dag === null ? new Set<never>() : await findTimesRead(dag.plan, store, valuesOf(schedule, dag.plan))
+  const doubts = await checkSchedule(schedule, timesRead, store)
+  const warnings = [...(view.warnings ?? []), ...doubts.map(({ message }) => message)]
+  return { ...view, ...(missing !== null && { missing }), ...(warnings.length > 0 && { warnings }) }
 }
 
 function waitView(

@@ -3,6 +3,7 @@ import {
   placeholdersIn,
   runTimeTypes,
   type DagPlan,
+  type JsonObject,
   type RunTimes,
   type Store,
 } from '@celeriac/core'
@@ -13,8 +14,9 @@ export type TimeName = keyof RunTimes
 export async function findTimesRead(
   plan: DagPlan,
   store: Pick<Store, 'findDagVersion'>,
+  given: JsonObject = {},
 ): Promise<ReadonlySet<TimeName>> {
-  const names = listTimesRead(plan)
+  const names = listTimesRead(plan, given)
   // A Set also visits the names that are added while it is read, and each of them once.
   const called = new Set(listCalledDags(plan))
   for (const idOrName of called) {
@@ -26,7 +28,8 @@ export async function findTimesRead(
   return new Set(names)
 }
 
-function listTimesRead({ operators, parameters = [] }: DagPlan): TimeName[] {
+/** A time that is only the default of a parameter is not read if that parameter is `given`. */
+export function listTimesRead({ operators, parameters = [] }: DagPlan, given: JsonObject = {}): TimeName[] {
   const references = operators.flatMap((each) => [
     ...placeholdersIn(each),
     ...(each.condition?.references ?? []),
@@ -37,7 +40,11 @@ function listTimesRead({ operators, parameters = [] }: DagPlan): TimeName[] {
   )
   return [
     ...references.flatMap(({ scope, name }) => (scope === 'run' ? name.split('.', 1) : [])),
-    ...parameters.flatMap(({ defaultFrom }) => defaultFrom ?? []),
+    ...parameters.flatMap(({ name, defaultFrom }) => (Object.hasOwn(given, name) ? [] : (defaultFrom ?? []))),
     ...(hasPythonReader ? ['interval_start', 'interval_end'] : []),
   ].filter((name): name is TimeName => Object.hasOwn(runTimeTypes, name))
 }
+
+/** The end of an interval is the due time, which every run has. Only its start makes a run stand for a stretch of time. */
+export const includesInterval = (names: Iterable<TimeName>): boolean =>
+  [...names].some((name) => name === 'interval_start' || name === 'interval_date')

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next'
 import { api, type ApiError } from '../../api/client.ts'
 import { useChange } from '../../api/queries.ts'
 import { areValidOptions, noRunOptions, optionsToSend, RunOptionFields, tagNewRun } from '../run-options.tsx'
+import { DueField, dueToSend } from './due-field.tsx'
 import { useRunKey } from './run-key.ts'
 import { dagRequest, type RunValues } from './run-values.ts'
 import { ValuesDialog } from './values-dialog.tsx'
@@ -31,13 +32,14 @@ export interface RunStarter {
   readonly dialog: ReactNode
 }
 
-/** Starts a run and goes to its page. A document with parameters gets a form first. */
+/** Starts a run and goes to its page. A document that has parameters or reads its interval gets a form first. */
 export function useStartRun(): RunStarter {
   const { t } = useTranslation('editor')
   const navigate = useNavigate()
   const runKey = useRunKey()
   const [asked, setAsked] = useState<{ readonly dag: DagView; readonly wish: RunWish } | null>(null)
   const [options, setOptions] = useState(noRunOptions)
+  const [due, setDue] = useState('')
   const submit = useChange(
     async ({ dag, body }: { readonly dag: string; readonly body: BodyOf<'runDag'> }) => {
       const run = await api.runDag(dag, body, { idempotencyKey: runKey.of([dag, body]) })
@@ -57,6 +59,7 @@ export function useStartRun(): RunStarter {
           draft: wish.isDraft,
           dry_run: wish.isDryRun,
           ...optionsToSend(options),
+          ...dueToSend(due),
         } as BodyOf<'runDag'>,
       },
       {
@@ -67,7 +70,8 @@ export function useStartRun(): RunStarter {
   const open = useChange(async (wish: RunWish) => {
     submit.reset()
     const dag = await api.send(dagRequest(wish.dag, wish.version))
-    if ((dag.parameters ?? []).length === 0 && wish.asksOptions !== true) send(dag, wish, {})
+    const hasQuestions = (dag.parameters ?? []).length > 0 || dag.reads_interval === true
+    if (!hasQuestions && wish.asksOptions !== true) send(dag, wish, {})
     else setAsked({ dag, wish })
   })
   const forgetError = (): void => {
@@ -92,9 +96,11 @@ export function useStartRun(): RunStarter {
         onClose={() => {
           setAsked(null)
           setOptions(noRunOptions)
+          setDue('')
           forgetError()
         }}
       >
+        <DueField value={due} readsInterval={asked.dag.reads_interval === true} onChange={setDue} />
         <RunOptionFields options={options} onChange={setOptions} />
       </ValuesDialog>
     ),

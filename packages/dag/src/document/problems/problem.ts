@@ -56,6 +56,10 @@ export const problemCodes = {
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
+  dropped_intervals: warning('The DAG reads its interval, and its schedule can drop due times.'),
+  sources_never_agree: warning('The DAG sources of `schedule.after` are never due on the same date.'),
+  empty_interval: warning('The DAG reads its interval, and the run was started by hand without a due time.'),
+  repeated_interval: warning('The DAG reads its interval, and another run covers the same time.'),
   unknown_source: error('`schedule.after` names a DAG, data set or model that does not exist.'),
   event_cycle: error(
     'DAGs would start each other for ever, through their runs or the data sets that they write.',

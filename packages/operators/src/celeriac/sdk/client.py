@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import datetime
 import os
 import re
 import tempfile
@@ -114,17 +115,22 @@ class Client:
         *,
         draft: bool = False,
         dry_run: bool = False,
+        due_at: datetime.date | str | None = None,
         idempotency_key: str | None = None,
         **options: Any,
     ) -> Run:
         """Starts a run of a `@dag` function, a YAML file, YAML text, or the name of a registered DAG.
 
         A `draft` changes neither the newest version, the schedule nor any alias. A `dry_run` is a draft that also skips
-        writes, commands, HTTP calls, tasks and deployments, but not Python operators. `options` are those of the HTTP
-        API, such as `pool`, `cache`, `only`, and `version` for a registered DAG.
+        writes, commands, HTTP calls, tasks and deployments, but not Python operators. With `due_at`, a date or a
+        datetime with a time zone, the run has the interval that the schedule gives that due time. `options` are those
+        of the HTTP API, such as `pool`, `cache`, `only`, and `version` for a registered DAG.
         """
         values = None if parameters is None else write_parameters(parameters)
-        options = omit_none({**options, "draft": draft or None, "dry_run": dry_run or None})
+        if isinstance(due_at, datetime.datetime) and due_at.tzinfo is None:
+            raise CeleriacError("due_at takes a date, or a datetime with a time zone")
+        due = due_at.isoformat() if isinstance(due_at, datetime.date) else due_at
+        options = omit_none({**options, "draft": draft or None, "dry_run": dry_run or None, "due_at": due})
         key, document = idempotency_key or _create_key(), _load_document(dag)
         if document is None:
             body = omit_none({**options, "parameters": values})
@@ -180,6 +186,8 @@ class Client:
     def trigger(self, schedule: str) -> Run:
         """Fires a schedule at once, in addition to its due times."""
         firing = self._transport.send("POST", route("schedules", schedule, "trigger"))
+        for warning in firing.get("warnings", []):
+            notify(f"warning: {warning}")
         if firing["run_id"] is None:
             reason = firing["message"] or firing["reason"] or "it started no DAG yet"
             raise CeleriacError(f"the firing of {schedule} is {firing['state']}: {reason}")

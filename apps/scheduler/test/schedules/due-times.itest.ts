@@ -1,0 +1,118 @@
+/** Runs by hand for a due time, and the warnings about intervals. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { instant, reader, spanOf, Timeline } from './timeline.ts'
+
+const time = new Timeline()
+beforeAll(() => time.start())
+afterAll(() => time.stop())
+
+const nightly = { cron: '0 2 * * *', catch_up: 'all' }
+const codesOf = (problems: readonly { code: string }[]): string[] =>
+  problems.map(({ code }) => code).filter((code) => /interval|sources/.test(code))
+const sourceOf = (name: string, schedule: object, operator: object = reader) => ({
+  source: JSON.stringify({ name, schedule, parameters: {}, dag: { operator_details: { operator } } }),
+})
+const run = async (dag: string, body: object) => (await time.call('POST', `dags/${dag}/runs`, body)).body
+const spanOfRun = async ({ id }: { id: string }) =>
+  spanOf((await time.call('GET', `runs/${id}`)).body.context)
+
+describe('a run that is given a due time', () => {
+  test.each([
+    [
+      "a date in the schedule's time zone",
+      { ...nightly, timezone: 'Asia/Tokyo' },
+      '2024-01-05',
+      '03T17:00 04T17:00',
+    ],
+    ['a due time', { cron: '0 * * * *' }, '2024-01-05T08:00:00+01:00', '05T06:00 05T07:00'],
+    ['a date, without a schedule', null, '2024-01-05', '04T00:00 05T00:00'],
+  ])('has the interval of %s', async (_, schedule, due, span) => {
+    const dag = await time.begin(schedule)
+    expect(await spanOfRun(await run(dag, { due_at: due }))).toBe(span)
+    const plan = await time.call('POST', `dags/${dag}/run-plans`, { due_at: due })
+    expect(spanOf(plan.body.context)).toBe(span)
+    expect(await spanOfRun(await run(dag, { due_at: due, to: 'operator' }))).toBe(span)
+  })
+
+  test('as a draft has the times of its own document, and covers nothing', async () => {
+    const dag = await time.begin(nightly)
+    const draft = (schedule: object) =>
+      time.call('POST', 'runs?draft=true&due_at=2024-01-01', sourceOf(dag, schedule))
+    expect(await spanOfRun((await draft({ cron: '0 5 * * *' })).body)).toBe('31T05:00 01T05:00')
+    await draft(nightly)
+    await time.end(dag, 'succeeded')
+    expect(await time.backfill(dag, { from: '2024-01-01', to: '2024-01-01' })).toEqual([
+      'run 31T02:00 01T02:00',
+    ])
+  })
+
+  test('fills the gap of its schedule, and is warned about when it is repeated', async () => {
+    const dag = await time.begin({ cron: '0 2 * * *' })
+    await time.visit('02T02:00', '04T02:00')
+    expect(codesOf((await run(dag, { due_at: '2024-01-03' })).warnings)).toEqual([])
+    await time.end(dag, 'succeeded')
+    expect(await time.attention(dag)).toBeUndefined()
+    for (const due of ['2024-01-03', instant('04T09:00')])
+      expect(codesOf((await run(dag, { due_at: due })).warnings)).toEqual(['repeated_interval'])
+  })
+
+  test.each([
+    ['0 * * * *', 'several times on 2024-01-05; give a time such as 2024-01-05T00:00:00.000Z'],
+    ['0 2 * * MON', 'not due on 2024-01-05; it was last due on 2024-01-01'],
+  ])('is refused if the date is no single due time of %s', async (cron, message) => {
+    expect((await run(await time.begin({ cron }), { due_at: '2024-01-05' })).detail).toContain(message)
+  })
+
+  test('cannot share an idempotency key with a run for another one', async () => {
+    const dag = await time.begin(nightly)
+    const send = (due: string) =>
+      time.call('POST', `dags/${dag}/runs`, { due_at: due }, { 'idempotency-key': dag })
+    await send('2024-01-01')
+    expect((await send('2024-01-01')).body.is_new).toBe(false)
+    expect((await send('2023-12-31')).body.code).toBe('CONFLICT_IDEMPOTENCY_KEY')
+  })
+})
+
+describe('a warning is given', () => {
+  const byDate = { task: 'load', args: ['${{ run.interval_date }}'] }
+
+  test('for a run by hand whose empty interval is read, also by a child', async () => {
+    const child = await time.begin(null)
+    await time.publish('parent', null, { run: child })
+    await time.publish('by-date', nightly, byDate)
+    await time.publish('unscheduled', null, byDate)
+    const warned = async (dag: string) => codesOf((await run(dag, {})).warnings)
+    for (const dag of [child, 'parent', 'by-date']) expect(await warned(dag)).toEqual(['empty_interval'])
+    expect(await warned('unscheduled')).toEqual([])
+  })
+
+  test('for a triggered run, whose time the next due time covers again', async () => {
+    const dag = await time.begin(nightly)
+    expect((await time.call('POST', `schedules/${dag}/trigger`)).body.warnings).toHaveLength(1)
+  })
+
+  test.each([
+    [{}, reader, true],
+    [{ catch_up: 'all', overlap: 'skip' }, reader, true],
+    [{ catch_up: 'since_success' }, byDate, true],
+    [{ catch_up: 'since_success', overlap: 'skip' }, reader, false],
+    [{ catch_up: 'all', overlap: 'queue' }, reader, false],
+    [{}, { task: 'poll' }, false],
+  ])('if a schedule with %j can drop intervals that are read', async (policy, operator, isWarned) => {
+    const source = sourceOf('checked', { cron: '@daily', ...policy }, operator)
+    const expected = isWarned ? ['dropped_intervals'] : []
+    expect(codesOf((await time.call('POST', 'dags/validate', source)).body.problems)).toEqual(expected)
+    expect(codesOf((await time.call('POST', 'dags', source)).body.warnings)).toEqual(expected)
+    expect((await time.call('GET', 'schedules/checked')).body.warnings ?? []).toHaveLength(expected.length)
+  })
+
+  test.each([
+    ['0 2 * * MON', ['sources_never_agree']],
+    ['0 2 13 * *', []],
+  ])('if a source that is due on Sundays never shares a date with one at %s', async (cron, expected) => {
+    await time.publish('sundays', { cron: '0 2 * * SUN' })
+    await time.publish('other', { cron })
+    const { warnings } = await time.publish('both', { after: [{ dag: 'sundays' }, { dag: 'other' }] })
+    expect(codesOf(warnings)).toEqual(expected)
+  })
+})

@@ -1,0 +1,112 @@
+/** The times of a run that somebody starts by hand, and what is doubtful about them. */
+import type { ProblemView } from '@celeriac/contracts'
+import {
+  AppError,
+  extraRunMark,
+  findDay,
+  type DagPlan,
+  type Instant,
+  type JsonObject,
+  type RunHead,
+  type RunTimes,
+  type ScheduleRecord,
+  type Store,
+} from '@celeriac/core'
+import { isEventWhen, timetableOf, type DocumentSchedule, type Timetable } from '@celeriac/dag'
+import { isoOf } from '@celeriac/runtime'
+import { isDeepStrictEqual } from 'node:util'
+import { findMainSchedule, hasValuesOf } from '../schedules/dag-schedules.ts'
+import { timetableOfSchedule } from '../schedules/schedule-times.ts'
+import { toWarning } from '../schedules/schedule-warnings.ts'
+import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
+
+interface HandRun {
+  readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
+  readonly parameters?: JsonObject | undefined
+  /** The schedule in the document that was sent. That of a draft may differ from the published one. */
+  readonly documentSchedule?: DocumentSchedule | null | undefined
+}
+
+const daily = timetableOf({ cron: '0 0 * * *', timezone: 'UTC' }, 0)
+const refuse = (message: string): AppError => new AppError('VALIDATION_BODY_INVALID', message)
+
+const findSchedule = async (
+  { dag: { dagId, name } }: HandRun,
+  store: Store,
+): Promise<ScheduleRecord | null> => (dagId === null ? null : findMainSchedule({ dagId, name }, store))
+
+/**
+ * Gives the run the times that its schedule gives to `due`, a date or an instant. A DAG without a schedule counts as due at
+ * midnight UTC. Throws VALIDATION_BODY_INVALID.
+ */
+export async function chooseDueTime(
+  run: HandRun,
+  { due_at: due, replaces }: { readonly due_at?: string | undefined; readonly replaces?: string | undefined },
+  store: Store,
+): Promise<{ readonly times?: RunTimes; readonly scheduleName?: string }> {
+  if (due === undefined) return {}
+  if (replaces !== undefined) throw refuse('a replacement has the due time of its original; leave out due_at')
+  const schedule = await findSchedule(run, store)
+  const timetable = chooseTimetable(run, schedule)
+  const dueAt = due.includes('T') ? Date.parse(due) : findOnlyDueTime(due, timetable)
+  const times = timetable.timesAt(dueAt)
+  if (schedule === null) return { times }
+  const isLeftToSchedule = dueAt > (await store.readClock())
+  if (isLeftToSchedule || timetable.next(dueAt - 1) !== dueAt) return { times, scheduleName: extraRunMark }
+  return hasValuesOf(schedule, run.dag.plan, run.parameters ?? {})
+    ? { times, scheduleName: schedule.name }
+    : { times }
+}
+
+function chooseTimetable({ documentSchedule }: HandRun, schedule: ScheduleRecord | null): Timetable {
+  const spec = documentSchedule?.spec
+  // The stored schedule knows where an `every` is counted from.
+  if (spec === undefined || isEventWhen(spec) || isDeepStrictEqual({ ...spec }, schedule?.spec))
+    return (schedule && timetableOfSchedule(schedule)) ?? daily
+  return timetableOf(spec, 0)
+}
+
+function findOnlyDueTime(date: string, timetable: Timetable): Instant {
+  const { startAt, endAt } = findDay(date, timetable.dateOf)
+  const first = timetable.next(startAt - 1)
+  if (first === null || first >= endAt) {
+    const previous = timetable.previous(startAt)
+    throw refuse(
+      `the DAG is not due on ${date}${previous === null ? '' : `; it was last due on ${timetable.dateOf(previous)}`}`,
+    )
+  }
+  if ((timetable.next(first) ?? endAt) < endAt)
+    throw refuse(
+      `the DAG is due several times on ${date}; give a time such as ${isoOf(first)}, or backfill the day`,
+    )
+  return first
+}
+
+/** Warns if the DAG reads an interval that is empty, or that another run covers too. */
+export async function checkHandTimes(run: HandRun, head: RunHead, store: Store): Promise<ProblemView[]> {
+  const timesRead = await findTimesRead(run.dag.plan, store, run.parameters)
+  if (!includesInterval(timesRead)) return []
+  const { context, dagId, id } = head
+  const schedule = await findSchedule(run, store)
+  if (context === undefined || context.interval_start === context.interval_end) {
+    // Without a schedule there is no day before, so today is what the DAG means by its date.
+    if (!timesRead.has('interval_start') && schedule === null && !run.documentSchedule) return []
+    const message =
+      "the DAG reads its interval, but this run's is empty and run.interval_date is today; give it a due time with --due (over HTTP and in Python: due_at)"
+    return [toWarning('empty_interval', message)]
+  }
+  if (head.isDryRun || schedule === null) return []
+  const range = { startAt: Date.parse(context.interval_start), endAt: Date.parse(context.interval_end) }
+  const runs = await store.listIntervalRuns({ dagId, scheduleId: null, ranges: [range] })
+  const other = runs.findLast((each) => each.id !== id && each.scheduleName === schedule.name)
+  const isAhead = schedule.isEnabled && range.endAt > (schedule.tracked?.endAt ?? range.endAt)
+  if (other === undefined && !isAhead) return []
+  const who =
+    other === undefined ? `the schedule ${schedule.name} is going to cover` : `run ${other.id} also covers`
+  return [
+    toWarning(
+      'repeated_interval',
+      `${who} time in this run's interval, so a DAG that appends loads those rows twice`,
+    ),
+  ]
+}

@@ -1,0 +1,91 @@
+/** Schedules that are valid, but would lose data or never fire. */
+import type { ProblemView } from '@celeriac/contracts'
+import {
+  findDay,
+  sourcesOf,
+  type Instant,
+  type JsonObject,
+  type ScheduleSettings,
+  type Store,
+} from '@celeriac/core'
+import type { ProblemCode, Timetable } from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
+import { timetableOfSchedule } from './schedule-times.ts'
+import { includesInterval, type TimeName } from './times-read.ts'
+
+type Rules = Pick<ScheduleSettings, 'spec' | 'catchUp' | 'overlap'>
+
+export const toWarning = (code: ProblemCode, message: string, path = ''): ProblemView => ({
+  ...fieldProblem(path, message),
+  code,
+  severity: 'warning',
+})
+
+/** `timesRead` are those that the schedule's DAG reads. */
+export async function checkSchedule(
+  rules: Rules,
+  timesRead: ReadonlySet<TimeName>,
+  store: Store,
+): Promise<ProblemView[]> {
+  const drops = describeDrops(rules, timesRead)
+  const disagreement = await describeDisagreement(rules.spec, store)
+  return [
+    ...(drops === null ? [] : [toWarning('dropped_intervals', drops, 'schedule')]),
+    ...(disagreement === null ? [] : [toWarning('sources_never_agree', disagreement, 'schedule')]),
+  ]
+}
+
+function describeDrops({ spec, catchUp, overlap }: Rules, timesRead: ReadonlySet<TimeName>): string | null {
+  if (!includesInterval(timesRead)) return null
+  if (catchUp.kind === 'since_success')
+    return timesRead.has('interval_start')
+      ? null
+      : 'catch_up: since_success can give one run several days, but run.interval_date is only the first of them; read from run.interval_start to run.interval_end, or set catch_up: all'
+  // Events are never missed, but their firings can be skipped.
+  const isTimed = sourcesOf({ spec }).length === 0
+  const causes = [
+    ...(catchUp.kind === 'all' || !isTimed ? [] : [`catch_up: ${catchUp.kind}`]),
+    ...(overlap === 'skip' || overlap === 'cancel_previous' ? [`overlap: ${overlap}`] : []),
+  ]
+  if (causes.length === 0) return null
+  const fixes = causes
+    .map((cause) => (cause.startsWith('overlap') ? 'overlap: queue' : 'catch_up: all'))
+    .join(' and ')
+  const alternative = isTimed && timesRead.has('interval_start') ? ', or catch_up: since_success' : ''
+  return `the DAG reads its interval, but ${causes.join(' and ')} can drop due times, whose intervals no run then covers; set ${fixes}${alternative}`
+}
+
+const horizonMs = 2 * 366 * 86_400_000
+
+/** DAG sources are matched by due date. A source without due times can have a run on any date. */
+async function describeDisagreement(spec: JsonObject, store: Store): Promise<string | null> {
+  const names = sourcesOf({ spec }).flatMap((source) => ('dag' in source ? source.dag : []))
+  if (names.length < 2) return null
+  const timed = new Map<string, readonly Timetable[]>()
+  for (const name of names) {
+    const dag = await store.findDagVersion({ idOrName: name })
+    const schedules = dag === null ? [] : await store.listDagSchedules(dag)
+    const timetables = schedules.flatMap((schedule) => timetableOfSchedule(schedule) ?? [])
+    if (timetables.length > 0 && timetables.length === schedules.length) timed.set(name, timetables)
+  }
+  if (timed.size < 2 || shareDate([...timed.values()], await store.readClock())) return null
+  return `runs of DAG sources are matched by due date, but ${[...timed.keys()].join(' and ')} are not due on the same date in the next two years; align their schedules, or follow a data set that one of them writes`
+}
+
+/** Jumps to the latest of the sources' next dates, until that is the next date of all. */
+function shareDate(sources: readonly (readonly Timetable[])[], now: Instant): boolean {
+  const never = new Date(now + horizonMs).toISOString().slice(0, 10)
+  const findNext = (timetable: Timetable, date: string): string => {
+    const dueAt = timetable.next(findDay(date, timetable.dateOf).startAt - 1)
+    return dueAt === null ? never : timetable.dateOf(dueAt)
+  }
+  for (let date = new Date(now).toISOString().slice(0, 10); date < never;) {
+    const from = date
+    const dates = sources.map(
+      (timetables) => timetables.map((each) => findNext(each, from)).toSorted()[0] ?? never,
+    )
+    if (dates.every((each) => each === from)) return true
+    date = dates.toSorted().at(-1) ?? never
+  }
+  return false
+}
