@@ -155,7 +155,6 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     examples: [
       "celeriac schedules add nightly --dag credit-default --cron '0 2 * * *' --timezone Europe/Berlin --overlap skip",
       "celeriac schedules add report --task reports.mail --args '[7]' --every 1h --queue reports",
-      'celeriac schedules add lamps --task home.lamps --solar sunset --at 52.5,13.4',
     ],
   },
   'schedules remove': { group: runs, examples: ['celeriac schedules remove nightly'] },

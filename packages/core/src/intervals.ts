@@ -35,8 +35,11 @@ const dayMs = 86_400_000
  * zones a change of the clocks leaves midnight out.
  */
 export function findDay(date: string, dateOf: (instant: Instant) => string): Interval {
+  const [year = 0, month = 0, day = 0] = date.split('-').map(Number)
+  // Average lengths of years and months are off by three days at most.
+  const near = Math.round((year - 1970) * 365.2425 + (month - 1) * 30.437 + day) * dayMs
   const findFirst = (holds: (at: Instant) => boolean): Instant => {
-    let [before, first] = [Date.parse(date) - dayMs, Date.parse(date) + 2 * dayMs]
+    let [before, first] = [near - 7 * dayMs, near + 7 * dayMs]
     while (first - before > 1) {
       const middle = Math.floor((before + first) / 2)
       if (holds(middle)) first = middle
