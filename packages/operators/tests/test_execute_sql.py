@@ -174,3 +174,21 @@ def test_mysql_reports_what_it_could_not_roll_back(db, run):
     assert "start a new run" in refusal(run, f"{ADD}; CALL commits(); {bad}", RETRY)
     assert "ended the transaction" in warnings_of(run("CALL commits()", NEW_RUN))[0]
     assert numbers(db) == [1]
+
+
+def test_a_failed_transaction_of_the_script_itself_can_be_repeated(db, run):
+    bad = "INSERT INTO t VALUES (NULL)"
+    assert "stay" not in refusal(run, f"BEGIN; {ADD}; {bad}; COMMIT", transaction=False)
+    assert "open transaction is rolled back" in refusal(run, f"{ADD}; BEGIN; {ADD}; {bad}", RERUN, transaction=False)
+    assert numbers(db) == [1]
+
+
+@only("sqlite")
+@pytest.mark.parametrize(
+    "sql", ["ATTACH '{}' AS o", "ATTACH :path AS o", "VACUUM INTO '{}'", "PRAGMA temp_store_directory = '{}'"]
+)
+def test_sqlite_reaches_no_file_but_that_of_its_connection(db, run, tmp_path, sql):
+    path = str(tmp_path / "other.db")
+    parameters = {"path": path} if ":path" in sql else {}
+    assert "only the file of the connection" in refusal(run, sql.format(path), parameters=parameters, transaction=False)
+    assert not os.path.lexists(path)

@@ -15,7 +15,7 @@ import pymysql
 import pytest
 
 from celeriac.errors import OperatorError
-from sql_servers import URLS, connect, open_server, refusal
+from sql_servers import URLS, connect, open_server, refusal, warnings_of
 
 TESTS = Path(__file__).parent
 REPOSITORY = TESTS.parents[2]
@@ -91,3 +91,16 @@ def test_vectors_are_copied_as_bytes(db):
     db.sql("INSERT INTO s VALUES (STRING_TO_VECTOR('[1.5, -2]'))")
     db.write(db.read("SELECT * FROM s").out())
     assert db.sql("SELECT HEX(v) FROM t") == [("0000C03F000000C0",)]
+
+
+def test_the_hour_that_a_time_zone_repeats_is_never_guessed(db):
+    # The server has no time zone tables. Winter time is all that this test needs.
+    db.sql(
+        "INSERT INTO mysql.time_zone VALUES (1, 'N')", "INSERT INTO mysql.time_zone_name VALUES ('Europe/Berlin', 1)"
+    )
+    db.sql("INSERT INTO mysql.time_zone_transition_type VALUES (1, 0, 3600, 0, 'CET')")
+    db.sql("CREATE TABLE t (at timestamp NULL)", "INSERT INTO t VALUES (FROM_UNIXTIME(1792891800))")
+    url, at = f"{db.url}?time_zone=Europe/Berlin", "2026-10-25T01:30:00.000Z"
+    assert "occurs twice" in refusal(db.write, {"at": [at]}, url=url)
+    assert "occurs twice" in refusal(db.read, "SELECT at FROM t", url=url)
+    assert "occurs twice" in warnings_of(db.read("SELECT 1 FROM t WHERE at < :at", {"at": at}, url=url))[0]

@@ -45,3 +45,10 @@ def test_a_value_and_a_name_in_each_others_place_get_advice(db):
     db.sql("CREATE TABLE t (a text)")
     assert "double quotes" in refusal(db.read, "SELECT 1 FROM ${{ item }}", {"item": "t"})
     assert "without quotes" in refusal(db.read, 'SELECT 1 FROM t WHERE a = "${{ item }}"', {"item": "a"})
+
+
+@only("mysql")
+def test_double_quotes_stay_refused_where_mysql_reads_a_text(db):
+    db.sql("CREATE TABLE t (a text)", "INSERT INTO t VALUES ('x')")
+    assert "backticks" in refusal(db.read, 'SELECT a FROM t WHERE a IN ("${{ item }}")', {"item": "a"})
+    assert db.read('SELECT `${{ item }}` FROM t ORDER BY t."${{ item }}"', {"item": "a"}).columns() == {"a": ["x"]}

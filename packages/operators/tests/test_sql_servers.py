@@ -145,3 +145,10 @@ def test_the_roots_of_the_system_are_those_that_python_trusts(monkeypatch, tmp_p
     assert (
         read_settings("postgresql://127.0.0.1/shop?sslrootcert=system&sslmode=verify-ca", 1)["sslrootcert"] == "system"
     )
+
+
+@only("mysql")
+def test_a_limit_takes_digits_and_whole_floats(db):
+    db.sql("CREATE TABLE t (n int)", "INSERT INTO t VALUES (1), (2), (3)")
+    for limit in ("LIMIT :a, :b", "LIMIT :b OFFSET :a"):
+        assert db.read(f"SELECT n FROM t ORDER BY n {limit}", {"a": "1", "b": 1.0}).columns() == {"n": [2]}

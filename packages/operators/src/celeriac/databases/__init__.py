@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
@@ -17,11 +17,15 @@ CONNECT_TIMEOUT_S = 30
 
 @contextmanager
 def open_database(
-    connection: Connection, *, is_writing: bool, timeout_s: float = CONNECT_TIMEOUT_S
+    connection: Connection,
+    *,
+    is_writing: bool,
+    timeout_s: float = CONNECT_TIMEOUT_S,
+    warn: Callable[[str, str], None] | None = None,
 ) -> Iterator[Database]:
     """Connects, and turns the driver's errors into ours. Whatever is not committed at the end is rolled back."""
     database = _create_database(connection)
-    database.is_writing = is_writing
+    database.is_writing, database.warn = is_writing, warn or database.warn
     with database.explaining():
         database.connect(timeout_s, is_writing=is_writing)
     try:
@@ -38,9 +42,8 @@ def open_database(
 @contextmanager
 def open_operator_database(ctx: Context, *, is_writing: bool) -> Iterator[Database]:
     """Opens the database that the operator's parameter `connection` names."""
-    with open_database(find_connection(ctx, "connection", DATABASE_KINDS), is_writing=is_writing) as database:
-        for option in database.list_ignored_options():
-            ctx.warn("sql_option_ignored", f'connection "{database.connection.name}": {option}')
+    connection = find_connection(ctx, "connection", DATABASE_KINDS)
+    with open_database(connection, is_writing=is_writing, warn=ctx.warn) as database:
         yield database
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from operator import length_hint
 from typing import Any, NamedTuple
@@ -47,6 +47,8 @@ class Database(ABC):
 
     def __init__(self, connection: Connection) -> None:
         self.connection = connection
+        # Takes a code and a message, as `ctx.warn` does.
+        self.warn: Callable[[str, str], None] = lambda _code, _message: None
 
     @abstractmethod
     def connect(self, timeout_s: float, *, is_writing: bool) -> None: ...
@@ -142,10 +144,6 @@ class Database(ABC):
     def roll_back(self) -> str | None:
         """Says why changes since the mark stay, or returns None if closing the session will undo them all."""
         return None
-
-    def list_ignored_options(self) -> list[str]:
-        """Describes the options of the URL that have no effect here, but would change values in other programs."""
-        return []
 
     def find_respelt_key(self, table: str, stage: str, keys: list[str], match: str) -> tuple[str, str] | None:
         """A text key of the stage, and the different one of the table that its collation takes for the same."""

@@ -118,25 +118,35 @@ class ScriptRun:
     def _run_singly(self) -> int:
         database, rows = self._database, 0
         database.commit()
+        has_committed = is_open = False
         with database.autocommitting():
-            for at, statement in enumerate(self._statements):
+            for statement in self._statements:
+                start = _spell(statement)
+                # These may commit even if they fail, or although a transaction is open after them.
+                has_committed |= statement.words[0] in ("call", "do")
+                has_committed |= is_open and (bool(CONTROL.match(start)) or database.commits_implicitly(start))
                 try:
                     rows += self._execute(statement)
                 except OperatorError as error:
-                    if at > 0:
-                        raise self._note_remains(error, "The statements before it stay committed") from None
-                    self._withdraw_receipt(error, statement)
+                    if has_committed:
+                        remains = "The statements before it stay committed"
+                        remains += ", but the open transaction is rolled back" if is_open else ""
+                        raise self._note_remains(error, remains) from None
+                    self._withdraw_receipt(error, is_open)
                     raise
-            if database.is_in_transaction():
+                is_open = database.is_in_transaction()
+                has_committed |= not is_open
+            if is_open:
                 raise self._statements[-1].invalid("the script ends inside a transaction; add a COMMIT")
         database.lock(self._lock)
         return rows
 
-    def _withdraw_receipt(self, error: OperatorError, first: Statement) -> None:
-        """A statement that the server refused has changed nothing, unless it called code that commits."""
-        is_refused = not isinstance(error, SoftTimeLimitExceeded) and first.words[0] not in ("call", "do")
-        if self._receipt is not None and is_refused:
+    def _withdraw_receipt(self, error: OperatorError, is_open: bool) -> None:
+        """Nothing is committed, so the work may be tried again. After a time limit, the statement may still succeed."""
+        if self._receipt is not None and not isinstance(error, SoftTimeLimitExceeded):
             with suppress(*self._database.driver_errors):
+                if is_open:
+                    self._database.execute("ROLLBACK")
                 self._receipt.delete()
 
     def _note_remains(self, error: OperatorError, remains: str) -> OperatorError:

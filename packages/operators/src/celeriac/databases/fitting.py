@@ -149,6 +149,15 @@ def _to_local(instants: pa.Array, zone: str | None) -> pa.Array:
     return pc.local_timestamp(pc.cast(instants, pa.timestamp("us", zone))) if zone else pc.cast(instants, NAIVE)
 
 
+def is_repeated_time(times: pa.Array, zone: str) -> bool:
+    """Whether one of these local times falls in the hour that the zone repeats when its clocks go back."""
+    try:
+        pc.assume_timezone(pc.cast(times, NAIVE), zone, nonexistent="latest")
+    except pa.ArrowInvalid:
+        return True
+    return False
+
+
 def _convert_reversibly(values: pa.Array, kind: pa.DataType) -> pa.Array:
     """For the casts in which Arrow loses information without an error."""
     converted = pc.cast(values, kind)

@@ -21,6 +21,7 @@ from ..compat import zip
 from ..errors import InvalidInput, InvalidParams, OperatorError
 from . import mysql_types as types
 from .database import Database, Fault, Result, split_into_parts
+from .fitting import is_repeated_time
 from .mysql_settings import list_ignored_options, read_settings, read_time_zone
 from .sql_text import Syntax
 from .statement import Statement, without_zone
@@ -48,6 +49,7 @@ SYNTAX = Syntax(
     comment=r"(?:--(?=\s|$)|#)[^\n]*|/\*.*?\*/",
     name_quote="`",
     has_client_commands=True,
+    has_double_quoted_texts=True,
 )
 # See "Statements That Cause an Implicit Commit" in MySQL's manual.
 IMPLICIT_COMMIT = re.compile(
@@ -81,9 +83,13 @@ class Mysql(Database):
         self._session._read_timeout = None
         self._thread = self._session.thread_id()
         self._modes = modes = self.execute("SELECT @@sql_mode")[0][0]
-        self.syntax = SYNTAX._replace(escaped_string=ESCAPED_STRING) if "ANSI_QUOTES" in modes else SYNTAX
+        self.syntax = SYNTAX
+        if "ANSI_QUOTES" in modes:
+            self.syntax = SYNTAX._replace(escaped_string=ESCAPED_STRING, has_double_quoted_texts=False)
         if "NO_BACKSLASH_ESCAPES" in modes:
-            self.syntax = SYNTAX._replace(escaped_string="(?!)")
+            self.syntax = self.syntax._replace(escaped_string="(?!)")
+        for option in list_ignored_options(self.connection):
+            self.warn("sql_option_ignored", f'connection "{self.connection.name}": {option}')
         limits = "net_write_timeout = 600, sql_select_limit = 18446744073709551615"
         self.execute(f"SET time_zone = %s, {limits}", self._zone or "+00:00")
         if is_writing:
@@ -94,9 +100,6 @@ class Mysql(Database):
             # On the transaction alone, READ ONLY would end with the implicit commit of a DDL statement.
             self.execute("SET SESSION TRANSACTION READ ONLY")
             self.execute("START TRANSACTION")
-
-    def list_ignored_options(self) -> list[str]:
-        return list_ignored_options(self.connection)
 
     def interrupt(self) -> None:
         # A session that looks idle is killed too: a cancel can come between sending a statement and reading its answer.
@@ -210,10 +213,21 @@ class Mysql(Database):
         tokens = list(itertools.dropwhile(lambda token: token.kind == "space", statement.tokens))
         # The server counts lines from the first one that is not blank.
         self._first_line = tokens[0].line
-        return "".join(f" {self._spell(token.value)} " if token.kind == "value" else token.text for token in tokens)
+        pieces, is_count = [], False
+        for token in tokens:
+            pieces.append(f" {self._spell(token.value, is_count)} " if token.kind == "value" else token.text)
+            if token.is_code and token.kind != "value" and token.text != "," and not token.text.isdigit():
+                is_count = token.text.lower() in ("limit", "offset", "first", "next")
+        return "".join(pieces)
 
-    def _spell(self, value: Any) -> str:
-        value = without_zone(value, self._zone)
+    def _spell(self, value: Any, is_count: bool) -> str:
+        """The grammar takes only digits as a count of rows."""
+        if is_count and (count := re.fullmatch(r"\s*([0-9]+)(\.0)?\s*", str(value))):
+            return count[1]
+        given, value = value, without_zone(value, self._zone)
+        if self._zone is not None and value is not given and is_repeated_time(pa.array([value]), self._zone):
+            problem = f"{given} is {value} in {self._zone}, which occurs twice, so a range may miss or repeat rows"
+            self.warn("sql_value_changed", f"{problem}; check the rows of that hour")
         if isinstance(value, str) and NEEDS_ESCAPES.search(value):
             # Digits stay a value in every SQL mode.
             return f"_utf8mb4 X'{value.encode().hex()}'"
@@ -314,6 +328,8 @@ class Mysql(Database):
     def check_values(self, values: pa.Array, column: TargetColumn) -> None:
         if pa.types.is_floating(values.type) and pc.any(pc.invert(pc.is_finite(values))).as_py():
             raise ValueError("MySQL has no infinity")
+        if column.zone and column.declared.startswith("timestamp") and is_repeated_time(values, column.zone):
+            raise ValueError(f"its time occurs twice in {column.zone}; write through a connection without time_zone")
 
     def create_stage(self, table: Target, select: str) -> str:
         # Unlike other DDL, this does not commit. A server may require a primary key even here.

@@ -16,7 +16,7 @@ KEYWORD = re.compile(
     re.IGNORECASE,
 )
 COMPARISONS = ("=", "<", ">", "like", "ilike")
-BEFORE_TABLES = ("from", "join", "into", "update", "table")
+BEFORE_TABLES = ("from", "join", "into", "update", "table", "exists", "truncate", "view")
 
 
 def join_bare_names(tokens: Iterable[Token]) -> Iterator[Token]:

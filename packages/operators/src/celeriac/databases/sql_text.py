@@ -27,6 +27,8 @@ class Syntax(NamedTuple):
     longest_name_bytes: int | None = None
     # MySQL's scripts may hold DELIMITER, and comments that the server executes.
     has_client_commands: bool = False
+    # MySQL reads "a" as a text, unless its mode is ANSI_QUOTES.
+    has_double_quoted_texts: bool = False
 
     def quote(self, name: str) -> str:
         if self.longest_name_bytes is not None and len(name.encode()) > self.longest_name_bytes:

@@ -46,6 +46,7 @@ class Sqlite(Database):
         uri = f"{path.as_uri()}?mode={'rwc' if is_writing else 'ro'}"
         self._timeout_ms = int(timeout_s * 1000)
         self._session = sqlite3.connect(uri, timeout=timeout_s, uri=True, isolation_level=None)
+        self._session.set_authorizer(_authorize)
         watcher = self._watch_signals()
         next(watcher)
         self._session.set_progress_handler(watcher.__next__, STEPS_BETWEEN_SIGNALS)
@@ -81,6 +82,8 @@ class Sqlite(Database):
         named = re.search(r'near "(.*)":|(?:no such \w+|column name): (.*)', str(error))
         line = statement.find_line(named[1] or named[2]) if statement and named else None
         advice = "; set transaction: false" if re.search("(within|inside) (a )?transaction", str(error)) else ""
+        if re.search("not authorized|authorization denied", str(error)):
+            advice = "; a statement may use only the file of the connection"
         return Fault(f"{error}{advice}", _name_error(error).startswith(TRANSIENT_ERRORS), line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
@@ -170,6 +173,13 @@ class Sqlite(Database):
         sql = f"INSERT INTO {table} ({', '.join(names)}) VALUES ({', '.join('?' * len(names))})"
         for batch in batches:
             self._session.executemany(sql, zip(*map(types.python_values, batch.columns), strict=True))
+
+
+def _authorize(action: int, subject: str | None, *_: str | None) -> int:
+    """Keeps statements from reaching other files. VACUUM attaches a nameless one, and a bound name is None."""
+    is_other_file = action == sqlite3.SQLITE_ATTACH and subject not in ("", ":memory:")
+    is_folder = action == sqlite3.SQLITE_PRAGMA and (subject or "").lower().endswith("_directory")
+    return sqlite3.SQLITE_DENY if is_other_file or is_folder else sqlite3.SQLITE_OK
 
 
 def _name_error(error: Exception) -> str:

@@ -104,9 +104,8 @@ class Statement(SqlText):
         elif kind == "reference":
             value = self._look_up(references[0][1], line)
         elif kind == "bare_name" or text[0] in '"`[':
-            if text[0] == '"' and not is_qualifier and self._code and self._code[-1].text.lower() in COMPARISONS:
-                advice = "write it without quotes to compare with its value, or put the column's table before it"
-                raise self.invalid(f"{text} would be the name of a column; {advice}", line)
+            if text[0] == '"' and not is_qualifier:
+                self._require_name_place(token)
             return [Token("quoted", self._spell_name(token), line)]
         elif text.startswith("'") and (kind == "string" or "\\" not in text):
             # A text such as '%${{ parameters.word }}%' becomes one value.
@@ -121,6 +120,16 @@ class Statement(SqlText):
         if self._code and self._code[-1].text.lower() == "in":
             return [Token("other", "(", line), *items, Token("other", ")", line)]
         return items
+
+    def _require_name_place(self, token: Token) -> None:
+        """Refuses double quotes where the author may mean a text, since the value would then choose a column."""
+        before = self._code[-1].text.lower() if self._code else ""
+        if before in COMPARISONS:
+            advice = "write it without quotes to compare with its value, or put the column's table before it"
+            raise self.invalid(f"{token.text} would be the name of a column; {advice}", token.line)
+        if self.syntax.has_double_quoted_texts and before not in (".", *BEFORE_TABLES):
+            advice = "write it without quotes for a value, or in backticks for a name"
+            raise self.invalid(f"{token.text} could be a text or a name in MySQL; {advice}", token.line)
 
     def _spell_name(self, token: Token) -> str:
         def spell(reference: re.Match[str]) -> str:
