@@ -15,8 +15,10 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import type { OpenFile } from '../decoding/file-source.ts'
 import { fileMalformed } from '../problems/line-problem.ts'
 import { shownName } from '../problems/shown-name.ts'
+import { findDurations } from './arrow-durations.ts'
 import { cutText } from './cut-text.ts'
 import { readChunkValues } from './parquet-pages.ts'
+import { findConverter } from './parquet-values.ts'
 
 export interface ParquetFile {
   readonly file: OpenFile
@@ -77,13 +79,23 @@ export async function readParquetRows<Cell>(
       index,
     ]),
   )
+  const durations = findDurations(parquet.metadata)
   let characters = 0
   for (const column of rows.length > 0 ? columns : []) {
     const { name } = column.element
     const range = [start, start + rows.length] as const
     try {
       const pages = isFlat(column)
-        ? readFlat(parquet, { column, parsers, chunkIndex: chunkIndexes.get(name) ?? -1 }, range)
+        ? readFlat(
+            parquet,
+            {
+              column,
+              parsers,
+              chunkIndex: chunkIndexes.get(name) ?? -1,
+              durationDigits: durations.get(name),
+            },
+            range,
+          )
         : [await readNested(parquet, name, parsers, range)]
       let index = 0
       for await (const values of pages) {
@@ -114,14 +126,19 @@ interface FlatColumn {
   readonly column: SchemaTree
   readonly chunkIndex: number
   readonly parsers: ParquetParsers
+  readonly durationDigits: number | undefined
 }
 
 async function* readFlat(
   { file, metadata, schema, compressors }: ParquetFile,
-  { column, chunkIndex, parsers }: FlatColumn,
+  { column, chunkIndex, parsers, durationDigits }: FlatColumn,
   [start, end]: readonly [number, number],
 ): AsyncGenerator<Iterable<unknown>> {
-  const { element, path: pathInSchema } = column
+  const { path: pathInSchema } = column
+  const convert = findConverter(column.element, durationDigits)
+  // Without its annotation, the library hands a decimal over as it is stored.
+  const element = { ...column.element }
+  if (convert !== null) delete element.converted_type
   let first = 0
   for (const group of metadata.row_groups) {
     const range = [Math.max(0, start - first), Math.min(Number(group.num_rows), end - first)] as const
@@ -137,18 +154,18 @@ async function* readFlat(
         codec,
         compressors,
         parsers,
+        utf8: convert === null,
       }
       for await (const values of readChunkValues(file, chunk, decoder, range))
-        yield element.converted_type === 'DECIMAL' ? roundDecimals(values, element.scale) : values
+        yield convert === null ? values : convertPresent(values, convert)
     }
     first += Number(group.num_rows)
     if (first >= end) return
   }
 }
 
-/** The library multiplies decimals by an inexact power of ten. */
-function* roundDecimals(values: Iterable<unknown>, scale: number | undefined): Generator {
-  for (const value of values) yield typeof value === 'number' ? Number(value.toFixed(scale)) : value
+function* convertPresent(values: Iterable<unknown>, convert: (value: never) => unknown): Generator {
+  for (const value of values) yield value === null || value === undefined ? null : convert(value as never)
 }
 
 async function readNested(

@@ -60,9 +60,14 @@ export async function readRows({ files, total, offset, limit }: WantedRows): Pro
   return { columns, rows: sent, offset, total: total ?? passed, next_offset: next < passed ? next : null }
 }
 
+/** Stands for `infinity` and other times that a Date cannot hold, as in a preview. */
+const outOfRange = 'out of range'
+
+const formatTime = (ms: number): string | null => new Date(ms).toJSON()
+
 /** A day has no time, and a Date would cut off what is finer than a millisecond. */
 const parsers = {
-  dateFromDays: (days: number): string => new Date(days * 86_400_000).toISOString().replace(/T.*/, ''),
+  dateFromDays: (days: number): string => formatTime(days * 86_400_000)?.replace(/T.*/, '') ?? outOfRange,
   timestampFromMilliseconds: (ticks: bigint) => timeOf(ticks, 3),
   timestampFromMicroseconds: (ticks: bigint) => timeOf(ticks, 6),
   timestampFromNanoseconds: (ticks: bigint) => timeOf(ticks, 9),
@@ -71,7 +76,8 @@ const parsers = {
 function timeOf(ticks: bigint, digits: number): string {
   const perSecond = 10n ** BigInt(digits)
   const fraction = ((ticks % perSecond) + perSecond) % perSecond
-  const seconds = new Date(Number((ticks - fraction) / perSecond) * 1_000).toISOString().slice(0, -5)
+  const seconds = formatTime(Number((ticks - fraction) / perSecond) * 1_000)?.slice(0, -5)
+  if (seconds === undefined) return outOfRange
   return `${seconds}${`.${String(fraction).padStart(digits, '0')}`.replace(/\.?0+$/, '')}Z`
 }
 

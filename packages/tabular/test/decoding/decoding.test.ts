@@ -49,6 +49,23 @@ test.each(['one-page-v1', 'one-page-v2'])(
   },
 )
 
+test('decimals are exact, times of day and durations are readable, and an infinite time is marked', async () => {
+  const [first, second] = [`1${'0'.repeat(29)}1`, `-1${'0'.repeat(29)}2`]
+  expect((await decoders.views.run('readRows', page('ledger'))).rows).toEqual([
+    [first, 19.99, '09:30:00', '0:05:00', '0:00:01.5', 'out of range', 'out of range'],
+    [second, -0.05, '00:00:01.25', '-25:00:01', null, '1970-01-01', '1970-01-01T00:00:00Z'],
+  ])
+  expect((await previewOf('ledger')).rows[0]).toEqual([
+    first,
+    '19.99',
+    '09:30:00',
+    '0:05:00',
+    '0:00:01.5',
+    'out of range',
+    'out of range',
+  ])
+})
+
 test('long cells are cut', async () => {
   const { rows, columns } = await previewOf('long-cell')
   expect(rows).toEqual([[`${'é'.repeat(1_000)}…`], ['short']])

@@ -53,6 +53,19 @@ exact = {
     "a.b": pa.array([-1, 1_500_000], pa.timestamp("us", "UTC")),
 }
 pq.write_table(pa.table(exact), "exact.parquet")
+ledger = {
+    "id": pa.array([10**30 + 1, -(10**30) - 2], pa.decimal128(38, 0)),
+    "price": pa.array(
+        [decimal.Decimal("19.99"), decimal.Decimal("-0.05")], pa.decimal128(9, 2)
+    ),
+    "opens": [datetime.time(9, 30), datetime.time(0, 0, 1, 250_000)],
+    "took": pa.array([300, -90_001], pa.duration("s")),
+    "lag": pa.array([1_500, None], pa.duration("ms")),
+    # DuckDB and PostgreSQL write infinity as the largest number.
+    "day": pa.array([2**31 - 1, 0], pa.date32()),
+    "until": pa.array([2**63 - 1, 0], pa.timestamp("us")),
+}
+pq.write_table(pa.table(ledger), "ledger.parquet", store_decimal_as_integer=True)
 for number, (start, end) in enumerate([(0, 3), (3, 3), (3, 20)]):
     numbers = pa.array(range(start, end), pa.int64())
     part = pa.table({"n": numbers, "text": numbers.cast(pa.string())})
