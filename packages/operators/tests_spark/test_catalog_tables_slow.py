@@ -41,7 +41,8 @@ def test_each_mode_changes_a_new_table_and_its_partitions(workspace, db):
 
 
 @pytest.mark.parametrize("stored", ["PARQUET", "ORC"])
-def test_a_table_of_hive_gets_an_interrupted_append_once(workspace, db, stored):
+def test_a_table_of_hive_gets_an_interrupted_append_once(workspace, db, stored, monkeypatch):
+    monkeypatch.setenv("CELERIAC_SPARK_ALLOW", "sql")
     table = f"{db}.t"
     run_sql(
         workspace,
@@ -52,6 +53,10 @@ def test_a_table_of_hive_gets_an_interrupted_append_once(workspace, db, stored):
         write(workspace, SECOND, table=table, mode="append", run="r")
     with pytest.raises(OperatorError, match="was interrupted there"):
         read(workspace, table)
+    run_sql(workspace, f"CREATE VIEW {db}.v AS SELECT * FROM {table}")
+    for query in (f"SELECT * FROM {table} AS t", f"SELECT (SELECT max(n) FROM {db}.v) AS n"):
+        with pytest.raises(OperatorError, match="was interrupted there"):
+            workspace.run("algo_dc_sql", {"query": query})
     for key in ("1.1", "2.0"):
         write(workspace, SECOND, table=table, mode="append", run="r", key=key)
     assert read(workspace, table) == {"n": [2, 3, 4], "day": ["b", "b", "c"]}

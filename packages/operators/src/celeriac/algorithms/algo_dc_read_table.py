@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import operator
 from typing import TYPE_CHECKING
@@ -11,17 +10,14 @@ import pyarrow as pa
 
 from ..artifacts.columns import require
 from ..context import Context
-from ..errors import InvalidInput, StoreRefused
-from ..files.buckets import WRITING_MARKER, refuse_incomplete
 from ..spark import catalog
 from ..spark.columns import select, shape
 from ..spark.session import session
 from ..spark.tables import write_table
-from ..spark.writing.places import open_store, to_uri
 from .algo_dc_filter import is_met
 
 if TYPE_CHECKING:
-    from pyspark.sql import DataFrame, SparkSession
+    from pyspark.sql import DataFrame
 
 
 def run(ctx: Context) -> None:
@@ -32,13 +28,13 @@ def run(ctx: Context) -> None:
         advice = "" if catalog.has_metastore(spark) else f": {catalog.NO_METASTORE}"
         raise ctx.invalid("table", f"{name} does not exist{advice}")
     location = catalog.describe(spark, table).facts.get("Location")
-    require_complete(spark, name, location)
+    catalog.require_complete(spark, name, location)
     frame = keep_rows(ctx, spark.table(table))
     if ctx.params["columns"] is not None:
         require_columns(frame, ctx.params["columns"])
         frame = select(frame, ctx.params["columns"])
     rows = write_table(ctx, 0, frame, facts={"source": {"format": "catalog", "table": name}}).rows
-    require_complete(spark, name, location)
+    catalog.require_complete(spark, name, location)
     ctx.metric("rows", rows)
     ctx.metric("columns", len(frame.columns))
 
@@ -57,14 +53,3 @@ def keep_rows(ctx: Context, frame: DataFrame) -> DataFrame:
 def require_columns(frame: DataFrame, names: list[str]) -> None:
     """By name alone: the table may have further columns of types that Arrow lacks."""
     require(pa.table({name: [] for name in frame.columns}), names)
-
-
-def require_complete(spark: SparkSession, name: str, location: str | None) -> None:
-    """Refuses a table while `algo_dc_write` moves its files. A location that only Spark can reach is not checked."""
-    is_incomplete = False
-    with contextlib.suppress(InvalidInput, StoreRefused, OSError, ImportError):
-        if location:
-            store, key = open_store(spark, to_uri(location))
-            is_incomplete = store.exists(f"{key}/{WRITING_MARKER}")
-    if is_incomplete:
-        raise refuse_incomplete(name)

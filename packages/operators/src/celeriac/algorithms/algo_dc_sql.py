@@ -7,6 +7,7 @@ import re
 from ..context import Context
 from ..errors import InvalidInput
 from ..permissions import require_language
+from ..spark import catalog
 from ..spark.failures import explained
 from ..spark.session import session
 from ..spark.tables import read_wired, write_table
@@ -28,7 +29,11 @@ def run(ctx: Context) -> None:
         message = re.sub(r"line (\d+)(?=,? pos)", lambda found: f"line {int(found[1]) - 1}", problem.message)
         advice = "; it must be one query, such as SELECT * FROM t1" if "PARSE_SYNTAX_ERROR" in message else ""
         raise ctx.invalid("query", message + advice) from problem
-    result = spark.table("celeriac_query")
+    result, sources = spark.table("celeriac_query"), catalog.locate_sources(spark, "celeriac_query")
+    for name, location in sources.items():
+        catalog.require_complete(spark, name, location)
     # Serving cannot repeat a query, so a model downstream takes the columns as they leave it.
     ctx.metric("rows", write_table(ctx, 0, result, facts={"transforms": []}).rows)
+    for name, location in sources.items():
+        catalog.require_complete(spark, name, location)
     ctx.metric("columns", len(result.columns))

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..context import Context
+from ..errors import InvalidInput, StoreRefused
+from ..files.buckets import WRITING_MARKER, refuse_incomplete
 from .columns import quoted
+from .writing.places import open_store, to_uri
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession
@@ -60,3 +64,21 @@ def describe(spark: SparkSession, subject: str) -> Description:
         elif section.startswith(("# Detailed", "# Storage")):
             found.facts.setdefault(key, value)
     return found
+
+
+def locate_sources(spark: SparkSession, view: str) -> dict[str, str | None]:
+    """The location of each table of the session's catalog that a view reads, also through other views."""
+    plan = spark.sql(f"EXPLAIN EXTENDED SELECT * FROM {view}").collect()[0][0]
+    names = sorted(set(re.findall(r"(?m)^[\s:+-]*SubqueryAlias spark_catalog\.(\w+\.\w+)$", plan)))
+    return {name: describe(spark, quote_table(name)).facts.get("Location") for name in names}
+
+
+def require_complete(spark: SparkSession, name: str, location: str | None) -> None:
+    """Refuses a table while `algo_dc_write` moves its files. A location that only Spark can reach is not checked."""
+    is_incomplete = False
+    with contextlib.suppress(InvalidInput, StoreRefused, OSError, ImportError):
+        if location:
+            store, key = open_store(spark, to_uri(location))
+            is_incomplete = store.exists(f"{key}/{WRITING_MARKER}")
+    if is_incomplete:
+        raise refuse_incomplete(name)
