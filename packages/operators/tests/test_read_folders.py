@@ -175,6 +175,16 @@ def test_null_tokens_apply_to_declared_text_with_a_warning(read):
     assert (result.columns()["land"], result.raw["warnings"][0]["code"]) == (["DE", None], "null_or_code")
 
 
+@pytest.mark.parametrize("name", ["a.csv", "a.jsonl"])
+def test_times_keep_their_zone_through_a_text_file(workspace, monkeypatch, tmp_path_factory, name):
+    folder, moment = tmp_path_factory.mktemp("exports"), datetime.datetime(2025, 6, 1, 9, 30)
+    for variable in ("CELERIAC_READ_ROOTS", "CELERIAC_WRITE_ROOTS"):
+        monkeypatch.setenv(variable, str(folder))
+    table = pa.table({"zoned": pa.array([moment, None], pa.timestamp("us", "UTC")), "local": [moment, moment]})
+    workspace.run("algo_local_write_file", {"path": str(folder / name)}, workspace.table(table))
+    assert workspace.run("algo_local_read_file", {"uri": str(folder / name), "keep_zones": True}).table() == table
+
+
 def test_an_empty_json_array_is_a_table_without_rows(read):
     assert read({"a.json": "[]\n"}).metrics == {"files": 1, "rows": 0, "columns": 0}
     schema = read({}, columns=["id", "name"], types={"id": "int"}).table().schema

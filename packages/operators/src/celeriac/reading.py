@@ -73,6 +73,7 @@ class CsvOptions(NamedTuple):
     decimal: str | None = None
     thousands: str | None = None
     date_format: str | None = None
+    keep_zones: bool | None = None
 
     def type_of(self, name: str, position: int) -> str | None:
         """None for a column whose type is to be inferred."""

@@ -80,7 +80,7 @@ def read_dataset(ctx: Context) -> tuple[int, int]:
         raise ctx.invalid("format", "a data set is stored as CSV or Parquet, whatever was uploaded; leave format out")
     for name in LAYOUT_OPTIONS + NOTATION_OPTIONS:
         if ctx.params[name] is not None:
-            raise ctx.invalid(name, "needs a path; a data set gets this option when it is uploaded")
+            raise ctx.invalid(name, "needs a path; a data set is read as its upload decided")
     copy = locate_copy(ctx, uri)
     if copy is not None and (entry := copy.take(ctx, uri)) is not None:
         print("the rows are taken from the columnar copy of the data set")

@@ -37,7 +37,7 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
             continue
         if survey.declared:
             # Unlike an upload, a read step applies its null tokens to a column that is declared as text.
-            found = _find_token_as_word(survey, tokens)
+            found = _find_token_as_word(survey, tokens) if survey.declared == "string" else None
         elif survey.kind == "string":
             found = (
                 _find_other_spelling(name, survey)

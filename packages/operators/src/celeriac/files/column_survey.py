@@ -14,6 +14,7 @@ from .cell_forms import ANY_FORM, FORMS, find_type, match_form, match_whole
 from .column_types import Column
 from .notation import Notation
 
+ZONED_TIME = pa.timestamp("us", "UTC")
 MOST_EXAMPLES = 40
 LONGEST_EXAMPLE = 80
 EXAMINED_CELLS = 1_000  # Examples of a form other than text come from its first cells only.
@@ -47,9 +48,11 @@ class ColumnSurvey:
     def examples(self) -> list[str]:
         return [text for tally in self.tallies.values() for text in tally.examples]
 
-    def describe(self) -> Column:
+    def describe(self, *, keeps_zone: bool) -> Column:
         if not self.tallies and not self.declared:
             return Column(pa.null())
+        if keeps_zone and self.kind == "datetime" and "zoned" in self.tallies:
+            return Column(ZONED_TIME)
         if self.declared or self.kind != "string":
             return Column(ARROW_TYPES[self.kind])
         stray = self.tallies.get("text") or [*self.tallies.values()][-1]
@@ -61,7 +64,7 @@ class ColumnSurvey:
         return str(plain[0].as_py())
 
     def add(self, cells: pa.ChunkedArray, find_line: Callable[[int], int]) -> None:
-        if self.declared not in (None, "string"):
+        if self.declared not in (None, "string", "datetime"):
             return
         trimmed = pc.utf8_trim_whitespace(cells)
         texts = trimmed.filter(pc.and_not(pc.is_valid(trimmed), pc.is_in(trimmed, value_set=self._tokens)))
@@ -81,7 +84,7 @@ class ColumnSurvey:
         """The cells of each form. The likely forms are tried first, so that most cells meet only one pattern."""
         if len(texts) == 0:
             return
-        plain = self.notation.respell(texts)
+        plain = self.notation.respell(texts, self.declared)
         if self._takes_nan:
             plain = pc.if_else(match_whole(plain, "(?i:[+-]?nan)"), "0.0", plain)
         rest, words = pa.table({"text": texts, "plain": plain}), None

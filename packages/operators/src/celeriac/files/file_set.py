@@ -27,7 +27,7 @@ from .partitions import find_written_schemas, parse_partitions
 from .readers import ParquetReader, Reader, open_unpacked
 
 READERS: dict[str, type[Reader]] = {"csv": CsvReader, "parquet": ParquetReader, "jsonl": JsonLinesReader}
-NOTATION_OPTIONS = ("decimal", "thousands", "date_format")
+NOTATION_OPTIONS = ("decimal", "thousands", "date_format", "keep_zones")
 LAYOUT_OPTIONS = ("escape", "header_rows", "skip_rows", "skip_footer", "empty_rows", "short_rows", "trim")
 _MEANINGLESS = {"csv": (), "jsonl": LAYOUT_OPTIONS, "parquet": LAYOUT_OPTIONS + NOTATION_OPTIONS}
 

@@ -19,7 +19,7 @@ from ..dataset_chunks import first_misfit
 from ..errors import InvalidInput, InvalidParams
 from ..reading import ARROW_TYPES, CsvOptions, check_names, convert, marked_encoding, without_tokens
 from . import file_system
-from .column_survey import ColumnSurvey
+from .column_survey import ZONED_TIME, ColumnSurvey
 from .column_types import Column
 from .dialect import HEAD_BYTES
 from .doubts import Doubt
@@ -28,7 +28,7 @@ from .notation import Notation
 from .text_blocks import decode
 
 GZIP_MAGIC = b"\x1f\x8b"
-TYPE_NAMES = {kind: name for name, kind in ARROW_TYPES.items()}
+TYPE_NAMES = {kind: name for name, kind in ARROW_TYPES.items()} | {ZONED_TIME: "datetime"}
 
 
 @contextlib.contextmanager
@@ -79,7 +79,9 @@ class Reader(ABC):
         return ColumnSurvey(self.options.null_tokens, self._notation, (self.options.types or {}).get(name))
 
     def _settle(self, surveys: dict[str, ColumnSurvey]) -> None:
-        self.columns = {name: survey.describe() for name, survey in surveys.items()}
+        self.columns = {
+            name: survey.describe(keeps_zone=bool(self.options.keep_zones)) for name, survey in surveys.items()
+        }
 
     def _parse(self, cells: pa.ChunkedArray, field: pa.Field, find_line: Callable[[int], int]) -> pa.ChunkedArray:
         own = self.columns[field.name].type
