@@ -159,6 +159,22 @@ def test_another_query_stands_in_for_the_training_query_only_if_it_changes_the_s
     assert ['changed column "a" in the training rows' in message for message in messages] == [True] * is_reported
 
 
+@pytest.mark.parametrize(
+    ("query", "is_reported"),
+    [
+        ("SELECT id, LN( a ) AS a, b, plan FROM t1 WHERE id > 5", False),
+        ("SELECT * REPLACE (log10(a) AS a) FROM t1", True),
+        ("SELECT * REPLACE (ln(a) AS a) FROM (SELECT * REPLACE (a + 1 AS a) FROM t1)", True),
+    ],
+)
+def test_a_query_that_computes_a_feature_differently_from_the_training_query_is_reported(
+    workspace: Workspace, query: str, is_reported: bool
+) -> None:
+    pipeline = Pipeline(workspace, [("sql", {"query": "SELECT * REPLACE (ln(a) AS a) FROM t1"}), *STEPS])
+    warnings = pipeline.predict(pipeline.run("sql", {"query": query}, pipeline.raw).out()).raw.get("warnings", [])
+    assert ['computes column "a" differently' in warning["message"] for warning in warnings] == [True] * is_reported
+
+
 def test_permutation_importance_takes_raw_rows(workspace: Workspace) -> None:
     pipeline = Pipeline(workspace)
     raw, prepared = (

@@ -18,6 +18,7 @@ import pyarrow.compute as pc
 
 from .artifacts.ancestry import Ancestor, trace_ancestors
 from .artifacts.columns import require
+from .artifacts.commit import stored_task
 from .artifacts.deployments import signature
 from .artifacts.models import ModelArtifact
 from .artifacts.tables import TableArtifact, read_sidecar
@@ -198,18 +199,40 @@ def _list_foreign_steps(ancestors: list[Ancestor], shared: set[str]) -> list[Anc
 def _warn_of_rewrites(
     model: ModelArtifact, chain: list[Transform], skipped: list[Ancestor], own: list[Ancestor], warn: Warn
 ) -> None:
-    """A step in `own` is taken to do the same as a skipped one if it has that algorithm and changes that column."""
-    operators = {each.table.sidecar["created_by"]["operator_id"] for each in skipped}
+    """A step in `own` stands in for a skipped one if it has that algorithm and changes that column."""
+    operators = {each.table.sidecar["created_by"]["operator_id"]: each for each in skipped}
     for step in find_unserved_steps(model, chain):
         columns = step.columns if step.effect == "rewrites" and step.operator_id in operators else []
+        differing: dict[str, str] = {}
         for twin in own:
             if columns and twin.table.sidecar["created_by"]["algo_name"] == step.algo_name:
-                columns = find_untouched(twin, columns)
+                untouched = find_untouched(twin, columns)
+                changed = [name for name in columns if name not in untouched]
+                others = _list_differing(operators[step.operator_id], twin, changed)
+                differing = {name: by for name, by in differing.items() if name not in changed}
+                differing |= dict.fromkeys(others, twin.table.sidecar["created_by"]["operator_id"])
+                columns = [*untouched, *others]
+        if differing:
+            warn(
+                f'"{next(iter(differing.values()))}" computes {_list(differing)} differently from "{step.operator_id}" '
+                "in the training rows. Use one query for both, or algo_local_derive"
+            )
+        columns = [name for name in columns if name not in differing]
         if columns:
             warn(
                 f'"{step.operator_id}" changed {_list(columns)} in the training rows, and the model cannot repeat '
                 "that here. Move it before the split, or use algo_local_derive"
             )
+
+
+def _list_differing(trained: Ancestor, twin: Ancestor, names: list[str]) -> list[str]:
+    """The columns that two SQL steps compute differently. Other steps cannot be compared."""
+    tasks = [stored_task(each.table.uri) or {} for each in (trained, twin)]
+    if not names or any(task.get("algo_name") != "algo_local_sql" for task in tasks):
+        return []
+    from .sql.column_sources import list_differing_columns
+
+    return list_differing_columns(tasks[0]["params"]["query"], tasks[1]["params"]["query"], names)
 
 
 def _subtract(
