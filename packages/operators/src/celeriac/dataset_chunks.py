@@ -53,7 +53,8 @@ class DatasetChunks:
         self._options = as_uploaded(CsvOptions(null_tokens=NULL_TOKENS), pin)
         self.null_tokens = (*self._options.null_tokens, *(trained["null_tokens"] if trained else ()))
         self._kept_tokens: dict[str, list[str]] = {}
-        if trained and self._options.null_tokens == NULL_TOKENS:
+        self.has_own_tokens = self._options.null_tokens != NULL_TOKENS
+        if trained and not self.has_own_tokens:
             self._kept_tokens = kept_tokens or {}
             # The first steps of the model blank the tokens of its other text columns.
             self._options = self._options._replace(
@@ -132,8 +133,9 @@ def _flat(table: pa.Table) -> pa.Table:
 class TypeInference:
     """The type of each text column: the one that the upload found, else the one that all its cells fit."""
 
-    def __init__(self, source: DatasetChunks, names: list[str]) -> None:
-        self._source, self._names = source, names
+    def __init__(self, source: DatasetChunks, names: list[str], texts: Sequence[str] = ()) -> None:
+        """The columns `texts` are text to the model. They never become floats, which would show 1.10 as 1.1."""
+        self._source, self._names, self._texts = source, names, set(texts)
         self._candidates = {name: list(ARROW_TYPES) for name in names if name not in source.types}
         self._first: dict[str, pa.Array] = {}
 
@@ -156,7 +158,8 @@ class TypeInference:
         return pa.schema([(name, ARROW_TYPES[self._type(name)]) for name in self._names])
 
     def _type(self, name: str) -> str:
-        return self._candidates[name][0] if name in self._first else self._source.types.get(name, "string")
+        kind = self._candidates[name][0] if name in self._first else self._source.types.get(name, "string")
+        return "string" if kind == "float" and name in self._texts else kind
 
 
 def as_input(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | None) -> pa.ChunkedArray | None:

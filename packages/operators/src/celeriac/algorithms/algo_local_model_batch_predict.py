@@ -40,7 +40,7 @@ def run(ctx: Context) -> None:
         refuse(pa.table({name: [] for name in kept}), list(deployment.explainer.tabulate([])), "explain")
     inputs = [spec | {"type": deployment.long_inputs.get(spec["name"], spec["type"])} for spec in deployment.signature]
     require_columns(source, [spec["name"] for spec in inputs])
-    inference = TypeInference(source, kept)
+    inference = TypeInference(source, kept, [spec["name"] for spec in inputs if spec["type"] == "string"])
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
     unknown = UnknownCategories(deployment.model)
@@ -108,9 +108,17 @@ def open_dataset(ctx: Context, deployment: Deployment) -> DatasetChunks:
 
 
 def warn_of_lost_tokens(ctx: Context, source: DatasetChunks, deployment: Deployment, with_nulls: set[str]) -> None:
-    """Warns if missing cells of these inputs may be a word that the training file held in quotes."""
-    kept = (deployment.model.sidecar.get("reading") or {}).get("kept", {})
-    lost = [(name, t) for name in sorted(with_nulls) for t in kept.get(name, []) if t and t in source.tokens_of(name)]
+    """Warns if missing cells of these inputs may be a word that was a value in training."""
+    sidecar = deployment.model.sidecar
+    known = [(sidecar.get("reading") or {}).get("kept", {}), sidecar.get("kept_tokens") or {}]
+    if source.has_own_tokens:
+        known += [feature_categories(deployment.model), *map(encoded_categories, deployment.chain)]
+    lost = [
+        (name, token)
+        for name in sorted(with_nulls)
+        for token in source.tokens_of(name)
+        if token and any(token in values.get(name, ()) for values in known)
+    ]
     for name, token in lost[:SHOWN]:
         ctx.warn(
             "category_read_as_missing",

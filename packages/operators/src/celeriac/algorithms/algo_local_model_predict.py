@@ -15,6 +15,7 @@ from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
 from ..learning.processors import read_ahead
+from ..lost_text import restore_text
 from ..model_preparation import PREPARED_COLUMNS, Plan, Preparation
 from ..partial_reads import READ_ROWS
 from ..training import label_text
@@ -41,6 +42,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     passed = list(dict.fromkeys([*(n for n in kept if n not in made), *(n for p in extras for n in p.inputs)]))
     # Features that are passed on must be held anyway, so they are read only once.
     table = source.read(passed) if set(passed).issuperset(features.inputs) else None
+    restored = restore_text(ctx, source, model, features)
     masks: list[np.ndarray] = []
     unknown = UnknownCategories(model)
     explainer, explained = None, []
@@ -57,7 +59,10 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
 
     def prepared_batches() -> Iterator[pa.Table]:
         names, size = features.inputs, ctx.params["batch_rows"]
-        for batch in source.batches(names, size) if table is None else rebatch([table.select(names)], size):
+        done = 0
+        for read in source.batches(names, size) if table is None else rebatch([table.select(names)], size):
+            batch = with_columns(read, {name: texts.slice(done, read.num_rows) for name, texts in restored.items()})
+            done += batch.num_rows
             prepared, rows = features.apply(batch, unknown)
             unknown.count_features(prepared)
             masks.append(np.full(batch.num_rows, rows is None))
@@ -73,13 +78,16 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         labels, probabilities = score(ctx, model, batches, explain if explainer else None)
     except InvalidInput:
         # The error counts rows within its batch. The whole table raises it with the numbers that users can look up.
-        model.matrix(features.apply(source.read(features.inputs))[0])
+        model.matrix(features.apply(with_columns(source.read(features.inputs), restored))[0])
         raise
     pa.default_memory_pool().release_unused()
     unknown.report(ctx, source.rows)
     warn_of_lost_categories(ctx, source, model, [step.transform for step in features.steps])
     if table is None:
         table = source.read(passed)
+    # As floats, 1.1 and 1.10 would look alike beside different scores.
+    floats = [field.name for field in table.schema if field.name in restored and pa.types.is_floating(field.type)]
+    table = with_columns(table, {name: restored[name] for name in floats})
     if len(labels) < source.rows:
         table = table.filter(np.concatenate(masks))
         report_dropped(ctx, source.rows - len(labels))
