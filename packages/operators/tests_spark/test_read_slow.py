@@ -51,6 +51,23 @@ def test_csv_is_read_as_the_twin_reads_it(
     assert ours.metrics == local.metrics
 
 
+def test_a_quoted_null_token_stays_text_also_for_a_served_model(workspace: SparkWorkspace) -> None:
+    content = '\ufeff\r\n"land","n","note"\r\n"NA","NA","a,""NA"",b"\r\nNA,2,""\r\n\r\n"land",3,"\\N"\r\n'
+    ours, local = workspace.twins("read_file", {"data_id": workspace.dataset("d", content)})
+    expected = {"land": ["NA", None, "land"], "n": [None, 2, 3], "note": ['a,"NA",b', "", "\\N"]}
+    assert ours.columns() == local.columns() == expected
+    assert ours.sidecar()["reading"]["kept"] == {"land": ["", "NA"], "note": ["", "\\N"]}
+
+
+def test_a_file_by_path_that_an_upload_would_read_differently_is_reported(workspace: SparkWorkspace) -> None:
+    (path := workspace.root / "a.csv").write_text("a;b\n1,5;x\n;\n")
+    (warning,) = workspace.run("algo_dc_read_file", {"uri": str(path)}).raw["warnings"]
+    assert warning["message"].startswith("a.csv has decimal commas and empty rows")
+    path.write_text('a,b\n1,"Heroes\n2,Low\n3,The "Thin" Duke\n')
+    with pytest.raises(InvalidInput, match="line 4: a closing quote"):
+        workspace.run("algo_dc_read_file", {"uri": str(path)})
+
+
 def test_a_fault_of_a_small_file_has_its_line(workspace: SparkWorkspace) -> None:
     with pytest.raises(InvalidInput, match="line 3: 1 fields where the first line has 2"):
         workspace.run("algo_dc_read_file", {"data_id": workspace.dataset("d", "a,b\n1,2\n3\n")})

@@ -9,6 +9,9 @@ from urllib.parse import unquote
 from ..artifacts.columns import require
 from ..context import Context
 from ..dataset_reading import reading_fact
+from ..errors import InvalidInput
+from ..files.plain_check import list_irregularities
+from ..reading import HEAD_BYTES, CsvOptions
 from ..spark import parquet
 from ..spark.columns import select, shape
 from ..spark.csv_files import read_csv
@@ -33,14 +36,29 @@ def run(ctx: Context) -> None:
         frame = frame.toDF(*(rename.get(name, name) for name in frame.columns))
     else:
         options = local.csv_options(ctx, rename)
-        frame = read_csv(session(ctx), files, options)
-        # On Spark, the quoted empty cell is the one token that can stay text.
+        frame, quoted = read_csv(session(ctx), files, options)
+        if ctx.params["data_id"] is None:
+            warn_of_irregularities(ctx, files[0], options)
+        # The frame's shape has no rows in which to find the tokens that stay text.
         facts["reading"] = reading_fact(shape(frame), options, also_kept=[""])
+        for name, kept in facts["reading"]["kept"].items():
+            kept += quoted.get(name, [])
     if ctx.params["columns"] is not None:
         require(shape(frame), ctx.params["columns"])
         frame = select(frame, ctx.params["columns"])
     ctx.metric("rows", write_table(ctx, 0, frame, facts=facts).rows)
     ctx.metric("columns", len(frame.columns))
+
+
+def warn_of_irregularities(ctx: Context, file: str, options: CsvOptions) -> None:
+    name = unquote(file.rpartition("/")[2])
+    try:
+        found = list_irregularities(first_bytes(file, HEAD_BYTES), options)
+    except InvalidInput as problem:
+        raise InvalidInput(f"{name}: {problem.message}", problem.details) from problem
+    if found:
+        advice = "Upload the file, or read it with read_file"
+        ctx.warn("not_plain_csv", f"{name} has {' and '.join(found)}, which Spark reads as they are. {advice}")
 
 
 def from_parquet(ctx: Context, uri: str, files: list[str]) -> DataFrame:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import codecs
+import re
 from collections import defaultdict
 from collections.abc import Sequence
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from .. import reading
 from ..errors import InvalidInput, InvalidParams
@@ -30,6 +31,8 @@ _CHARSETS = {
     "cp950": "ms950",
     "mac-roman": "MacRoman",
 }
+# Spark drops quotes before it hands a cell over, so a quoted null token gets this noncharacter in front.
+_QUOTED = "\ufdd1"
 _ADVICE = "name the file's encoding (gb18030, latin-1, …)"
 
 
@@ -41,7 +44,12 @@ class Layout(NamedTuple):
     names: list[str]
 
 
-def read_csv(spark: SparkSession, files: Sequence[str], options: CsvOptions) -> DataFrame:
+class Rows(NamedTuple):
+    frame: DataFrame
+    kept_tokens: dict[str, list[str]]  # The null tokens that each column holds in quotes.
+
+
+def read_csv(spark: SparkSession, files: Sequence[str], options: CsvOptions) -> Rows:
     """The rows of files that have one layout, in order. Raises InvalidInput."""
     try:
         layout = _layout(files[0], options)
@@ -79,13 +87,15 @@ def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: C
     spark.conf.set("spark.sql.csv.parser.columnPruning.enabled", "false")  # Or fields would not be counted.
     fields, is_utf8 = [f"f{i}" for i in range(len(layout.names))], layout.charset == "utf-8"
     schema = ", ".join(f"{name} STRING" for name in [*fields, "malformed"])
+    tokens = _match_quoted_tokens(layout.delimiter, options)
+    is_broken, has_tokens = _scan_lines(spark, files, options.quote, tokens) if is_utf8 else (True, False)
     settings = {
         "sep": layout.delimiter.replace("\\", "\\\\"),
         "header": options.header,
         "encoding": layout.charset,
         "quote": options.quote or "",
         "escape": options.quote or "",
-        "multiLine": not is_utf8 or _has_broken_lines(spark, files, options.quote),
+        "multiLine": is_broken,
         "nullValue": "\ufdd0",  # No text holds this. With the default, a quoted empty cell would be missing too.
         "columnNameOfCorruptRecord": "malformed",
     }
@@ -98,23 +108,59 @@ def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: C
     if not is_utf8:
         record = F.concat_ws(layout.delimiter, *fields)
         fault = fault.when(record.contains("\ufffd"), F.concat(F.lit(f"a record is not {layout.charset}: "), record))
-    located = F.concat("_metadata.file_name", F.lit(": "), F.substring(fault, 1, 300))
-    scans = (spark.read.schema(schema).options(**settings).csv(exact_path(file)) for file in files)
+    if has_tokens and not is_broken:
+        scans = [_parse_lines(spark, file, schema, settings, tokens) for file in files]
+    else:
+        reader = spark.read.schema(schema).options(**settings)
+        scans = [reader.csv(exact_path(file)).select("*", "_metadata.file_name") for file in files]
+    located = F.concat("file_name", F.lit(": "), F.substring(fault, 1, 300))
     return union([scan.select(*fields, located.alias("fault")) for scan in scans])
 
 
-def _has_broken_lines(spark: SparkSession, files: Sequence[str], quote: str | None) -> bool:
-    """Whether a record may span lines, so that one task must read a whole file. Raises for what is not UTF-8."""
+def _match_quoted_tokens(delimiter: str, options: CsvOptions) -> str:
+    """A pattern for Java whose groups are the opening quote and the rest of the cell."""
+
+    def escape(text: str) -> str:
+        return re.sub(r"\W", lambda found: rf"\x{{{ord(found[0]):x}}}", text)
+
+    tokens = "|".join(escape(token) for token in options.null_tokens if token)
+    if not tokens or options.quote is None:
+        return "(?!)"
+    quote, inside = escape(options.quote), f"[^{escape(delimiter)}]"
+    return f"(?<!{inside})({quote})((?:{tokens}){quote})(?!{inside})"
+
+
+def _parse_lines(spark: SparkSession, file: str, schema: str, settings: dict[str, Any], tokens: str) -> DataFrame:
+    """As Spark's CSV reader, for a file with one record on each line, but it marks the quoted tokens."""
+    lines = spark.read.text(exact_path(file)).where(F.trim("value") != "")
+    # The low 33 bits of the id count the rows of a partition, and the start of a file comes first in its own.
+    is_first = (F.col("_metadata.file_block_start") == 0) & (F.monotonically_increasing_id() % 2**33 == 0)
+    marked = lines.select(
+        F.regexp_replace("value", tokens, f"$1{_QUOTED}$2").alias("value"),
+        "_metadata.file_name",
+        is_first.alias("first"),
+    )
+    rows = marked.where(~F.col("first")) if settings["header"] else marked
+    options = {name: value for name, value in settings.items() if isinstance(value, str)}
+    return rows.select(F.from_csv("value", schema, options).alias("row"), "file_name").select("row.*", "file_name")
+
+
+def _scan_lines(spark: SparkSession, files: Sequence[str], quote: str | None, tokens: str) -> tuple[bool, bool]:
+    """Whether a record may span lines, so that one task must read a whole file, and whether a token is quoted.
+
+    Raises for what is not UTF-8.
+    """
     line = F.col("value")
     is_open = (F.length(line) - F.length(F.replace(line, F.lit(quote or "")))) % 2 == 1
     # Spark 3.5 lacks the function, but replaces invalid bytes whenever it decodes.
     valid = F.make_valid_utf8(line) if hasattr(F, "make_valid_utf8") else F.decode(line.cast("binary"), "UTF-8")
     bad = F.when(valid != line, F.struct("_metadata.file_name", F.substring(valid, 1, 200)))
-    lines = spark.read.text([exact_path(file) for file in files]).select(is_open.alias("open"), bad.alias("bad"))
-    [(any_open, first_bad)] = lines.agg(F.max("open"), F.min("bad")).collect()
+    facts = is_open.alias("open"), bad.alias("bad"), line.rlike(tokens).alias("token")
+    lines = spark.read.text([exact_path(file) for file in files]).select(*facts)
+    [(any_open, first_bad, any_token)] = lines.agg(F.max("open"), F.min("bad"), F.max("token")).collect()
     if first_bad is not None:
         raise InvalidInput(f'{first_bad[0]}: the line "{first_bad[1]}" is not utf-8; {_ADVICE}')
-    return bool(any_open)
+    return bool(any_open), bool(any_token)
 
 
 class Survey(NamedTuple):
@@ -122,46 +168,55 @@ class Survey(NamedTuple):
 
     forms: dict[int, set[str]]
     unclean: set[int]  # These have null tokens, or cells with white space around them.
+    quoted_tokens: dict[int, set[str]]
 
 
 def _survey(cells: DataFrame, width: int, options: CsvOptions) -> Survey:
     """Takes one query. Raises InvalidInput for a malformed record."""
+    token = F.when(F.col("col").startswith(_QUOTED), _unmark(F.col("col")))
     found = (
         cells.selectExpr(
             "fault IS NOT NULL AS faulty", f"posexplode(array({', '.join(f'f{i}' for i in range(width))}))"
         )
-        .select("*", cell_types.bare(F.col("col"), options.null_tokens).alias("cell"))
-        .select("faulty", "pos", cell_types.form_of(F.col("cell")), F.expr("col <=> cell"))
+        .select("*", cell_types.bare(_unmark(F.col("col")), options.null_tokens).alias("cell"))
+        .select("faulty", "pos", cell_types.form_of(F.col("cell")), F.expr("col <=> cell"), token)
         .distinct()
     )
-    survey = Survey(defaultdict(set), set())
-    for is_faulty, position, form, is_clean in found.collect():
+    survey = Survey(defaultdict(set), set(), defaultdict(set))
+    for is_faulty, position, form, is_clean, quoted in found.collect():
         if is_faulty:
             raise InvalidInput(cells.where("fault IS NOT NULL").first().fault)
         if form is not None:
             survey.forms[position].add(form)
         if not is_clean:
             survey.unclean.add(position)
+        if quoted is not None:
+            survey.quoted_tokens[position].add(quoted)
     return survey
 
 
-def _typed(cells: DataFrame, names: list[str], options: CsvOptions) -> DataFrame:
-    forms, unclean = _survey(cells, len(names), options)
+def _unmark(text: Column) -> Column:
+    return F.replace(text, F.lit(_QUOTED))
+
+
+def _typed(cells: DataFrame, names: list[str], options: CsvOptions) -> Rows:
+    forms, unclean, quoted = _survey(cells, len(names), options)
     deciding = (
         _survey(first_rows(cells, options.infer_rows), len(names), options).forms if options.infer_rows else forms
     )
     columns = []
     for position, name in enumerate(names):
         text, declared = F.col(f"f{position}"), options.type_of(name, position)
-        cell = cell_types.bare(text, options.null_tokens) if position in unclean else text
+        cell = cell_types.bare(_unmark(text), options.null_tokens) if position in unclean else text
         wanted = declared or cell_types.narrowest(deciding[position])
         if wrong := cell_types.misfits(forms[position], wanted):
             [value] = cells.where(cell_types.form_of(cell).isin(*wrong)).select(text).first()
             advice = "" if declared else "; raise infer_rows or declare the type"
             raise InvalidInput(f'column "{name}": "{value}" is not {wanted}{advice}', column=name)
         tokens = [""] if position in options.verbatim else options.null_tokens
-        columns.append(_text(text, tokens) if wanted == "string" else cell_types.parsed(cell, wanted))
-    return cells.select(*columns).toDF(*names)
+        text = _unmark(_text(text, tokens)) if position in quoted else _text(text, tokens)
+        columns.append(text if wanted == "string" else cell_types.parsed(cell, wanted))
+    return Rows(cells.select(*columns).toDF(*names), {names[at]: sorted(held) for at, held in quoted.items()})
 
 
 def _text(text: Column, null_tokens: Sequence[str]) -> Column:
