@@ -271,6 +271,9 @@ JSON lines with amounts:
   text: "{\"fee\": \"$15\"}\n{\"fee\": null}\n"
   table: { fee: [string, $15, null] }
   doubts: [amounts]
+JSON lines with the line ends of the old Mac:
+  text: "{\"n\": 1}\r{\"n\": 2}\r"
+  table: { n: [int, 1, 2] }
 JSON lines that are cut off:
   text: "{\"n\": 1}\n{\"n\": "
   refused: 2

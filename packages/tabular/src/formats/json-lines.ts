@@ -87,9 +87,10 @@ async function* linesOf(file: Bytes): AsyncGenerator<JsonText[]> {
   let rest = ''
   let line = 1
   for await (const piece of textPieces(file.chunks())) {
-    const texts = piece.split('\n')
-    texts[0] = rest + (texts[0] ?? '')
-    if (texts[0].length > longestLine) throw fault(line, `the line is longer than ${longestLine} characters`)
+    // A carriage return at the end of a piece may be the first half of a line break.
+    const texts = (rest + piece).split(/\n|\r(?=[^\n])/)
+    if ((texts[0] ?? '').length > longestLine)
+      throw fault(line, `the line is longer than ${longestLine} characters`)
     rest = texts.pop() ?? ''
     yield texts.map((text) => ({ text, line: line++ }))
   }
