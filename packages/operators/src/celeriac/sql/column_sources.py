@@ -17,7 +17,7 @@ def list_differing_columns(first: str, second: str, names: list[str]) -> list[st
 def _describe(tree: dict[str, Any], name: str) -> Any:
     if tree["type"] != "SELECT_NODE":
         return _strip_spelling(tree)
-    expressions = {}
+    expressions: dict[str, Any] = {}
     for item in tree["select_list"]:
         expressions |= {each["key"].lower(): each["value"] for each in item.get("replace_list", [])}
         if item.get("alias") or item["class"] == "COLUMN_REF":
