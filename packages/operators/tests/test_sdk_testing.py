@@ -92,6 +92,25 @@ def test_a_data_set_is_a_frame_or_a_file_under_any_of_its_names(key, tmp_path):
         pd.testing.assert_frame_equal(doubled.test(inputs={key: data}).output("double").to_pandas(), double(ORDERS))
 
 
+def test_a_file_that_stands_for_a_data_set_is_read_as_its_upload_would_be(tmp_path):
+    (tmp_path / "stock.csv").write_text("Stock in March\n\nitem;price\nnails;1,5\n")
+
+    @dag
+    def stock():
+        ops.read_file(dataset=7)
+
+    table = stock.test(inputs={7: tmp_path / "stock.csv"}).output("read_file").to_pandas()
+    assert table.to_dict("list") == {"item": ["nails"], "price": [1.5]}
+
+
+def test_a_frame_stands_for_a_file_whatever_its_notation():
+    @dag
+    def stock():
+        ops.read_file(path="/srv/inbox/stock.csv", decimal=",", skip_rows=2)
+
+    assert stock.test(inputs={"read_file": ORDERS}).output("read_file").to_pandas().equals(ORDERS)
+
+
 def test_a_local_file_is_read_and_nothing_is_written(tmp_path, monkeypatch, capsys):
     ORDERS.to_csv(tmp_path / "orders.csv", index=False)
     monkeypatch.setenv("CELERIAC_WRITE_ROOTS", str(tmp_path))

@@ -33,17 +33,23 @@ UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or
 
 
 def run(ctx: Context) -> None:
-    rows, columns = read_files(ctx) if ctx.params["data_id"] is None else read_dataset(ctx)
+    rows, columns = read_files(ctx) if ctx.params["data_id"] is None or find_raw_file(ctx) else read_dataset(ctx)
     ctx.metric("rows", rows)
     ctx.metric("columns", columns)
     ctx.progress(1, 1, f"{rows} rows, {columns} columns")
+
+
+def find_raw_file(ctx: Context) -> str | None:
+    """The file that stands for a data set in `Dag.test`. No upload has decided how to read it."""
+    pin = ctx.datasets.get(str(ctx.params["data_id"]), {})
+    return pin["uri"] if pin.get("is_raw") else None
 
 
 def read_files(ctx: Context) -> tuple[int, int]:
     options = path_options(ctx)
     with ExitStack() as stack:
         if ctx.params["connection"] is None:
-            source = readable(ctx, ctx.params["uri"])
+            source = find_raw_file(ctx) or readable(ctx, ctx.params["uri"])
             ctx.progress(0, 1, "looking for files")
             folder, found = find_files(ctx, source)
         else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -14,6 +15,7 @@ from ...artifacts import uris
 from ...artifacts.tables import read_sidecar
 from ...environments.requirements import find_versions, parse_requirements
 from ...errors import InvalidInput, NotYet
+from ...files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS
 from ...plain_names import find_full_name
 from ...preview.policy import PURE_CATEGORIES
 from ...values.forms import decode
@@ -55,7 +57,10 @@ class Attempts:
                 raise given
             if algo_name != _READ_FILE:
                 return store_result(name, node, given, self.workspace, self.frames)
-            params = {key: value for key, value in params.items() if key not in ("uri", "connection", "format")}
+            unused = ["uri", "connection", "format"]
+            if not isinstance(given, str | os.PathLike):  # A frame has no text to which these could apply.
+                unused += LAYOUT_OPTIONS + NOTATION_OPTIONS
+            params = {key: value for key, value in params.items() if key not in unused}
             params["data_id"] = self.inputs.add_dataset(given)
         if "wait" in node.details and arguments.keys() <= {"for", "until", "timezone"}:
             return {}

@@ -42,14 +42,14 @@ class Workspace:
         return self._root / "runs" / RUN_ID / str(next(self._numbers))
 
     def add_dataset(self, dataset_id: object, data: object) -> None:
-        """Stores a frame as `Client.upload` does. A file is read where it is."""
+        """Stores a frame as `Client.upload` does. A file is read where it is, by the rules of an upload."""
         if isinstance(data, str | os.PathLike):
             if not (path := Path(data).resolve()).is_file():
                 raise CeleriacError(f"inputs names the file {path}, which does not exist")
         else:
             with (path := self.create_path()).open("wb") as file:
                 frames.write_dataset(data, file)
-        self._datasets[str(dataset_id)] = {"uri": uris.from_path(path)}
+        self._datasets[str(dataset_id)] = {"uri": uris.from_path(path), "is_raw": isinstance(data, str | os.PathLike)}
 
     def execute(self, name: str, algo_name: str, params: Json, inputs: Json | None = None) -> Json:
         """Returns the result as a worker sends it, and raises whatever the operator raises."""
