@@ -51,11 +51,19 @@ export function toStoreError(thrown: unknown): AppError {
   if (sql !== null) {
     const [code, message] = sqlStates[sql.sqlState] ??
       sqlStates[sql.sqlState.slice(0, 2)] ?? ['INTERNAL_ERROR', 'the database refused a statement']
-    return new AppError(code, message, { details: { sqlState: sql.sqlState }, cause: thrown })
+    return new AppError(code, message + adviseOn(sql.message), { details: { sqlState: sql.sqlState }, cause: thrown })
   }
   if (isUnreachable(thrown))
     return new AppError('STORE_UNAVAILABLE', 'the database cannot be reached', { cause: thrown })
   return new AppError('INTERNAL_ERROR', 'a store operation failed', { cause: thrown })
+}
+
+/** Since PostgreSQL 15, `GRANT ALL ON DATABASE` no longer lets a role create tables in `public`. */
+function adviseOn(serverMessage: string): string {
+  const schema = /^permission denied for schema (.+)$/.exec(serverMessage)?.[1]
+  return schema === undefined
+    ? ''
+    : ` for the schema ${schema}; make Celeriac's role the owner of the database, or run: GRANT USAGE, CREATE ON SCHEMA ${schema} TO the_role`
 }
 
 function isUnreachable(thrown: unknown): boolean {

@@ -25,6 +25,11 @@ describe('an error of the server', () => {
     expect(toStoreError(sqlError(sqlState))).toMatchObject({ code, details: { sqlState } })
   })
 
+  test('names the schema that the role may not create tables in, and the grant', () => {
+    const denied = Object.assign(sqlError('42501'), { message: 'permission denied for schema public' })
+    expect(toStoreError(denied).message).toContain('GRANT USAGE, CREATE ON SCHEMA public')
+  })
+
   test('is found inside of what drizzle wraps around it', () => {
     const wrapped = new Error('Failed query: select 1', { cause: sqlError('57P01') })
     expect(toStoreError(wrapped)).toMatchObject({ code: 'STORE_UNAVAILABLE', cause: wrapped })
