@@ -16,10 +16,17 @@ LABEL org.opencontainers.image.title="celeriac-scheduler" \
       org.opencontainers.image.description="Celeriac: REST API and DAG engine" \
       org.opencontainers.image.licenses="Apache-2.0"
 # `celeriac backup` needs pg_dump, which refuses servers newer than itself. Debian 12 has version 15, Debian 13 has 17.
+# Any other version, such as 18, comes from apt.postgresql.org.
+ARG POSTGRES_CLIENT_VERSION=
 # The base image has no ca-certificates, which programs other than Node.js need to verify a server.
 # hadolint ignore=DL3008
 RUN apt-get update \
     && apt-get install --yes --no-install-recommends ca-certificates postgresql-client \
+    && if [ -n "$POSTGRES_CLIENT_VERSION" ]; then \
+         apt-get install --yes --no-install-recommends postgresql-common \
+         && /usr/share/postgresql-common/pgdg/apt.postgresql.org.sh -y \
+         && apt-get install --yes --no-install-recommends "postgresql-client-$POSTGRES_CLIENT_VERSION"; \
+       fi \
     && rm -rf /var/lib/apt/lists/*
 # A fresh volume inherits this owner and mode. Any other user id runs in group 0, as on OpenShift, and can write too.
 RUN install --directory --owner=node --group=root --mode=0770 /var/lib/celeriac
