@@ -110,18 +110,27 @@ export function useStartTrial(
     }
     return [trial, await api.planRun(text, queryOf(trial))]
   }
-  const plan = async (prepared: PreparedTrial, values: RunValues | null, isReal = false): Promise<void> => {
+  /** `confirmed` makes it a real trial. The user is asked again if that has any other effects. */
+  const plan = async (
+    prepared: PreparedTrial,
+    values: RunValues | null,
+    confirmed?: readonly Effect[],
+  ): Promise<void> => {
     const { scope, text, document, declared, readsInterval } = prepared
-    const asked = { scope, text, document, declared, readsInterval, values, isReal }
+    const asked = { scope, text, document, declared, readsInterval, values, isReal: confirmed !== undefined }
     try {
       const [trial, { operators }] = await findPlan(asked)
       if (isDismissed.current) return
       const running = operators.filter(({ action }) => action === 'run').map(({ id }) => id)
       const effects = listEffects(trial.document, running)
       const chosen = effects.map((effect) => choices.current.get(effectKey(effect, values)))
-      if (isReal || chosen.every((choice) => choice === false)) await submit(trial)
+      const isAgreed =
+        confirmed === undefined
+          ? chosen.every((choice) => choice === false)
+          : effects.every(({ operator }) => confirmed.some((each) => each.operator.id === operator.id))
+      if (isAgreed) await submit(trial)
       // A real trial cannot reuse dry ones, so it is planned again.
-      else if (chosen.every((choice) => choice === true)) await plan(prepared, values, true)
+      else if (chosen.every((choice) => choice === true)) await plan(prepared, values, effects)
       else setQuestion({ kind: 'effects', trial, effects })
     } catch (cause) {
       if (isDismissed.current) return
@@ -161,7 +170,7 @@ export function useStartTrial(
       const { trial, effects } = question
       if (isRemembered)
         for (const effect of effects) choices.current.set(effectKey(effect, trial.values), isReal)
-      void attempt(() => (isReal ? plan(trial, trial.values, true) : submit(trial)))
+      void attempt(() => (isReal ? plan(trial, trial.values, effects) : submit({ ...trial, isReal: false })))
     },
     dismiss() {
       isDismissed.current = true
