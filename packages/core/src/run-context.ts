@@ -85,6 +85,7 @@ export function referredValue(
     id,
     context,
     trigger,
+    isBackfill,
     isDraft,
     isDryRun,
   }: RunOrigin & { readonly id: string; readonly context?: RunContext },
@@ -92,7 +93,7 @@ export function referredValue(
   if (isLateReference({ scope, name })) return undefined
   if (scope === 'run' && name === 'id') return id
   if (scope === 'run' && name === 'trigger') return trigger ?? 'hand'
-  if (scope === 'run' && name === 'is_backfill') return trigger === 'backfill'
+  if (scope === 'run' && name === 'is_backfill') return isBackfill === true || trigger === 'backfill'
   if (scope === 'run' && name === 'is_draft') return isDraft === true
   if (scope === 'run' && name === 'is_dry_run') return isDryRun === true
   const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters

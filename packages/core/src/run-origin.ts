@@ -2,9 +2,25 @@
 export const runTriggers = ['hand', 'schedule', 'backfill', 'event'] as const
 export type RunTrigger = (typeof runTriggers)[number]
 
+/** The creation time tells a run from one with the same id that a restore forgot. */
+export type RunStamp = { readonly runId: string; readonly createdAt: number }
+
+/** A piece of work, named after the run that began it. Runs that do the same work share its write receipts. */
+export type WorkIdentity = RunStamp & {
+  /** For a child run: the operators that lead to it from that run. */
+  readonly path?: readonly string[]
+  /** Runs of release 0.3 that did this work too. They kept receipts under their own ids. */
+  readonly former?: readonly RunStamp[]
+}
+
+/** `inheritOrigin` decides what a run takes over from another. */
 export interface RunOrigin {
   /** Absent for a run that was started by hand. */
   readonly trigger?: Exclude<RunTrigger, 'hand'>
+  /** The run belongs to a backfill, follows one, or takes its outputs from one. */
+  readonly isBackfill?: true
+  /** Absent for a run that begins a piece of work of its own. */
+  readonly work?: WorkIdentity
   /** A trial run: it notifies nobody and does not move aliases unless asked to. */
   readonly isDraft?: true
   /** A draft that also skips the operators that have effects outside the run. Implies `isDraft`. */

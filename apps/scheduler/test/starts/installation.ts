@@ -93,7 +93,11 @@ export class Installation {
   }
 
   /** Returns the function that stops the worker. */
-  async startWorker(name: string, gpus: readonly string[] = []): Promise<() => Promise<void>> {
+  async startWorker(
+    name: string,
+    gpus: readonly string[] = [],
+    connections?: Record<string, string>,
+  ): Promise<() => Promise<void>> {
     const broker = await this.connect()
     const executor = new ScriptedExecutor((attempt) =>
       (this.scripts.get(attempt.operatorId) ?? succeeded)(attempt),
@@ -107,6 +111,7 @@ export class Installation {
       nodeName: name,
       logger: silentLogger(),
       ...(gpus.length > 0 && { placement: { host: name, zone: null, resources } }),
+      ...(connections && { placement: { host: name, zone: null, resources: null, connections } }),
     })
     await worker.start()
     this.#executors.push(executor)

@@ -1,10 +1,14 @@
 /** What a retry, a rerun and a replacement take over from the work that went before, on a whole scheduler. */
 import { failed, succeeded } from '@celeriac/testkit'
+import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Installation, patience } from './installation.ts'
 
 const site = new Installation()
-beforeAll(() => site.start())
+beforeAll(async () => {
+  await site.start()
+  await site.startWorker('connected', [], { api: 'http' })
+})
 afterAll(() => site.stop())
 
 const step = { algo_name: 'algo_local_pass_through' }
@@ -74,4 +78,59 @@ test('the cleanup of a cancelled run begins after that of its child, and a rerun
   await site.call('POST', `runs/${id}/rerun`, {})
   await site.waitFor(id, 'succeeded')
   expect(await site.childrenOf(id)).toEqual([child])
+})
+
+const store = { algo_name: 'algo_local_http', params: { connection: 'api', path: '/' } }
+const daily = { schedule: '0 2 1 1 *' }
+const day = { from: '2024-01-01', to: '2024-01-01' }
+const backfill = async (name: string, more = {}): Promise<string> =>
+  (await site.call('POST', `dags/${name}/backfill`, { ...day, ...more })).items[0].run_id
+
+/** The run and the operator that the receipts of the operator `store` are named after. */
+async function workOf(runId: string): Promise<unknown[]> {
+  await waitForAttempt(runId, 'store')
+  const { work } = site.attempts(runId, 'store')[0]!
+  return [work?.run_id, work?.operator]
+}
+
+test('every later run of the same work has the receipts of the first, and no other run has', async () => {
+  await register('loads', { first: step, store, check: step }, daily)
+  failOnce('check')
+  const first = (await site.waitFor(await backfill('loads'), 'failed')).id
+  const repeat = (await site.waitFor(await backfill('loads', { reprocess: 'failed' }), 'succeeded')).id
+  const replacement = (await site.waitFor(await start('loads', { replaces: repeat }), 'succeeded')).id
+  const part = await start('loads', { reuse: replacement, from: ['store'] })
+  for (const id of [first, repeat, replacement, part]) expect(await workOf(id)).toEqual([first, 'store'])
+  expect(await site.store.findRunHead(part)).toMatchObject({ isBackfill: true, movesAliases: false })
+  const draft = await start('loads', { reuse: first, from: ['store'], draft: true })
+  for (const id of [draft, await start('loads')]) expect(await workOf(id)).toEqual([id, 'store'])
+})
+
+test('the children of a replacement have the receipts of the same items, wherever those are in the list', async () => {
+  await register('shop', { store })
+  await register('shops', { each: { run: 'shop', for_each: ['a', 'b'] } })
+  const first = (await site.waitFor(await start('shops'), 'succeeded')).id
+  await register('shops', { each: { run: 'shop', for_each: ['b', 'b'] } })
+  const children = await site.childrenOf(await start('shops', { replaces: first }), 2)
+  expect(new Set(await Promise.all(children.map(workOf)))).toEqual(
+    new Set([
+      [first, 'each["b"]/store'],
+      [first, 'each["b"]1/store'],
+    ]),
+  )
+})
+
+test('the child of a replacement also looks for the receipts of a child of release 0.3', async () => {
+  await register('old-child', { store })
+  await register('old-parent', { first: step, call: { run: 'old-child' } })
+  failOnce('first')
+  const first = (await site.waitFor(await start('old-parent'), 'failed')).id
+  const { dagId, version } = (await site.store.findDagVersion({ idOrName: 'old-child' }))!
+  const parent = { runId: first, ordinal: 1, attempt: 1, operatorId: 'call', depth: 1 }
+  const old = { id: randomUUID(), dagId, dagVersion: version, datasets: {}, parent }
+  await site.store.createChildRuns([old])
+  const [child = ''] = await site.childrenOf(await start('old-parent', { replaces: first }))
+  await waitForAttempt(child, 'store')
+  const { createdAt } = (await site.store.findRunHead(old.id))!
+  expect(site.attempts(child, 'store')[0]!.work?.former).toEqual([{ run_id: old.id, created_at: createdAt }])
 })

@@ -9,6 +9,8 @@ import { valueFormSchema } from '../value-form.ts'
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
 
+const runStamp = z.object({ run_id: z.string(), created_at: z.int() })
+
 const contextSchema = z.object({
   parameters: jsonObject,
   form: valueFormSchema.exactOptional(),
@@ -41,6 +43,7 @@ const kwargsSchema = z.object({
   connection_names: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
   work_key: z.string().min(1).optional(),
+  work: runStamp.extend({ operator: z.string(), started_at: z.int(), former: z.array(runStamp) }).optional(),
   stage: z.object({ id: z.string().min(1), next: z.array(z.string()) }).optional(),
 })
 
@@ -69,6 +72,7 @@ export function operatorTaskMessage(
     ...(attempt.connectionNames && { connection_names: attempt.connectionNames }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
+    ...(attempt.work && { work: attempt.work }),
     ...(attempt.stage && { stage: attempt.stage }),
   }
   return {
@@ -116,6 +120,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.connection_names && { connectionNames: kwargs.connection_names }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
+    ...(kwargs.work && { work: kwargs.work }),
     ...(kwargs.stage && { stage: kwargs.stage }),
   }
 }

@@ -52,6 +52,14 @@ const task = contracts.encodeTaskMessage(
   'celeriac.local',
 )
 
+const work = {
+  run_id: 'r0',
+  created_at: 500,
+  operator: 'load/store',
+  started_at: 900,
+  former: [{ run_id: 'r2', created_at: 700 }],
+}
+
 const event = (name, fields = {}) => ({
   [name]: contracts.encodeEngineMessage({ event: name, run_id: 'r1', partition: 11, ...fields }, 'q'),
 })
@@ -89,6 +97,10 @@ export const writtenInFull = {
     body: [[42], { task_id: 'attempt-1' }, revokedCall.body[2]],
   },
   ...asGolden({
+    'writing task': contracts.encodeTaskMessage(
+      contracts.operatorTaskMessage({ ...attempt, workKey: '2.0.900', work }, sender),
+      'celeriac.local',
+    ),
     ...event('run.created'),
     ...event('run.cancel'),
     ...event('run.force_cancel'),

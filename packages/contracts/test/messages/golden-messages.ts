@@ -33,6 +33,7 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   failed: contracts.decodeResultMessage,
   revoked: contracts.decodeResultMessage,
   'operator task': decodeAttempt,
+  'writing task': decodeAttempt,
   'worker heartbeat': contracts.decodeWorkerEvent,
   revoke: contracts.decodeControlMessage,
   // These came with e50da97.

@@ -55,12 +55,25 @@ export interface OperatorAttempt {
    * `algo_local_write_sql` gets it too, and reads its parts: the run's version, the retries used, the creation time.
    */
   readonly workKey?: string
+  /** Names the receipts of an operator that writes. */
+  readonly work?: AttemptWork
   /** The Spark Connect session that Python is to use. A worker adds it; it is in no message. */
   readonly spark?: JsonObject
   /** Makes it a step of a preview, which Python runs on a sample. A worker adds it; it is in no message. */
   readonly preview?: JsonObject
   /** The URI of a view whose file Python is to write, in place of running an algorithm. It is in no message. */
   readonly materialize?: string
+}
+
+/** A `WorkIdentity` as Python reads it. */
+export type AttemptWork = {
+  readonly run_id: string
+  readonly created_at: number
+  /** The operator, after those that lead to its run. */
+  readonly operator: string
+  /** When the attempt's own run was last started. */
+  readonly started_at: number
+  readonly former: readonly { readonly run_id: string; readonly created_at: number }[]
 }
 
 /** What a worker has set aside for one attempt. No other attempt has these GPUs while it runs. */

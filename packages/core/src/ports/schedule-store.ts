@@ -1,6 +1,7 @@
 import type { TraceContext } from '../trace-context.ts'
 import type { Interval } from '../intervals.ts'
 import type { Instant, JsonObject, JsonValue } from '../json.ts'
+import type { RunOrigin } from '../run-origin.ts'
 import type { RunContext } from '../run-context.ts'
 import type { RunState } from '../states.ts'
 import type {
@@ -32,7 +33,7 @@ export type FiringStart =
       readonly gate?: SubmissionGate
       /** Present when events start the run, which makes its trigger `event`. See `ScheduleEvent.depth`. */
       readonly eventDepth?: number
-      readonly movesAliases?: false
+      readonly origin?: RunOrigin
     }
   | { readonly kind: 'task'; readonly task: TaskTarget }
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }

@@ -351,4 +351,6 @@ export interface Store
   deleteDataset(id: number): Promise<DatasetRecord | null>
   /** Whether a data set has this file, or a run was pinned to it when it was made. */
   isDatasetFileUsed(uri: string): Promise<boolean>
+  /** Whether a run has written the current version, as opposed to an upload. */
+  hasWrittenVersion(id: number): Promise<boolean>
 }

@@ -3,6 +3,7 @@ import {
   priorityOf,
   resolvedOperator,
   spellParameters,
+  workStep,
   type CreatedChildRun,
   type JsonObject,
   type OperatorTask,
@@ -18,6 +19,8 @@ import {
 export interface ChildRequest extends PoolChoice {
   readonly id: string
   readonly parent: RunParent
+  /** The `workStep` of the operator. */
+  readonly step: string
   readonly dag: string
   readonly output?: string | undefined
   readonly parameters: JsonObject
@@ -52,6 +55,7 @@ export function childRequest(run: Run, ordinal: number): ChildRequest | null {
   return {
     id,
     parent: { runId: head.id, ordinal, attempt: task.attempt, operatorId: operator.id, depth },
+    step: workStep(run, ordinal),
     dag: operator.wait.dag,
     output: operator.wait.output,
     parameters: spellParameters(

@@ -2,6 +2,7 @@ import type { ArtifactLayout, AttemptKey } from '@celeriac/artifacts'
 import { encodeTaskMessage, operatorTaskMessage, plainTaskMessage } from '@celeriac/contracts'
 import {
   AppError,
+  attemptWork,
   connectionsOf,
   isDagPinKey,
   maxMessageBytes,
@@ -105,7 +106,10 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       // The version of the head stays the same from the start of a run, or of a rerun, until it is cancelled or ends.
       // The creation time tells the run from one with the same id that a restore forgot. Each poll is new work.
       ...(operator.executor === 'dc' || deduplicatingAlgorithms.has(operator.algoName)
-        ? { workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}${poll}` }
+        ? {
+            workKey: `${run.head.version}.${state.retries}.${run.head.createdAt}${poll}`,
+            work: attemptWork(run, ordinal),
+          }
         : {}),
     },
     { replyTo, origin },

@@ -65,6 +65,7 @@ class Context:
         self.operator_id: str = task.get("operator_id", "")
         self.attempt: int = task.get("attempt", 1)
         self.work_key: str | None = task.get("work_key")
+        self.work: dict[str, Any] | None = task.get("work")
         self.algo_name: str = manifest["algo_name"]
         self.datasets: dict[str, dict[str, Any]] = task.get("datasets") or {}
         self.artifact_root: str | None = task.get("artifact_root")

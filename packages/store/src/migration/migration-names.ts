@@ -43,4 +43,5 @@ export const migrationNames: readonly string[] = [
   '0040_plan_format_3',
   '0041_held_versions',
   '0042_covered_intervals',
+  '0043_work_identity',
 ]

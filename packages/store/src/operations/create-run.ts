@@ -12,7 +12,7 @@ import { inlined, rowsOf } from '../sql-rows.ts'
 import { storableJson, storableText } from '../storable-json.ts'
 import { isUuid } from '../uuid.ts'
 import { openRunLimitReached, reachedLimit } from './open-run-limits.ts'
-import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
+import { runHeadColumns, toRunHead, toStoredOrigin, type RunHeadRow } from './run-head.ts'
 
 /**
  * Run and operator tasks in one statement: 5,000 rows are made by the server, none of them crosses the wire. A taken id
@@ -31,12 +31,12 @@ export const insertRun: Statement = {
         (id, dag_id, dag_version, partition, state, version, datasets, idempotency_key, created_at, admitted_at,
           submitted_by, pool, priority, context, backfill_limit, request_id, backfill_id, is_draft, moves_aliases,
           trace_context, original_id, original_trigger, event_depth, covers_original, is_dry_run,
-          schedule_name, previous_run_id)
+          schedule_name, previous_run_id, inherited)
       select $1, dag_id, version, $4::bigint % coalesce((select count from partition_layout where id = 1), ${partitionCount}),
         'queued', 1, $5::jsonb, $6, now(),
         case when $7::boolean and max_active_runs is null then now() end, $8, $9, $10::integer,
         $11::jsonb, $12::integer, $13, $14::uuid, $15::boolean, $16::boolean, $17::jsonb,
-        $18::uuid, $19, $20::smallint, $21::boolean, $22::boolean, $23, $24::uuid
+        $18::uuid, $19, $20::smallint, $21::boolean, $22::boolean, $23, $24::uuid, nullif($25::jsonb, 'null')
       from dag_version
       on conflict do nothing
       returning *
@@ -76,6 +76,7 @@ export const insertRunParams = (run: NewRun, isAdmitted: boolean): unknown[] => 
   run.isDryRun ?? false,
   run.scheduleName ?? null,
   run.previousRunId ?? null,
+  storableJson(toStoredOrigin(run)),
 ]
 
 const findTaken: Statement = {

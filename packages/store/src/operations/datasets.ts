@@ -1,11 +1,11 @@
-import { asc, desc, eq, getTableColumns, inArray, sql } from 'drizzle-orm'
+import { and, asc, desc, eq, getTableColumns, inArray, sql } from 'drizzle-orm'
 import { AppError, type DatasetReading, type DatasetRecord } from '@celeriac/core'
 import type { PgInsertValue } from 'drizzle-orm/pg-core'
 import { relativeReference } from '@celeriac/artifacts'
 import type { Operation, Queryable } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, fromEpochMs } from '../schema/columns.ts'
-import { datasets, runs } from '../schema/index.ts'
+import { datasets, datasetWriters, runs } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
 
@@ -68,6 +68,18 @@ export const findDatasets: Operation<'findDatasets'> = async (database, ids) => 
   return database.query((db) =>
     db.select(datasetColumns).from(datasets).where(inArray(datasets.id, known)).orderBy(asc(datasets.id)),
   )
+}
+
+export const hasWrittenVersion: Operation<'hasWrittenVersion'> = async (database, id) => {
+  const isCurrent = and(eq(datasetWriters.datasetId, datasets.id), eq(datasetWriters.sha256, datasets.sha256))
+  const found = await database.query((db) =>
+    db
+      .select({ id: datasets.id })
+      .from(datasets)
+      .innerJoin(datasetWriters, isCurrent)
+      .where(eq(datasets.id, id)),
+  )
+  return found.length > 0
 }
 
 /** Data sets, newest first; a replaced one counts as new. Index: `datasets_list`. */

@@ -19,12 +19,19 @@ export {
   updateUser,
 } from './accounts/users.ts'
 export { admitRuns } from './admit-runs.ts'
-export { createChildRuns, listChildRuns } from './child-runs.ts'
+export { createChildRuns, listChildRuns, listUnlinkedChildren } from './child-runs.ts'
 export { commitBatch } from './commit-batch.ts'
 export { countOpenWork } from './count-open-work.ts'
 export { countOperatorTasks } from './count-operator-tasks.ts'
 export { createRun } from './create-run.ts'
-export { createDataset, deleteDataset, findDatasets, isDatasetFileUsed, listDatasets } from './datasets.ts'
+export {
+  createDataset,
+  deleteDataset,
+  findDatasets,
+  isDatasetFileUsed,
+  hasWrittenVersion,
+  listDatasets,
+} from './datasets.ts'
 export { findAdmission } from './find-admission.ts'
 export { findBackfillProgress, findDagNames, listSchedulesOfDags } from './grid/dag-overview.ts'
 export { findGridCells, listOperatorIds } from './grid/grid-cells.ts'

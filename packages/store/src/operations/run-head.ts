@@ -3,6 +3,7 @@ import type {
   JsonValue,
   RunContext,
   RunHead,
+  RunOrigin,
   RunParent,
   RunSelection,
   RunState,
@@ -10,7 +11,7 @@ import type {
   RunTrigger,
   TraceContext,
 } from '@celeriac/core'
-import type { StoredParent } from '../schema/runs.ts'
+import type { StoredOrigin, StoredParent } from '../schema/runs.ts'
 
 /** What started the run `r`, or the run that it descends from or replaces. */
 export const triggerOfRun = `coalesce(
@@ -26,7 +27,8 @@ export const runHeadColumns = `
   r.selection,
   round(date_part('epoch', r.finished_at) * 1000) as finished_at,
   round(date_part('epoch', r.cancel_deadline_at) * 1000) as cancel_deadline_at, r.request_id,
-  ${triggerOfRun} as trigger, r.is_draft, r.is_dry_run, r.moves_aliases, r.trace_context, r.stop, r.parent`
+  ${triggerOfRun} as trigger, r.is_draft, r.is_dry_run, r.moves_aliases, r.trace_context, r.stop, r.parent,
+  r.inherited`
 
 export interface RunHeadRow {
   readonly id: string
@@ -35,6 +37,7 @@ export interface RunHeadRow {
   readonly trace_context: TraceContext | null
   readonly trigger: RunTrigger
   readonly parent: StoredParent | null
+  readonly inherited: StoredOrigin | null
   readonly is_draft: boolean
   readonly is_dry_run: boolean
   readonly moves_aliases: boolean | null
@@ -73,12 +76,18 @@ export const toRunHead = (row: RunHeadRow): RunHead => ({
   ...(row.selection && { selection: row.selection }),
   ...(row.trigger !== 'hand' && { trigger: row.trigger }),
   ...(row.parent !== null && { parent: toRunParent(row.parent) }),
+  ...row.inherited,
   ...(row.is_draft && { isDraft: true }),
   ...(row.is_dry_run && { isDryRun: true }),
   ...(row.moves_aliases !== null && { movesAliases: row.moves_aliases }),
   ...(row.request_id !== null && { requestId: row.request_id }),
   ...(row.trace_context !== null && { trace: row.trace_context }),
 })
+
+export const toStoredOrigin = ({ isBackfill, work }: RunOrigin): StoredOrigin | null =>
+  isBackfill === undefined && work === undefined
+    ? null
+    : { ...(isBackfill && { isBackfill }), ...(work && { work }) }
 
 export const toRunParent = ({ runId, ordinal, attempt, operatorId, depth }: StoredParent): RunParent => ({
   runId,

@@ -1,5 +1,5 @@
 import { sql } from 'drizzle-orm'
-import { bigint, check, index, jsonb, pgSequence, pgTable, text } from 'drizzle-orm/pg-core'
+import { bigint, check, index, jsonb, pgSequence, pgTable, text, uuid } from 'drizzle-orm/pg-core'
 import type { DatasetColumn, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 
@@ -31,3 +31,24 @@ export const datasets = pgTable(
     check('datasets_counts', sql`${table.id} >= 0 and ${table.bytes} >= 0 and ${table.rows} >= 0`),
   ],
 )
+
+/** The run that last wrote each data set. The trigger `dataset_written` keeps it, and compares the next write with it. */
+export const datasetWriters = pgTable('dataset_writers', {
+  datasetId: bigint('dataset_id', { mode: 'number' })
+    .primaryKey()
+    .references(() => datasets.id, { onDelete: 'cascade' }),
+  /** The row is out of date once an upload has given the data set another hash. */
+  sha256: text('sha256').notNull(),
+  dagId: uuid('dag_id').notNull(),
+  /** The topmost run above the writer, or the writer itself. */
+  rootId: uuid('root_id').notNull(),
+  rootDagId: uuid('root_dag_id').notNull(),
+  /** These two are the writer's `WorkIdentity`. */
+  workId: uuid('work_id').notNull(),
+  workPath: jsonb('work_path').notNull(),
+  /** When the writer was last started. */
+  startedAt: instant('started_at'),
+  /** Null for a draft, which stands for no time. */
+  dueAt: instant('due_at'),
+  trigger: text('trigger').notNull(),
+})

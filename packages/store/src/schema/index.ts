@@ -1,7 +1,7 @@
 export { apiTokens, auditLog, users } from './accounts.ts'
 export { attempts } from './attempts.ts'
 export { dagVersions, dags } from './dags.ts'
-export { datasets, datasetsIdSequence } from './datasets.ts'
+export { datasets, datasetsIdSequence, datasetWriters } from './datasets.ts'
 export { iris, irisDatasets } from './iris.ts'
 export { looseFiles } from './loose-files.ts'
 export { driftCounts, modelAliases, modelChanges, models, modelTraffic, modelVersions } from './models.ts'

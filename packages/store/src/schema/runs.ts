@@ -19,6 +19,7 @@ import {
   runStates,
   type JsonValue,
   type RunContext,
+  type RunOrigin,
   type RunParent,
   type RunSelection,
   type RunState,
@@ -31,6 +32,8 @@ import { dagVersions } from './dags.ts'
 
 /** With the operator task that started a child, what the database needs of its parent after that has been deleted. */
 export type StoredParent = RunParent & { readonly trigger: RunTrigger; readonly isPartial?: true }
+
+export type StoredOrigin = Pick<RunOrigin, 'isBackfill' | 'work'>
 
 /** Heads of runs. Written by the owner of the run's partition only, except for the insert. */
 export const runs = pgTable(
@@ -57,6 +60,8 @@ export const runs = pgTable(
     isDryRun: boolean('is_dry_run').notNull().default(false),
     /** Null leaves the decision to the trigger `hold_model_version`. */
     movesAliases: boolean('moves_aliases'),
+    /** The parts of its origin that have no column. Null for a run that inherits none, and for those of release 0.3. */
+    inherited: jsonb('inherited').$type<StoredOrigin>(),
     /** Set for a run that events started: how many such runs lead up to it, itself included. */
     eventDepth: smallint('event_depth'),
     idempotencyKey: text('idempotency_key'),

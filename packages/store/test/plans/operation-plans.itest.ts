@@ -141,6 +141,9 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   listChildRuns: [
     { what: 'of one run', run: (store) => store.listChildRuns(runningRun), index: 'runs_children' },
   ],
+  listUnlinkedChildren: [
+    { what: 'of one run', run: (store) => store.listUnlinkedChildren([runningRun]), index: 'runs_children' },
+  ],
   findRun: [{ what: 'a finished run', run: (store) => store.findRun(finishedRun) }],
   findRunHead: [{ what: 'a finished run', run: (store) => store.findRunHead(finishedRun) }],
   findOperatorTask: [
@@ -272,6 +275,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },
   ],
   deleteDataset: [{ what: 'one', run: (store) => store.deleteDataset(7) }],
+  hasWrittenVersion: [{ what: 'one', run: (store) => store.hasWrittenVersion(5) }],
   isDatasetFileUsed: 'a removal by hand reads every run',
   findDatasets: [
     { what: 'three', run: (store) => store.findDatasets([5, 6, 99_999]), sorts: 'the rows asked for' },

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
+import { inheritOrigin } from '@celeriac/core'
 import type { DagVersionRecord, NewChildRun, PlanWait, RunHead, Store } from '@celeriac/core'
 import { endRun } from './schedule-fixture.ts'
 import {
@@ -117,10 +118,16 @@ export function exerciseChildAdmission(use: () => StoreUnderTest): void {
     const times = { due_at: due, interval_start: due, interval_end: due, due_date: '', interval_date: '' }
     let parent = head
     for (const depth of [1, 2]) {
-      const child = aChild(parent, dag, { context: { ...times, parameters: {} } })
+      const inherited = inheritOrigin({ kind: 'child', source: parent, step: 'op-0', former: [] })
+      const child = aChild(parent, dag, { ...inherited, context: { ...times, parameters: {} } })
       await store.createChildRuns([child])
       parent = (await store.findRunHead(child.id)) ?? head
-      expect(parent).toMatchObject({ ...origin, trigger: 'backfill', parent: { depth } })
+      expect(parent).toMatchObject({ ...origin, trigger: 'backfill', isBackfill: true, parent: { depth } })
+      expect(parent.work).toEqual({
+        runId: head.id,
+        createdAt: head.createdAt,
+        path: Array(depth).fill('op-0'),
+      })
       expect(parent.selection).toEqual({ cache: false })
     }
     expect(await store.listOpenBackfillRuns(dag.dagId)).toEqual([])

@@ -6,6 +6,7 @@ import type { BackfillBody, BackfillView } from '@celeriac/contracts'
 import {
   backfillPoolChoice,
   followsPrevious,
+  inheritOrigin,
   isAppError,
   spellParameters,
   type SubmissionGate,
@@ -13,7 +14,7 @@ import {
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
-import { submitRun, type SubmissionDeps } from '../runs/submit-run.ts'
+import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
 import { nextRunId, type BackfillStep } from './plan-backfill.ts'
@@ -101,6 +102,13 @@ const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionG
   isAdmitted: false,
 })
 
+/** A run that did not succeed may have written already, so the next one for its due time honours its receipts. */
+async function repeatWork({ latest }: BackfillStep, { store }: BackfillDeps): Promise<Partial<Submission>> {
+  const source =
+    latest === undefined || latest.state === 'succeeded' ? null : await store.findRunHead(latest.id)
+  return source === null ? {} : inheritOrigin({ kind: 'repeat', source })
+}
+
 /** At the limit of open runs the rest is left for a repeated request, and the answer tells how far this one got. */
 async function carryOut(
   { dag, schedule, owner, steps }: BackfillPlan,
@@ -129,6 +137,7 @@ async function carryOut(
     const previous = done.findLast(({ latest }) => latest !== undefined && latest.state !== 'succeeded')
     const { head, isNew } = await submitRun(
       {
+        ...(await repeatWork(step, deps)),
         runId: nextRunId(dag.dagId, step),
         parameters: spellParameters(context.parameters, context.form),
         times: context,

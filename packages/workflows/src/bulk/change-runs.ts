@@ -14,7 +14,7 @@ import type { BackfillDeps } from '../backfill/backfill.ts'
 import { findDag } from '../dags/register-document.ts'
 import { refuseImportRerun } from '../models/import-model.ts'
 import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
-import { inheritOrigin } from '../runs/replacement.ts'
+import { standInFor } from '../runs/replacement.ts'
 import { inputsOf, submitRun } from '../runs/submit-run.ts'
 import { planChanges, type PlannedChange } from './plan-changes.ts'
 
@@ -101,7 +101,7 @@ async function replace(
   )
   const inputs = await inputsOf(runId, { dag, parameters, times: run.context ?? undefined }, deps)
   if (request.dry_run) return {}
-  const origin = await inheritOrigin(run, dag.plan, { ...deps, newId: () => request.backfillId })
+  const origin = await standInFor(run, dag.plan, { ...deps, newId: () => request.backfillId })
   const { submittedBy } = request
   await submitRun(
     { ...origin, runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true },

@@ -1,10 +1,11 @@
 import {
   AppError,
+  inheritOrigin,
+  inheritTimes,
   isAppError,
   maxChildDepth,
   type DagVersionRecord,
   type NewChildRun,
-  type RunHead,
   type RunTimes,
   type Store,
   type TaskFailure,
@@ -15,6 +16,7 @@ import { isOutage } from '@celeriac/runtime'
 import { findPinnedDag } from '../inputs/dag-pins.ts'
 import { createPinInheritance } from '../inputs/inherited-pins.ts'
 import { inputsOfPlan, type InputsOf } from '../inputs/run-inputs.ts'
+import { findFormerChildren } from './former-children.ts'
 
 export interface ChildCreatorDeps {
   readonly store: Store
@@ -40,14 +42,18 @@ export const childCreator =
       const dag = await findPinnedDag(parent, name, store)
       called.set(name, dag && { dag, inputsOf: inputsOfPlan(dag.plan, deps) })
     }
-    const times = timesOf(parent)
+    // A parent that needed no times of its own stands for the moment of its submission.
+    const times = inheritTimes(parent) ?? runTimes(parent.createdAt)
+    const formerOf = await findFormerChildren(parent, requests, store)
     const inheritPins = createPinInheritance(parent.id, store)
     const children: NewChildRun[] = []
     const refusals = new Map<string, TaskFailure>()
     for (const request of requests) {
       try {
         const child = await planChild(request, called.get(request.dag) ?? null, times)
-        children.push({ ...child, datasets: await inheritPins(child.datasets) })
+        const former = formerOf(child)
+        const origin = inheritOrigin({ kind: 'child', source: parent, step: request.step, former })
+        children.push({ ...child, ...origin, datasets: await inheritPins(child.datasets) })
       } catch (error) {
         if (!isAppError(error) || isOutage(error as unknown)) throw error
         refusals.set(request.id, refusalOf(request, error))
@@ -66,13 +72,6 @@ export const childCreator =
         },
     )
   }
-
-/** A parent that needed no times of its own stands for the moment of its submission. */
-function timesOf({ context, createdAt }: RunHead): RunTimes {
-  if (context === undefined) return runTimes(createdAt)
-  const { parameters: _values, ...times } = context
-  return times
-}
 
 async function planChild(
   request: ChildRequest,

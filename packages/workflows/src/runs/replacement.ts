@@ -2,11 +2,13 @@
 import {
   AppError,
   backfillPoolChoice,
+  inheritOrigin,
   isFinalRunState,
   type DagPlan,
   type GridRun,
   type Store,
 } from '@celeriac/core'
+import { refuseAbsorbedRun } from './absorbed-runs.ts'
 import { runNotFound } from './change-run.ts'
 import type { Submission } from './submit-run.ts'
 
@@ -34,19 +36,23 @@ export async function findReplacedRun(
   if (run.isChild) throw refusal('it is a child run; replace the run that started it')
   if (run.isDraft || isDraft) throw refusal('a trial run neither replaces a run nor is replaced')
   if (!isFinalRunState(run.state)) throw refusal('it has not finished')
+  await refuseAbsorbedRun(id, store)
   return run
 }
 
 /** The fields that make a submission behave as `run` would have. */
-export async function inheritOrigin(
+export async function standInFor(
   { id, originalId, trigger, eventDepth, backfillLimit }: GridRun,
   plan: DagPlan,
   deps: ReplacementDeps,
 ): Promise<Partial<Submission>> {
-  const { pool, priority, movesAliases } = (await deps.store.findRunHead(id)) ?? {}
+  const source = await deps.store.findRunHead(id)
+  if (source === null) throw runNotFound(id)
+  const original = (await deps.store.findRunHead(originalId)) ?? undefined
+  const { pool, priority } = source
   return {
+    ...inheritOrigin({ kind: 'replacement', source, original }),
     replacement: { originalId, trigger, eventDepth },
-    ...(movesAliases !== undefined && { movesAliases }),
     // Failures are notified once per backfill id, so the original's id would hide a new failure.
     ...(backfillLimit === null
       ? { pool, priority }

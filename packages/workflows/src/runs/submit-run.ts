@@ -88,6 +88,8 @@ export async function submitRun(
     ...(submission.isDraft && { isDraft: true }),
     ...(submission.isDryRun && { isDraft: true, isDryRun: true }),
     ...(submission.movesAliases !== undefined && { movesAliases: submission.movesAliases }),
+    ...(submission.isBackfill && { isBackfill: true }),
+    ...(submission.work && { work: submission.work }),
     idempotencyKey,
     submittedBy,
     pool: submission.pool,

@@ -1,6 +1,7 @@
 import { operatorTaskName } from '@celeriac/contracts'
 import {
   inheritFromCauses,
+  inheritOrigin,
   isAppError,
   listCalledDags,
   maxEventDepth,
@@ -105,7 +106,7 @@ function startedByEvents(
       ...pins,
     ]),
     eventDepth: depth,
-    ...(isBackfill && { movesAliases: false }),
+    origin: inheritOrigin({ kind: 'follower', source: isBackfill ? { isBackfill } : {} }),
   }
 }
 

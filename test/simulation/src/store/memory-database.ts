@@ -118,6 +118,10 @@ export class MemoryDatabase {
     })
   }
 
+  listUnlinkedChildren(): never[] {
+    return []
+  }
+
   listChildRuns(parentId: string): Pick<RunHead, 'id' | 'state' | 'version'>[] {
     return [...this.runs.values()]
       .filter(({ head }) => head.parent?.runId === parentId)

@@ -29,6 +29,7 @@ const operations = [
   'createRun',
   'createChildRuns',
   'listChildRuns',
+  'listUnlinkedChildren',
   'findRun',
   'findRunHead',
   'findOperatorTask',

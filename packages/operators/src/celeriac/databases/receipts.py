@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 from typing import NamedTuple
 
 from ..context import Context
 from ..errors import InvalidInput
+from ..work import Work
 from .database import Database
 from .target import Identifier, TableName, Target
 
@@ -19,39 +18,56 @@ DEFINITION = (
 
 
 class Earlier(NamedTuple):
-    """A write that this operator of this run has committed. `is_before_rerun`: the user has rerun it since."""
+    """A write that this piece of work has committed. `is_before_rerun`: the user has rerun or replaced it since."""
 
     is_before_rerun: bool
     content: str
     rows: int
+    run_id: str = ""
 
 
 class Receipt:
-    """The receipt of one operator of one run. Use it only while holding the lock of the target."""
+    """The receipt of one operator's piece of work. Use it only while holding the lock of the target."""
 
     def __init__(self, ctx: Context, database: Database, target: Target) -> None:
         self._ctx, self._database = ctx, database
-        # A retry must find the receipt too, since the answer to a commit can be lost. So the retries used are ignored.
-        version, _retries, created_at = (ctx.work_key or "0.0.").split(".", 2)
-        self._version = int(version)
-        identity = json.dumps([ctx.run_id, created_at, ctx.operator_id, target.name])
-        self._id = hashlib.sha256(identity.encode()).hexdigest()
+        self._work = Work(ctx, target.name)
+        self.id = self._work.id
+        self._versions: dict[str, int] = {}
         self._table = database.escape_percent(database.quote_table(_ensure_table(database, target.schema)))
 
     def find(self) -> Earlier | None:
-        sql = f"SELECT run_version, content, row_count FROM {self._table} WHERE id = {self._database.placeholder}"
-        for version, content, rows in self._database.execute(sql, self._id):
-            return Earlier(int(version) < self._version, content, int(rows))
+        work = self._work
+        marks = ", ".join([self._database.placeholder] * len(work.ids))
+        columns = "id, run_version, content, row_count, run_id, operator_id"
+        rows = self._database.execute(f"SELECT {columns} FROM {self._table} WHERE id IN ({marks})", *work.ids)
+        self._versions = {row[0]: int(row[1]) for row in rows}
+        for receipt_id, version, content, count, run_id, operator in sorted(
+            rows, key=lambda row: work.ids.index(row[0])
+        ):
+            # After a list has shifted, the id of a position leads to the receipt of another item.
+            if operator in (work.operator, self._ctx.operator_id):
+                return Earlier(work.is_before_rerun(receipt_id, int(version)), content, int(count), run_id)
         return None
 
     def delete(self) -> None:
-        self._database.execute(f"DELETE FROM {self._table} WHERE id = {self._database.placeholder}", self._id)
+        for receipt_id in {self.id, self._work.own_id}:
+            self._delete(receipt_id)
 
     def insert(self, content: str, rows: int) -> None:
-        values = (self._id, self._ctx.run_id, self._ctx.operator_id, self._version, content, rows)
-        marks = ", ".join([self._database.placeholder] * len(values))
-        columns = "id, run_id, operator_id, run_version, content, row_count"
-        self._database.execute(f"INSERT INTO {self._table} ({columns}) VALUES ({marks})", *values)
+        work = self._work
+        # A worker of release 0.3 may take the next attempt, and looks only under the run's own id.
+        if work.own_id != self.id and work.own_id in self._versions:
+            self._delete(work.own_id)
+        versions = {work.own_id: work.run_version, self.id: work.choose_version(self._versions.get(self.id, 0))}
+        for receipt_id, version in versions.items():
+            values = (receipt_id, self._ctx.run_id, work.operator, version, content, rows)
+            marks = ", ".join([self._database.placeholder] * len(values))
+            columns = "id, run_id, operator_id, run_version, content, row_count"
+            self._database.execute(f"INSERT INTO {self._table} ({columns}) VALUES ({marks})", *values)
+
+    def _delete(self, receipt_id: str) -> None:
+        self._database.execute(f"DELETE FROM {self._table} WHERE id = {self._database.placeholder}", receipt_id)
 
 
 def _ensure_table(database: Database, schema: str) -> Target:

@@ -92,7 +92,7 @@ export async function writeStart(
       )
       return
     case 'run': {
-      const { dagId, dagVersion, datasets, context, trace, eventDepth, movesAliases, gate = openGate } = start
+      const { dagId, dagVersion, datasets, context, trace, eventDepth, origin, gate = openGate } = start
       const submittedBy = `schedule:${schedule.name}`
       const run = {
         id: firingId,
@@ -104,7 +104,7 @@ export async function writeStart(
         idempotencyKey: null,
         submittedBy,
         scheduleName,
-        ...(movesAliases === false && { movesAliases }),
+        ...origin,
       }
       const [inserted] = await rowsOf(db, inlined(insertRun, insertRunParams(run, gate.isAdmitted)))
       // The id is the firing's own and the firing is new, so it is the DAG that is missing.

@@ -16,6 +16,7 @@ import {
   type JsonValue,
   type PlanOperator,
   type RunHead,
+  type RunOrigin,
   type ValueForm,
 } from '@celeriac/core'
 import { datasetUsesOf, type AlgorithmCatalog } from '@celeriac/dag'
@@ -24,7 +25,7 @@ import { listModelPinKeys } from '../../inputs/model-pins.ts'
 
 export interface RunSetting {
   readonly plan: DagPlan
-  readonly head: Pick<RunHead, 'id' | 'context' | 'datasets' | 'trigger' | 'isDraft'>
+  readonly head: Pick<RunHead, 'id' | 'context' | 'datasets'> & RunOrigin
 }
 
 type Definition = ReadonlyMap<string, Exact>

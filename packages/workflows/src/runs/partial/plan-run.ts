@@ -30,14 +30,12 @@ export interface PlanRequest {
   readonly isDraft: boolean
   /** A replacement also takes the branches beside the selected operators, so that it stands for the whole DAG. */
   readonly isReplacement?: boolean
-  /** The context and the data sets that the run has if it takes outputs from `source`. */
+  /** The origin, the context and the data sets that the run has if it takes outputs from `source`. */
   readonly givenAfter: (source: RunRecord | null) => Promise<Omit<RunSetting['head'], 'id'>>
 }
 
 export interface RunPlan {
   readonly sourceId: string | null
-  /** The outputs come from a backfill that was not allowed to move aliases. */
-  readonly isSourceHeld?: boolean
   readonly given: Omit<RunSetting['head'], 'id'>
   readonly settled: readonly SettledTask[]
 }
@@ -115,8 +113,7 @@ async function planAfter(
     )
     return takenTask(operator.ordinal, withExcusedFailure(operator, task), source.id, changes)
   })
-  const { movesAliases = source.head.trigger !== 'backfill' } = source.head
-  return { sourceId: source.id, isSourceHeld: !movesAliases, given, settled }
+  return { sourceId: source.id, given, settled }
 }
 
 const isApproval = (operator: PlanOperator | undefined): boolean => operator?.wait?.kind === 'approval'

@@ -1,6 +1,8 @@
 import { openFolder } from '@celeriac/artifacts'
 import {
   AppError,
+  inheritOrigin,
+  inheritTimes,
   isAppError,
   spellParameters,
   type DagPlan,
@@ -8,11 +10,13 @@ import {
   type JsonObject,
   type RunContext,
   type RunSelection,
+  type RunTimes,
 } from '@celeriac/core'
 import { bindParameters } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
+import { isSameValues } from '../../inputs/run-inputs.ts'
 import { type MaterializeDeps, materializeTaken } from '../../tables/materialize-view.ts'
-import { findReplacedRun, inheritOrigin } from '../replacement.ts'
+import { findReplacedRun, standInFor } from '../replacement.ts'
 import { inputsOf, submitRun, type Submission, type SubmissionDeps } from '../submit-run.ts'
 import { planRun, type PlanDeps, type RunPlan } from './plan-run.ts'
 import { takeOutputs } from './take-outputs.ts'
@@ -22,6 +26,8 @@ type Deps = SubmissionDeps & PlanDeps
 export interface SelectedRun {
   readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
   readonly parameters?: JsonObject | undefined
+  /** Given by hand. They take precedence over those of the source. */
+  readonly times?: RunTimes | undefined
   readonly isDraft?: true
   readonly isDryRun?: true
   /** The id of the finished run that this one stands in for. It is also the source of outputs. */
@@ -39,12 +45,7 @@ export async function planSelection(
   if (replaces !== undefined && replaces !== selection.reuse)
     throw new AppError('VALIDATION_BODY_INVALID', 'reuse and replaces must name the same run')
   const replaced = replaces === undefined ? null : await findReplacedRun(replaces, run, deps)
-  const trigger = replaced?.trigger ?? 'hand'
-  const origin = {
-    ...(isDraft && { isDraft }),
-    ...(isDryRun && { isDryRun }),
-    ...(trigger !== 'hand' && { trigger }),
-  }
+  const trial = { ...(isDraft && { isDraft }), ...(isDryRun && { isDryRun }) }
   const planned = await planRun(
     {
       dagId: dag.dagId,
@@ -53,16 +54,27 @@ export async function planSelection(
       isDraft: isDraft === true,
       isReplacement: replaced !== null,
       async givenAfter(source) {
-        if (source?.head.context === undefined)
-          return { ...origin, ...(await inputsOf(runId, { dag, parameters }, deps)) }
-        const { parameters: _values, ...times } = source.head.context
-        const inherited = inheritedValues(source.head.context, source.plan, dag.plan)
-        const inputs = await inputsOf(
-          runId,
-          { dag, times, parameters: { ...inherited, ...parameters } },
-          deps,
+        if (source === null)
+          return { ...trial, ...(await inputsOf(runId, { dag, parameters, times: run.times }, deps)) }
+        const { head } = source
+        const inherited = head.context && inheritedValues(head.context, source.plan, dag.plan)
+        const asked = {
+          dag,
+          times: run.times ?? inheritTimes(head),
+          parameters: { ...inherited, ...parameters },
+        }
+        const inputs = await inputsOf(runId, asked, deps)
+        const isSameWork =
+          !isDraft &&
+          head.dagId === dag.dagId &&
+          asked.times?.due_at === head.context?.due_at &&
+          isSameValues(head.context?.parameters ?? {}, inputs.context?.parameters ?? {})
+        const origin = inheritOrigin(
+          replaced === null
+            ? { kind: 'partial', source: head, isSameWork }
+            : { kind: 'replacement', source: head },
         )
-        return { ...origin, ...inputs }
+        return { ...origin, ...trial, ...inputs }
       },
     },
     deps,
@@ -97,14 +109,9 @@ export async function submitSelection(
   deps: Deps & MaterializeDeps,
 ): Promise<Awaited<ReturnType<typeof submitRun>> & { readonly sourceId?: string }> {
   const runId = deps.newId()
-  const { sourceId, isSourceHeld, given, settled, replaced } = await planSelection(
-    runId,
-    submission,
-    selection,
-    deps,
-  )
+  const { sourceId, given, settled, replaced } = await planSelection(runId, submission, selection, deps)
   if (sourceId === null) return submitRun({ ...submission, runId, part: { selection, settled } }, deps)
-  const origin = replaced === null ? {} : await inheritOrigin(replaced, submission.dag.plan, deps)
+  const origin = replaced === null ? {} : await standInFor(replaced, submission.dag.plan, deps)
   const { pool = origin.pool, priority = origin.priority } = submission
   await materializeTaken(submission.dag.plan, settled, deps)
   // If this process dies before the run is stored, retention finds the folder by this note.
@@ -114,9 +121,8 @@ export async function submitSelection(
     const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
     mayExist = true
     const part = { selection, settled: taken }
-    const inherited = isSourceHeld === true && { movesAliases: false }
     const submitted = await submitRun(
-      { ...inherited, ...origin, ...submission, pool, priority, runId, part, inputs: given },
+      { ...given, ...origin, ...submission, pool, priority, runId, part, inputs: given },
       deps,
     )
     mayExist = submitted.head.id === runId

@@ -2,18 +2,17 @@
 
 from __future__ import annotations
 
-import hashlib
-import json
 import re
 import secrets
 from typing import NamedTuple, Protocol
 
 from ...context import Context
 from ...errors import InvalidInput
+from ...work import Work
 
 
 class Receipt(NamedTuple):
-    """One write. `id` stands for the operator, its run and the target. `version` grows with each rerun."""
+    """One write. `id` stands for the piece of work and the target. `version` grows with each rerun."""
 
     id: str
     version: int
@@ -50,11 +49,13 @@ class Target(Protocol):
 
 
 def write_once(ctx: Context, target: Target) -> None:
-    own = _create_receipt(ctx, target.name)
-    earlier = target.find(own.id)
-    if earlier is not None and earlier.version >= own.version:
+    work = Work(ctx, target.name)
+    earlier = next(filter(None, map(target.find, work.ids)), None)
+    own = _create_receipt(ctx, work, earlier)
+    is_adding = ctx.params["mode"] in ("create", "append")
+    if earlier is not None and not work.is_before_rerun(earlier.id, earlier.version):
         print(f"an earlier attempt has written the {earlier.rows} rows to {target.name}; nothing is written again")
-    elif earlier is not None and ctx.params["mode"] in ("create", "append") and target.exists():
+    elif earlier is not None and is_adding and (earlier.rows or ctx.params["mode"] == "create") and target.exists():
         _explain_rerun(ctx, target.name, earlier, own)
     else:
         try:
@@ -70,17 +71,17 @@ def write_once(ctx: Context, target: Target) -> None:
         ctx.warn("stage_left", f"the rows are written, but {own.stage_prefix}* could not be deleted: {problem}")
 
 
-def _create_receipt(ctx: Context, target: str) -> Receipt:
-    # A retry must find the receipt too, so the retries used are ignored.
-    version, _retries, created_at = (ctx.work_key or "0.0.").split(".", 2)
-    identity = json.dumps([ctx.run_id, created_at, ctx.operator_id, target])
+def _create_receipt(ctx: Context, work: Work, earlier: Receipt | None) -> Receipt:
     source = ctx.table(0)
     content = source.sidecar.get("data_hash") or source.uri
-    return Receipt(hashlib.sha256(identity.encode()).hexdigest(), int(version), content, source.rows)
+    return Receipt(work.id, work.choose_version(earlier.version if earlier else 0), content, source.rows)
 
 
 def _explain_rerun(ctx: Context, target: str, earlier: Receipt, own: Receipt) -> None:
-    done = f"this run has already written {earlier.rows} rows to {target}"
+    writer = (
+        "this run" if (ctx.work or {}).get("run_id", ctx.run_id) == ctx.run_id else "this run or one that it repeats"
+    )
+    done = f"{writer} has already written {earlier.rows} rows to {target}"
     if earlier.content != own.content:
         raise InvalidInput(
             f"{done}, and the rerun has other rows. Start a new run to append them too; "

@@ -1,0 +1,47 @@
+/** The names under which operators keep their write receipts. `celeriac/work.py` turns them into ids. */
+import { workOf } from './inherit-origin.ts'
+import type { JsonValue } from './json.ts'
+import type { AttemptWork } from './ports/executor.ts'
+import type { Run } from './run.ts'
+
+/** The names of the items of each reading of a list. */
+const itemNames = new WeakMap<object, readonly string[]>()
+
+/** The database sorts the keys of a mapping, so their order must not count. */
+export const canonicalJson = (value: JsonValue): string =>
+  JSON.stringify(value, (_key, part: unknown) =>
+    typeof part === 'object' && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      : part,
+  )
+
+/** Names an operator within its run's work. An item goes by its value, because the list may differ in a later run. */
+export function workStep({ plan, tasks, fanOuts }: Run, ordinal: number): string {
+  const item = tasks[ordinal]?.item
+  const { id = '' } = plan.operators[item?.of ?? ordinal] ?? {}
+  if (item === undefined) return id
+  const reading = tasks[item.of]?.wait ?? item
+  let names = itemNames.get(reading)
+  if (names === undefined) {
+    const counts = new Map<string, number>()
+    names = (fanOuts.get(item.of)?.ordinals ?? []).map((each) => {
+      const name = `${id}[${canonicalJson(tasks[each]?.item?.value ?? null)}]`
+      const earlier = counts.get(name) ?? 0
+      counts.set(name, earlier + 1)
+      return earlier === 0 ? name : `${name}${earlier}`
+    })
+    itemNames.set(reading, names)
+  }
+  return names[item.index] ?? id
+}
+
+export function attemptWork(run: Run, ordinal: number): AttemptWork {
+  const { runId, createdAt, path = [], former = [] } = workOf(run.head)
+  return {
+    run_id: runId,
+    created_at: Math.round(createdAt),
+    operator: [...path, workStep(run, ordinal)].join('/'),
+    started_at: Math.round(run.head.startedAt ?? run.head.createdAt),
+    former: former.map((each) => ({ run_id: each.runId, created_at: each.createdAt })),
+  }
+}
