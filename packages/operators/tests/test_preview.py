@@ -185,3 +185,10 @@ def test_a_query_of_a_database_stops_after_the_scanned_rows(workspace) -> None:
     connections = {"db": {"kind": "sqlite", "url": f"sqlite:///{workspace.root / 'empty.db'}"}}
     read = Step(workspace, "read_sql", {"connection": "db", "query": endless}, connections=connections, runs_code=True)
     assert (read.table["row_count"], read.table["is_sample"]) == (100, True)
+
+
+def test_a_preview_executes_no_statements(workspace) -> None:
+    connections = {"db": {"kind": "sqlite", "url": f"sqlite:///{workspace.root / 'new.db'}"}}
+    params = {"connection": "db", "sql": "CREATE TABLE t (n)"}
+    step = Step(workspace, "execute_sql", params, connections=connections, runs_code=True)
+    assert (step.skipped, (workspace.root / "new.db").exists()) == ("side_effect", False)

@@ -65,8 +65,8 @@ def _check_text(ctx: Context, body: str, media_type: str) -> None:
     if media_type == "application/json" and body.strip():
         try:
             json.loads(body)
-        except (ValueError, RecursionError) as problem:
-            ctx.warn("body_not_encoded", f"the body is not valid JSON ({problem}); write it as a mapping")
+        except (ValueError, RecursionError) as error:
+            ctx.warn("body_not_encoded", f"the body is not valid JSON ({error}); write it as a mapping")
     elif not _is_declared(ctx) and (media_type == FORM_TYPE or media_type.endswith("xml")):
         problem = f"only the connection declares {media_type}, so references in a text body are not encoded for it"
         ctx.warn("body_not_encoded", f"{problem}; repeat the Content-Type under headers")

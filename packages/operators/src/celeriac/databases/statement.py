@@ -34,7 +34,8 @@ class Statement(SqlText):
         part: tuple[int, list[Token]] | None = None,
     ) -> None:
         super().__init__(param, text, parameters, syntax)
-        self.number, self._first_line = (part[0], part[1][0].line) if part else (0, None)
+        self.number = part[0] if part else 0
+        self._first_line: int | None = part[1][0].line if part else None
         self.used: set[str] = set()
         self.tokens: list[Token] = []
         self._code: list[Token] = []

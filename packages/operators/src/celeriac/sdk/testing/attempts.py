@@ -23,6 +23,7 @@ from ..algorithms import load_manifests
 from ..display import notify
 from ..errors import CeleriacError, Json
 from ..graph import Node
+from .bodies import fill_body
 from .references import Filler
 from .supplied import Inputs, store_result, suggest_result
 from .user_code import list_bypassed_mocks
@@ -127,7 +128,10 @@ def _fill_arguments(details: Json, manifest: Json, look_up: Callable[[str], Any]
     specs = manifest["params"]["properties"] if manifest else {}
     schema = {"properties": specs | {spec.get("x-plain-name", name): spec for name, spec in specs.items()}}
     written: Json = next((details[key] for key in ("params", "wait", "run", "command", "http") if key in details), {})
-    return Filler(look_up, keeps_floats=False).fill(written, schema)
+    filler = Filler(look_up, keeps_floats=False)
+    if manifest.get("algo_name") == "algo_local_http" and "body" in written:
+        return filler.fill(written, schema) | {"body": fill_body(filler, written)}
+    return filler.fill(written, schema)
 
 
 def _rename_params(manifest: Json, written: Json) -> Json:

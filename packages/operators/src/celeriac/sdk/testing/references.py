@@ -43,10 +43,10 @@ class Filler:
             return re.sub(rf'{_SQL_TEXT}|"[^"]*"', self._fill_sql, value, flags=re.S)
         if (whole := REFERENCE.fullmatch(value)) and not whole[1]:
             return self.look_up(whole[2])
-        return REFERENCE.sub(self._fill_text, value)
+        return REFERENCE.sub(self.fill_text, value)
 
-    def _fill_text(self, found: re.Match[str]) -> str:
-        text = self._spell_reference(found)
+    def fill_text(self, found: re.Match[str]) -> str:
+        text = self.spell_reference(found)
         return quote(text, safe="!*'()") if not found[1] and _is_in_url_query(found) else text
 
     def _fill_bound(self, token: re.Match[str]) -> str:
@@ -54,7 +54,7 @@ class Filler:
         text = f'"{token[0]}"' if token["name"] else token[0]
         if (mark := text[0]) not in '"`':
             return self._fill_sql(token)
-        return REFERENCE.sub(lambda found: self._spell_reference(found).replace(mark, mark * 2), text)
+        return REFERENCE.sub(lambda found: self.spell_reference(found).replace(mark, mark * 2), text)
 
     def _fill_sql(self, token: re.Match[str]) -> str:
         if token[0].startswith(("--", "/*")):
@@ -62,9 +62,9 @@ class Filler:
         if (bare := REFERENCE.fullmatch(token[0])) and not bare[1]:
             value = to_plain(self.look_up(bare[2]))
             return f" {', '.join(map(self._spell_literal, value if isinstance(value, list) else [value]))} "
-        return REFERENCE.sub(lambda found: self._spell_reference(found).replace("'", "''"), token[0])
+        return REFERENCE.sub(lambda found: self.spell_reference(found).replace("'", "''"), token[0])
 
-    def _spell_reference(self, found: re.Match[str]) -> str:
+    def spell_reference(self, found: re.Match[str]) -> str:
         value = found[0][1:] if found[1] else to_plain(self.look_up(found[2]))
         return value if isinstance(value, str) else self._spell_json(value)
 
