@@ -1,4 +1,4 @@
-import { encodeInBody, encodingFault, type BodyEncoding } from './body-encoding.ts'
+import { encodeText, encodingFault, type TextEncoding } from './text-encoding.ts'
 import { stringifyExact } from './exact-json.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import { isLateReference, type Reference } from './run-context.ts'
@@ -23,8 +23,8 @@ export interface Placeholder extends Reference {
   readonly startsArgument?: true
   /** The options that the author allows there. */
   readonly options?: readonly string[]
-  /** The text is the body of an HTTP request. */
-  readonly encoding?: BodyEncoding
+  /** The text has a syntax of its own, as the body of an HTTP request or a quoted table name does. */
+  readonly encoding?: TextEncoding
 }
 
 /** A text of an operator that refers to values of the run. It was taken apart when the document was read. */
@@ -139,7 +139,7 @@ function filled({ parts }: Template, exactOf: ExactOf, keepsFloats: boolean): Ex
       .map((part) => {
         if (typeof part === 'string') return part
         const text = written(part, exactOf(part), keepsFloats)
-        return part.encoding === undefined ? text : encodeInBody(part.encoding, text)
+        return part.encoding === undefined ? text : encodeText(part.encoding, text)
       })
       .join(''),
   }

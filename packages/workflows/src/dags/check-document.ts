@@ -79,7 +79,7 @@ export function checkDocument(
     planJson: JSON.stringify(parsed.plan),
     operatorCount: parsed.plan.operators.length,
     contentHash:
-      dependsOnForms(parsed.plan, rules.algorithms) || encodesBodies(parsed.plan)
+      dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
         ? hashWithForms(contentHash)
         : contentHash,
     maxActiveRuns: parsed.maxActiveRuns,
@@ -174,7 +174,7 @@ export const contentHashOf = (source: string, plan: DagPlan): string =>
 /** Release 0.3 stored the plan of the same source without forms and encodings. The digits that name a nameless DAG stay. */
 const hashWithForms = (hash: string): string => hash.slice(0, 12) + hashOf(`${hash}\0forms`).slice(12)
 
-const encodesBodies = ({ operators }: DagPlan): boolean =>
+const hasEncodings = ({ operators }: DagPlan): boolean =>
   operators.flatMap(placeholdersIn).some(({ encoding }) => encoding !== undefined)
 
 function dependsOnForms(

@@ -109,6 +109,8 @@ function readText(
     problems.add({ code: 'invalid_value', message: `${referenceName(late)} ${fault}`, path: site.path })
   if (manifest?.algo_name === 'algo_local_http' && steps[0] === 'path')
     return { language, parts: placeInUrlPath(parts, site) }
+  if (manifest?.algo_name === 'algo_local_write_sql' && steps[0] === 'table')
+    return { language, parts: keepInQuotes(parts) }
   const isArgument = manifest?.params.properties[String(steps[0])]?.['x-arguments'] === true
   return { language, parts: isArgument ? markArgumentStart(parts, params['allow_options'], site) : parts }
 }
@@ -126,6 +128,19 @@ function readBody(text: string, mediaType: string | null, site: TemplateSite): T
     site.problems.add({ code: 'unencoded_reference', message, path: site.path })
   }
   return parts
+}
+
+/** A value within the quotes of a table's name must not close them. */
+function keepInQuotes(parts: Template['parts']): Template['parts'] {
+  let written = ''
+  return parts.map((part): Template['parts'][number] => {
+    if (typeof part === 'string') {
+      written += part
+      return part
+    }
+    const open = /["`]/.exec(written.replace(/^(?:[^"`]|"[^"]*"|`[^`]*`)*/, ''))?.[0]
+    return open === undefined ? part : { ...part, encoding: open === '"' ? 'double_quoted' : 'backticked' }
+  })
 }
 
 /** A value within a request's path must not lead to another resource, unless the author has listed it in an enum. */
