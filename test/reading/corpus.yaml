@@ -5,6 +5,8 @@
 #   table     for each column, its type and then its values; times are in UTC
 #   doubts    the codes, in order
 #   refused   the line that the refusal names, or null for the whole file
+#
+# As a folder, the file is read together with a copy of itself.
 
 plain:
   text: "id,name,price,paid,day\n1,Ann,2.5,true,2024-01-31\n2,,NA,FALSE,\n"
@@ -191,6 +193,15 @@ a missing value in the only column:
 decimal commas:
   text: "item;price;stock\nnails;1.234,5;1.250\nglue 1,5 l;-0,5;980\n"
   table: { item: [string, nails, 'glue 1,5 l'], price: [float, 1234.5, -0.5], stock: [int, 1250, 980] }
+  doubts: [decimal_or_thousands]
+commas in a column that is declared as text:
+  text: &mixed "a;b\n1,5;1.234\n2,5;52.520\n"
+  options: { types: { a: string, b: float } }
+  table: { a: [string, '1,5', '2,5'], b: [float, 1.234, 52.52] }
+points in a declared column beside decimal commas:
+  text: *mixed
+  options: { types: { b: float } }
+  table: { a: [float, 1.5, 2.5], b: [float, 1234, 52520] }
   doubts: [decimal_or_thousands]
 points that may group thousands:
   text: &points "item;stock\nnails;2.500\nglue;40\n"

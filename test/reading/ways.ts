@@ -42,7 +42,7 @@ export async function readInEveryWay(samples: readonly Sample[]): Promise<Ways[]
     for (const [number, sample] of samples.entries()) {
       const folder = join(root, 'inbox', String(number))
       await mkdir(folder, { recursive: true })
-      await writeFile(join(folder, 'export'), sample.bytes)
+      for (const name of ['export', 'export (2)']) await writeFile(join(folder, name), sample.bytes)
       await writeFile(join(folder, 'export:Zone.Identifier'), '[ZoneTransfer]\r\nZoneId=3\r\n')
       const { pin = null, ...outcome } = await upload(sample, join(root, `stored-${number}.csv`))
       uploads.push(outcome)
@@ -106,7 +106,8 @@ function parseCell(cell: string | null, type: string): unknown {
 export function expectSameResults({ upload: { table, refused, doubts = [], message }, worker }: Ways): void {
   for (const [way, outcome] of Object.entries(worker)) {
     const reason = `${way}: ${outcome.message ?? message ?? ''}`
-    expect({ table: outcome.table, refused: outcome.refused }, reason).toEqual({ table, refused })
+    const expected = way === 'folder' ? table?.map((column) => [...column, ...column.slice(2)]) : table
+    expect({ table: outcome.table, refused: outcome.refused }, reason).toEqual({ table: expected, refused })
     if (table === undefined || way === 'dataset' || way === 'batch') continue
     // Every read step gives this warning, also for a data set.
     const warnings = outcome.warnings?.filter(({ code }) => code !== 'numbers_read_as_text') ?? []

@@ -165,6 +165,34 @@ def test_the_files_of_a_folder_share_a_warning_that_names_the_parameter(read):
     assert "warnings" not in read(files, columns=["n"]).raw
 
 
+def test_a_file_without_decimals_follows_the_decimal_comma_of_its_folder(read):
+    files = {"a.csv": "p;q\n3;1.234\n", "b.csv": "p;q\n1,5;2.500\n", "c.csv": "p;q\n0.5;7\n", "d.csv": "p,q\n4,0.125\n"}
+    assert read(files).columns() == {"p": [3, 1.5, 0.5, 4], "q": [1234, 2500, 7, 0.125]}
+
+
+@pytest.mark.parametrize("params", [{"types": {"note": "string"}}, {"columns": ["note"]}, {"rename": {"note": "n"}}])
+def test_a_line_is_no_title_if_a_parameter_names_its_cells(read, params):
+    (notes,) = read({"a.csv": "note\nhello; world\nfoo; 12\nbar; 3\n"}, **params).columns().values()
+    assert notes == ["hello; world", "foo; 12", "bar; 3"]
+
+
+@pytest.mark.parametrize(("name", "keys"), [("a.csv", None), ("a/", ["k"])])
+def test_rows_without_values_survive_a_write_and_a_read(workspace, monkeypatch, tmp_path_factory, name, keys):
+    folder = tmp_path_factory.mktemp("exports")
+    for variable in ("CELERIAC_READ_ROOTS", "CELERIAC_WRITE_ROOTS"):
+        monkeypatch.setenv(variable, str(folder))
+    rows = {"a": [1, None], "b": ["x", None]} | ({"k": [7, 7]} if keys else {})
+    params = {"path": f"{folder}/{name}", "format": "csv", "partition_by": keys}
+    workspace.run("algo_local_write_file", params, workspace.table(rows))
+    result = workspace.run("algo_local_read_file", {"uri": f"{folder}/{name}"})
+    assert (result.columns(), result.raw.get("warnings")) == (rows, None)
+
+
+def test_a_late_value_in_a_column_without_a_name_is_named(read):
+    with pytest.raises(InvalidInput, match='line 1202: "x" is in column 3, which has no name'):
+        read({"a.csv": "a,b,\n" + "1,2,\n" * 1200 + "1,2,x\n"})
+
+
 def test_rows_beyond_infer_rows_still_raise_doubts(read):
     result = read({"a.csv": "a,n\nx,1\n,\nTotal,1\n"}, infer_rows=1)
     assert [warning["code"] for warning in result.raw["warnings"]] == ["empty_rows", "total_row"]

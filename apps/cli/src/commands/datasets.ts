@@ -30,7 +30,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
   const datasets = program.command('datasets').description('upload, list and generate data sets')
 
   const add = withServer(datasets.command('add').alias('upload'))
-    .description('upload CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip')
+    .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
     .argument('<file>')
     .option('--id <number>', 'id that documents use as dataset (default: the next free one)', wholeNumber)
     .option('--name <name>', 'default: the file name, also with --replace')

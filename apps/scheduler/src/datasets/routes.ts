@@ -40,7 +40,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     operationId: 'uploadDataset',
     tag: 'datasets',
     summary:
-      'Uploads a table: CSV, TSV, xlsx, JSON lines or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
+      'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
     access: 'editor',
     audit: { action: 'dataset.upload', target: (_params, { id }) => id },
     query: uploadQuerySchema,

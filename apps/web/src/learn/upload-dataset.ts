@@ -43,6 +43,7 @@ export const fileTypes = [
   '.tsv',
   '.txt',
   '.xlsx',
+  '.json',
   '.jsonl',
   '.ndjson',
   '.parquet',

@@ -74,6 +74,7 @@ class CsvOptions(NamedTuple):
     thousands: str | None = None
     date_format: str | None = None
     keep_zones: bool | None = None
+    columns: Sequence[str] = ()
 
     def type_of(self, name: str, position: int) -> str | None:
         """None for a column whose type is to be inferred."""

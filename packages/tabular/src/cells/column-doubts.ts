@@ -1,6 +1,7 @@
 /** Where a column may mean something else than what was read, judged by its first different cells. */
 import type { ReadingDoubt } from '@celeriac/core'
 import { shownName } from '../problems/shown-name.ts'
+import { bare } from './cell-form.ts'
 import type { ColumnSurvey } from './column-survey.ts'
 import { dateFormatsOf } from './date-format.ts'
 import { notationsOf, readBoolean, type Notation } from './notation.ts'
@@ -37,7 +38,9 @@ export function columnDoubts(
     isPointDoubtful: !isDecimalGiven && (delimiter === ';' || notation.decimal === ',' || hasCommas),
   }
   return surveys.flatMap((survey) => {
-    if (survey.declared !== undefined || survey.tallies.length === 0) return []
+    // A declared type settles every doubt, except about points that were taken for thousands separators.
+    const hasGroups = notation.decimal === ',' && ['integer', 'number'].includes(survey.type)
+    if ((survey.declared !== undefined && !hasGroups) || survey.tallies.length === 0) return []
     const found =
       survey.type === 'string'
         ? (otherSpelling(survey) ??
@@ -55,7 +58,7 @@ export function columnDoubts(
 function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table): Finding | null {
   const examples = examplesOf(survey)
   const code = examples.find((text) => /^\d{2,}E\d+$/i.test(text))
-  if (code !== undefined)
+  if (code !== undefined && survey.declared === undefined)
     return {
       code: 'codes',
       value: code,
@@ -92,7 +95,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
       ]),
     }
   if (
-    notationsOf(examples.map((text) => text.normalize('NFKC').replaceAll(amountSigns, '').trim())).length > 0
+    notationsOf(examples.map((text) => bare(text.normalize('NFKC').replaceAll(amountSigns, '')))).length > 0
   )
     return {
       code: 'amounts',

@@ -50,9 +50,10 @@ export async function checkCsv(
   Pattern: typeof RowPattern = RowPattern,
 ): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
-  const layout = await findLayout(textPieces(file.chunks()), dialect, options)
-  const { notation } = layout
   const declared = declaredTypes(options)
+  const isDeclaredText = (name: string) => declared.get(applyRename([name], rename)[0] ?? name) === 'string'
+  const layout = await findLayout(textPieces(file.chunks()), dialect, options, isDeclaredText)
+  const { notation } = layout
   const surveys = applyRename(layout.names, rename).map(
     (name) => new ColumnSurvey(name, notation, declared.get(name)),
   )

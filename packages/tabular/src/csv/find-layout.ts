@@ -22,6 +22,7 @@ export interface Layout {
   readonly positions: readonly number[]
   /** The most cells that a record may have: more than the header when every row ends in a delimiter. */
   readonly width: number
+  readonly headerWidth: number
   readonly notation: Notation
 }
 
@@ -38,6 +39,7 @@ export async function findLayout(
   pieces: AsyncIterable<string>,
   dialect: Dialect,
   options: ReadingOptions,
+  isDeclaredText: (name: string) => boolean = () => false,
 ): Promise<Layout> {
   const records = await firstRecords(pieces, dialect)
   const [first] = records
@@ -76,8 +78,13 @@ export async function findLayout(
     secondHeader: isHeaderSettled ? null : findSecondHeader(columns, nullTokens, renamed.length > 0),
     positions,
     width: Math.max(header.length, rows.length > 0 ? Math.min(...lengths) : 0),
+    headerWidth: header.length,
     notation: {
-      ...numberNotation(columns, dialect, options),
+      ...numberNotation(
+        columns.filter((_, at) => !isDeclaredText(names[at] ?? '')),
+        dialect,
+        options,
+      ),
       dateFormat: options.date_format ?? null,
       nullTokens,
     },

@@ -57,7 +57,7 @@ export class TableRows {
 
   #fitted(given: CsvRecord): CsvRecord | LineProblem {
     const record = this.#options.trim === true ? trimmed(given) : given
-    const { names, positions, width } = this.#layout
+    const { names, positions, width, headerWidth } = this.#layout
     const { cells, quoted, line } = record
     if (cells.length === width && width === names.length) return record
     this.isPlain = false
@@ -66,7 +66,7 @@ export class TableRows {
     // A sheet does not store the empty cells at the end of a row. In a CSV file their absence is a fault.
     const isCsv = this.#dialect.firstRow === undefined
     const isShort = cells.length < end && this.#options.short_rows !== 'fill'
-    if (isCsv && (isShort || cells.length > width || stray >= end)) {
+    if (isCsv && (isShort || cells.length > width || stray >= headerWidth)) {
       const header = Array.from({ length: end }, () => '')
       positions.forEach((at, index) => (header[at] = names[index] ?? ''))
       return raggedRow(cells, header, line, this.#dialect.delimiter)

@@ -66,7 +66,8 @@ def read_files(ctx: Context) -> tuple[int, int]:
 
 def path_options(ctx: Context) -> CsvOptions:
     given = {name: ctx.params[name] for name in LAYOUT_OPTIONS + NOTATION_OPTIONS}
-    options = csv_options(ctx, ctx.params["rename"] or {})._replace(**given, is_trimmed=bool(given["trim"]))
+    given |= {"is_trimmed": bool(given["trim"]), "columns": ctx.params["columns"] or ()}
+    options = csv_options(ctx, ctx.params["rename"] or {})._replace(**given)
     if options.thousands == find_decimal_sign(options.decimal, options.thousands):
         raise ctx.invalid("thousands", "the thousands and decimal separators are the same")
     if options.header_rows is not None and not options.header:

@@ -35,7 +35,9 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
     for name, survey in surveys.items():
         if not survey.tallies or (survey.has_strings and survey.kind == "string" and "text" not in survey.tallies):
             continue
-        if survey.declared:
+        if survey.declared in ("int", "float"):
+            found = _find_doubtful_point(survey) if is_point_doubtful else None
+        elif survey.declared:
             # Unlike an upload, a read step applies its null tokens to a column that is declared as text.
             found = _find_token_as_word(survey, tokens) if survey.declared == "string" else None
         elif survey.kind == "string":
@@ -46,7 +48,7 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
                 or _find_word_as_token(survey, tokens)
             )
         else:
-            found = _find_other_number(name, survey, is_point_doubtful)
+            found = _find_code(name, survey) or (_find_doubtful_point(survey) if is_point_doubtful else None)
         if found is not None:
             lines = [survey.words, *(tally.examples for tally in survey.tallies.values())]
             line = next(seen[found.value] for seen in lines if found.value in seen)
@@ -55,13 +57,18 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
     return doubts
 
 
-def _find_other_number(name: str, survey: ColumnSurvey, is_point_doubtful: bool) -> _Finding | None:
+def _find_code(name: str, survey: ColumnSurvey) -> _Finding | None:
     examples = survey.examples
     if code := next((text for text in examples if re.fullmatch(r"[0-9]{2,}[eE][0-9]+", text)), None):
         message = "was read as a number with an exponent, but may be a code"
         return _Finding("codes", code, message, [{"types": {name: "string"}}])
+    return None
+
+
+def _find_doubtful_point(survey: ColumnSurvey) -> _Finding | None:
+    examples = survey.examples
     value = next((text for text in examples if "." in text), None)
-    if value is None or not is_point_doubtful or len(find_notations(examples)) < 2:
+    if value is None or len(find_notations(examples)) < 2:
         return None
     message = f"was read as {float(survey.respell(value)):.15g}; its point may be a decimal or a thousands separator"
     return _Finding("decimal_or_thousands", value, message, [{"decimal": ","}, {"decimal": "."}])

@@ -64,7 +64,8 @@ class ColumnSurvey:
         return str(plain[0].as_py())
 
     def add(self, cells: pa.ChunkedArray, find_line: Callable[[int], int]) -> None:
-        if self.declared not in (None, "string", "datetime"):
+        # Declared numbers need a look only if their points are taken for thousands separators.
+        if self.declared == "bool" or (self.declared in ("int", "float") and self.notation.decimal != ","):
             return
         trimmed = pc.utf8_trim_whitespace(cells)
         texts = trimmed.filter(pc.and_not(pc.is_valid(trimmed), pc.is_in(trimmed, value_set=self._tokens)))

@@ -2,29 +2,38 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 from collections.abc import Iterator
+from urllib.parse import unquote
 
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..artifacts import uris
 from ..compat import zip
-from ..errors import InvalidInput
+from ..errors import InvalidInput, OperatorError
+from ..permissions import PRIVATE_SUFFIX
 from ..reading import check_names
+from . import file_system
 from .cell_doubts import find_column_doubts
 from .cell_forms import find_form
 from .column_survey import LONGEST_EXAMPLE, ColumnSurvey
 from .csv_rows import Block, TableRows
-from .dialect import HEAD_BYTES, find_dialect
+from .dialect import HEAD_BYTES, LINE_BREAK, find_dialect
 from .doubts import Doubt, show
 from .layout import find_layout
+from .notation import Notation
 from .readers import Reader
 from .records import Record, hide_escapes, map_escapes, split_records
 from .text_blocks import cut_blocks, peek, skip_lines
 
 
 class CsvReader(Reader):
+    _assumed: Notation | None = None
+
     def survey(self, most_rows: int | None) -> int:
+        self._most_rows = most_rows
         blocks, options = self._start(), self.options
         self._names = [self._rename(name) for name in self._layout.names]
         check_names(self._names, options._replace(types=None))
@@ -42,6 +51,9 @@ class CsvReader(Reader):
                 for word in set(words if cells.null_count else ()).difference(surveys[name].words):
                     if (row := pc.index(block.unquoted[at].slice(0, len(cells)), word).as_py()) >= 0:
                         surveys[name].words[word] = block.find_line(row)
+        if options.empty_rows is None and self._rows.has_skipped_rows and _is_own_output(self.file.entry.uri):
+            self.options = options._replace(empty_rows="keep")
+            return self.survey(most_rows)
         self._settle(surveys)
         self._header_doubts = self._find_header_doubts(list(surveys.values()))
         self._padding_doubts = [
@@ -51,6 +63,16 @@ class CsvReader(Reader):
         ][:1]
         self._column_doubts = find_column_doubts(surveys, options, self._dialect.delimiter)
         return rows
+
+    @property
+    def comma_notation(self) -> Notation | None:
+        return self._notation if self._notation.decimal == "," else None
+
+    def follow(self, notation: Notation) -> None:
+        """Takes the notation of another file of the folder, unless this one shows its own."""
+        if self._layout.is_sign_open:
+            self._assumed = notation
+            self.survey(self._most_rows)
 
     def read(self, schema: pa.Schema, most_rows: int | None) -> Iterator[pa.Table]:
         positions = {name: at for at, name in enumerate(self._names)}
@@ -74,6 +96,8 @@ class CsvReader(Reader):
         """Finds the dialect and the layout. Returns all blocks, so that the file is opened only once for the survey."""
         head, pieces = peek(self._read_text(), HEAD_BYTES)
         self._dialect, self._dialect_doubts = find_dialect(head, self.options)
+        if any(doubt.code == "title_rows" for doubt in self._dialect_doubts) and self._is_title_named(head):
+            self._dialect, self._dialect_doubts = find_dialect(head, self.options._replace(skip_rows=0))
         blocks, seen = self._cut(pieces), []
         escapes = map_escapes(self._dialect) if self.options.escape == "backslash" else {}
         restored = {ord(stand_in): character for character, stand_in in escapes.items()}
@@ -94,8 +118,18 @@ class CsvReader(Reader):
                     return  # The survey meets this fault again, after any fault above it.
 
         self._layout = find_layout(split_first_records(), self._dialect, self.options)
-        self._notation = self._layout.notation
+        self._notation = self._assumed or self._layout.notation
         return itertools.chain(seen, blocks)
+
+    def _is_title_named(self, head: bytes) -> bool:
+        """Whether a parameter names a column that only the supposed title has."""
+        options, (delimiter, quote, skipped) = self.options, self._dialect
+        lines = LINE_BREAK.split(head.decode("utf-8", "ignore"))
+        title, header = (
+            {cell.strip().strip(quote or "") for cell in line.split(delimiter)}
+            for line in (next(filter(None, lines)), lines[skipped])
+        )
+        return not (title - header).isdisjoint([*(options.types or {}), *(options.rename or {}), *options.columns])
 
     def _cut(self, pieces: Iterator[bytes]) -> Iterator[tuple[int, bytes]]:
         delimiter, quote, skipped = self._dialect
@@ -127,6 +161,17 @@ class CsvReader(Reader):
             return []
         message = f"the first row was taken as the header, but {show(names[0])} looks like data"
         return [Doubt("no_header", message, [{"header": False}, {"header_rows": 1}])]
+
+
+def _is_own_output(uri: str) -> bool:
+    """Whether `write_file` wrote the file or its folder. Its empty rows are rows of missing values."""
+    folder = uris.parent(uri)
+    while "=" in unquote(folder.rpartition("/")[2]):
+        folder = uris.parent(folder)
+    with contextlib.suppress(OperatorError, OSError):  # The record may be outside of what the worker can read.
+        records = (f"{uris.parent(each)}/.{each.rpartition('/')[2]}{PRIVATE_SUFFIX}" for each in (uri, folder))
+        return any(file_system.describe(f"{record}/receipt.json") for record in records)
+    return False
 
 
 def _find_padded(cells: pa.ChunkedArray) -> str | None:

@@ -118,6 +118,10 @@ class TableRows:
         if last is not None:
             self._last_row = [cells[-1].as_py() or last.unquoted[at][-1].as_py() for at, cells in enumerate(last.cells)]
 
+    @property
+    def has_skipped_rows(self) -> bool:
+        return self._empty_rows > 0
+
     def list_quote_doubts(self) -> list[Doubt]:
         if (record := self._bare_quote) is None:
             return []
@@ -221,15 +225,17 @@ class TableRows:
         cells, line, layout = record.cells, record.line, self._layout
         end = layout.positions[-1] + 1
         stray = next((at for at in self._margins if at < len(cells) and not is_blank(cells[at])), -1)
-        problem = f"line {line}: {len(cells)} fields where the first line has {end}"
+        problem = f"line {line}: {len(cells)} fields where the first line has {layout.header_width}"
         if len(cells) < end and self._options.short_rows != "fill":
             raise InvalidInput(f"{problem}; if no delimiter is missing, set short_rows: fill", line=line)
-        if len(cells) > layout.width or stray >= end:
+        if len(cells) > layout.width or stray >= layout.header_width:
             advice = f"a cell that contains {show(self._dialect.delimiter)} must be in quotes"
-            raise InvalidInput(f"{problem}; the first extra one is {show(cells[end])}, and {advice}", line=line)
+            raise InvalidInput(
+                f"{problem}; the first extra one is {show(cells[layout.header_width])}, and {advice}", line=line
+            )
         if stray >= 0:
             problem = f"line {line}: {show(cells[stray])} is in column {stray + 1}, which has no name"
-            raise InvalidInput(f"{problem}; name the column, or set skip_rows", line=line)
+            raise InvalidInput(f"{problem}; name the column, or set header: false and skip_rows: 1", line=line)
 
     @cached_property
     def _margins(self) -> list[int]:

@@ -46,6 +46,7 @@ class FileSet:
             for found in [parse_partitions(file.name) if folder else {}]
         }
         self.readers = list(self._survey(files, {name for each in partitions.values() for name in each}))
+        self._share_decimal_comma()
         self._is_surveyed = True
         # A column that a file has itself takes precedence over its folder's name.
         self._partitions = {
@@ -109,6 +110,14 @@ class FileSet:
             yield reader
             if left is not None and (left := left - rows) <= 0:
                 return
+
+    def _share_decimal_comma(self) -> None:
+        """Otherwise 1.250 would be 1250 in a file that has a decimal comma, and 1.25 in the next one."""
+        readers = [reader for reader in self.readers if isinstance(reader, CsvReader)]
+        if notation := next((reader.comma_notation for reader in readers if reader.comma_notation), None):
+            for reader in readers:
+                with _naming(reader.file):
+                    reader.follow(notation)
 
     def _choose_names(self) -> list[str]:
         known: list[Iterable[str]] = [*(reader.columns for reader in self.readers), *self._partitions.values()]

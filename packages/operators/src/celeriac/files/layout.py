@@ -28,7 +28,9 @@ class Layout(NamedTuple):
     names: list[str]
     positions: list[int]  # Where each column stands in a record. Those with neither a name nor values are left out.
     width: int  # The most cells that a record may have: more than the header if every row ends in a delimiter.
+    header_width: int
     notation: Notation
+    is_sign_open: bool  # The file may have decimal commas, but its first rows do not say.
     doubts: list[Doubt]
 
 
@@ -60,8 +62,12 @@ def find_layout(records: Iterable[Record], dialect: Dialect, options: CsvOptions
         listed = ", ".join(map(show, renamed[:20]))
         doubts.append(Doubt("renamed_columns", f"columns with an empty or repeated name were named {listed}"))
     width = max(len(header), min(map(len, rows), default=0))
-    notation = Notation(*_find_signs(texts, dialect, options), options.date_format)
-    return Layout(header_rows[-1].line if header_rows else 0, given, names, positions, width, notation, doubts)
+    types, rename = options.types or {}, options.rename or {}
+    undeclared = [texts[at] for at, name in enumerate(names) if types.get(rename.get(name, name)) != "string"]
+    signs = _find_signs(undeclared, dialect, options)
+    notation = Notation(*signs or (".", None), options.date_format)
+    last_line = header_rows[-1].line if header_rows else 0
+    return Layout(last_line, given, names, positions, width, len(header), notation, signs is None, doubts)
 
 
 def _take_sample(records: Iterable[Record]) -> list[Record]:
@@ -120,8 +126,8 @@ def _find_second_header(columns: list[list[str]], options: CsvOptions, renamed: 
     return tops[0] if len(tops) >= (1 if renamed or is_sparse else 2) and all(map(is_label, tops)) else None
 
 
-def _find_signs(columns: list[list[str]], dialect: Dialect, options: CsvOptions) -> tuple[str, str | None]:
-    """A decimal comma is assumed only beside semicolons, and only if no column speaks against it."""
+def _find_signs(columns: list[list[str]], dialect: Dialect, options: CsvOptions) -> tuple[str, str | None] | None:
+    """A decimal comma is assumed only beside semicolons, if no column speaks against it. None if no column says."""
     decimal = find_decimal_sign(options.decimal, options.thousands)
     if options.thousands is not None:
         return decimal, options.thousands
@@ -134,5 +140,5 @@ def _find_signs(columns: list[list[str]], dialect: Dialect, options: CsvOptions)
             separators.add(notations[0].thousands)
             votes.update(notations[0].decimal for cell in cells if notations[0].decimal in cell)
     if decimal == "." and votes != {","}:
-        return ".", None
+        return (".", None) if votes else None
     return ",", " " if " " in separators else "."
