@@ -15,7 +15,7 @@ import type { Fleet } from '../fleet/fleet.ts'
 import { listQueues } from '../fleet/queues.ts'
 import { listWorkers } from '../fleet/workers.ts'
 import type { Recorder } from '../history/recorder.ts'
-import { inParallel } from '../beat/in-parallel.ts'
+import { inParallel } from '../schedules/in-parallel.ts'
 import { findMissingIntervals, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
 
 export interface SourceDeps {

@@ -3,7 +3,7 @@ import { isAppError, type DagVersionRecord, type RunContext } from '@celeriac/co
 import { bindParameters } from '@celeriac/dag'
 import { requestCancel, type ChangeRunDeps } from '../runs/change-run.ts'
 import { isSameValues } from '../inputs/run-inputs.ts'
-import { inParallel } from '../beat/in-parallel.ts'
+import { inParallel } from '../schedules/in-parallel.ts'
 
 const cancelsAtOnce = 8
 

@@ -1,6 +1,6 @@
 import { isAppError, type FireRequest, type Instant, type ScheduleRecord } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
-import { inParallel } from './in-parallel.ts'
+import { inParallel } from '../schedules/in-parallel.ts'
 import { extendInterval, planIntervals } from './plan-intervals.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'

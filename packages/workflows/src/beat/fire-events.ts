@@ -8,7 +8,7 @@ import {
   type Store,
 } from '@celeriac/core'
 import type { BeatDeps, Look } from './beat-deps.ts'
-import { inParallel } from './in-parallel.ts'
+import { inParallel } from '../schedules/in-parallel.ts'
 import { reportFirings } from './report-firings.ts'
 import { gated } from '../runs/admission.ts'
 import { withTrace } from '../runs/run-trace.ts'
