@@ -63,6 +63,15 @@ describe('a run that is given a due time', () => {
     expect((await run(await time.begin({ cron }), { due_at: '2024-01-05' })).detail).toContain(message)
   })
 
+  test('moves no alias if a later due time has passed, unless it is asked to', async () => {
+    const dag = await time.begin(nightly)
+    const moves = async (body: object) =>
+      (await time.beats.store.findRunHead((await run(dag, body)).id))?.movesAliases
+    expect(await moves({ due_at: '2024-01-01' })).toBeUndefined()
+    expect(await moves({ due_at: '2023-12-31' })).toBe(false)
+    expect(await moves({ due_at: '2023-12-31', move_aliases: true })).toBe(true)
+  })
+
   test('cannot share an idempotency key with a run for another one', async () => {
     const dag = await time.begin(nightly)
     const send = (due: string) =>
@@ -84,6 +93,13 @@ describe('a warning is given', () => {
     const warned = async (dag: string) => codesOf((await run(dag, {})).warnings)
     for (const dag of [child, 'parent', 'by-date']) expect(await warned(dag)).toEqual(['empty_interval'])
     expect(await warned('unscheduled')).toEqual([])
+  })
+
+  test('if new times shift the date that a DAG reads', async () => {
+    const dag = await time.begin(nightly, byDate)
+    await time.visit('02T02:00')
+    const { warnings } = await time.publish(dag, { ...nightly, cron: '0 1 * * *' }, byDate)
+    expect(codesOf(warnings)).toEqual(['uneven_interval'])
   })
 
   test('for a triggered run, whose time the next due time covers again', async () => {

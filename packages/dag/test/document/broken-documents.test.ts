@@ -61,6 +61,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'failing_schedule',
   // See apps/scheduler/test/schedules/due-times.itest.ts.
   'dropped_intervals',
+  'uneven_interval',
   'sources_never_agree',
   'empty_interval',
   'repeated_interval',

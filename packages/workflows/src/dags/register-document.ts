@@ -14,7 +14,7 @@ import { checkDocumentSources } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
-import { checkSchedule } from '../schedules/schedule-warnings.ts'
+import { checkChangedTimes, checkSchedule } from '../schedules/schedule-warnings.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
 import { contentHashOf, invalidDag } from './check-document.ts'
 import type { DocumentChecks } from './document-work.ts'
@@ -95,6 +95,7 @@ export async function registerDocument(
   const { version, isNew, replacedVersion } = registered
   const isChange = !isDraft && (isNew || replacedVersion !== undefined)
   const following = isChange ? (await store.listDagSchedules(version)).filter(followsNewest) : []
+  const timesRead = await findTimesRead(plan, store)
   return {
     ...registered,
     documentSchedule: schedule,
@@ -105,7 +106,10 @@ export async function registerDocument(
       ...(await checkPools(poolUsesOf(version.plan), store)),
       ...checkConnectionUses(connectionUsesOf(version.plan), deps),
       ...checkTaskOperators(version.plan, deps),
-      ...(settings === null ? [] : await checkSchedule(settings, await findTimesRead(plan, store), store)),
+      ...(settings === null ? [] : await checkSchedule(settings, timesRead, store)),
+      ...(registered.schedule?.kind === 'changed'
+        ? checkChangedTimes(registered.schedule.schedule, timesRead)
+        : []),
       ...(await checkNextFirings(following, deps)),
     ],
     changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),

@@ -8,7 +8,6 @@ import {
   type Instant,
   type JsonObject,
   type RunHead,
-  type RunTimes,
   type ScheduleRecord,
   type Store,
 } from '@celeriac/core'
@@ -19,6 +18,7 @@ import { findMainSchedule, hasValuesOf } from '../schedules/dag-schedules.ts'
 import { timetableOfSchedule } from '../schedules/schedule-times.ts'
 import { toWarning } from '../schedules/schedule-warnings.ts'
 import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
+import type { Submission } from './submit-run.ts'
 
 interface HandRun {
   readonly dag: { readonly dagId: string | null; readonly name: string; readonly plan: DagPlan }
@@ -43,19 +43,20 @@ export async function chooseDueTime(
   run: HandRun,
   { due_at: due, replaces }: { readonly due_at?: string | undefined; readonly replaces?: string | undefined },
   store: Store,
-): Promise<{ readonly times?: RunTimes; readonly scheduleName?: string }> {
+): Promise<Pick<Submission, 'times' | 'scheduleName' | 'movesAliases'>> {
   if (due === undefined) return {}
   if (replaces !== undefined) throw refuse('a replacement has the due time of its original; leave out due_at')
   const schedule = await findSchedule(run, store)
   const timetable = chooseTimetable(run, schedule)
   const dueAt = due.includes('T') ? Date.parse(due) : findOnlyDueTime(due, timetable)
-  const times = timetable.timesAt(dueAt)
-  if (schedule === null) return { times }
-  const isLeftToSchedule = dueAt > (await store.readClock())
-  if (isLeftToSchedule || timetable.next(dueAt - 1) !== dueAt) return { times, scheduleName: extraRunMark }
-  return hasValuesOf(schedule, run.dag.plan, run.parameters ?? {})
-    ? { times, scheduleName: schedule.name }
-    : { times }
+  const now = await store.readClock()
+  // Like a backfill, a run for an old due time must not replace what later ones have deployed.
+  const isOutdated = (timetable.next(dueAt) ?? Infinity) <= now
+  const chosen = { times: timetable.timesAt(dueAt), ...(isOutdated && { movesAliases: false }) }
+  if (schedule === null) return chosen
+  if (dueAt > now || timetable.next(dueAt - 1) !== dueAt) return { ...chosen, scheduleName: extraRunMark }
+  const isOwn = hasValuesOf(schedule, run.dag.plan, run.parameters ?? {})
+  return isOwn ? { ...chosen, scheduleName: schedule.name } : chosen
 }
 
 function chooseTimetable({ documentSchedule }: HandRun, schedule: ScheduleRecord | null): Timetable {

@@ -14,7 +14,7 @@ import { findScheduledDag } from './coverage.ts'
 import { findSchedule } from './dag-schedules.ts'
 import { findMissingIntervals } from './missing-intervals.ts'
 import { valuesOf } from './resolve-start.ts'
-import { checkSchedule } from './schedule-warnings.ts'
+import { checkChangedTimes, checkSchedule } from './schedule-warnings.ts'
 import { findTimesRead } from './times-read.ts'
 import { eventView, scheduleView } from './views.ts'
 
@@ -48,7 +48,10 @@ export async function describeSchedule(schedule: ScheduleRecord, store: Store): 
   const dag = await findScheduledDag(schedule, store)
   const timesRead =
     dag === null ? new Set<never>() : await findTimesRead(dag.plan, store, valuesOf(schedule, dag.plan))
-  const doubts = await checkSchedule(schedule, timesRead, store)
+  const doubts = [
+    ...(await checkSchedule(schedule, timesRead, store)),
+    ...checkChangedTimes(schedule, timesRead),
+  ]
   const warnings = [...(view.warnings ?? []), ...doubts.map(({ message }) => message)]
   return { ...view, ...(missing !== null && { missing }), ...(warnings.length > 0 && { warnings }) }
 }

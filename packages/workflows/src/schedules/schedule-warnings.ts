@@ -5,12 +5,13 @@ import {
   sourcesOf,
   type Instant,
   type JsonObject,
+  type ScheduleRecord,
   type ScheduleSettings,
   type Store,
 } from '@celeriac/core'
 import type { ProblemCode, Timetable } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
-import { timetableOfSchedule } from './schedule-times.ts'
+import { isFirstDueTime, timetableOfSchedule } from './schedule-times.ts'
 import { includesInterval, type TimeName } from './times-read.ts'
 
 type Rules = Pick<ScheduleSettings, 'spec' | 'catchUp' | 'overlap'>
@@ -33,6 +34,23 @@ export async function checkSchedule(
     ...(drops === null ? [] : [toWarning('dropped_intervals', drops, 'schedule')]),
     ...(disagreement === null ? [] : [toWarning('sources_never_agree', disagreement, 'schedule')]),
   ]
+}
+
+/** After a change of the times, the first interval joins up, but its date may repeat the last one or skip a day. */
+export function checkChangedTimes(schedule: ScheduleRecord, timesRead: ReadonlySet<TimeName>): ProblemView[] {
+  const { nextDueAt, tracked = null } = schedule
+  const timetable = timetableOfSchedule(schedule)
+  if (!timesRead.has('interval_date') || timetable === null || nextDueAt === null || tracked === null)
+    return []
+  if (!isFirstDueTime(schedule, timetable, nextDueAt) || timetable.previous(nextDueAt) === tracked.endAt)
+    return []
+  const {
+    interval_start: start,
+    due_at: end,
+    interval_date: date,
+  } = timetable.timesAt(nextDueAt, tracked.endAt)
+  const message = `the first run under the new times covers ${start} to ${end}, and its run.interval_date is ${date}; a DAG that loads by date can repeat or miss a day here`
+  return [toWarning('uneven_interval', message, 'schedule')]
 }
 
 function describeDrops({ spec, catchUp, overlap }: Rules, timesRead: ReadonlySet<TimeName>): string | null {

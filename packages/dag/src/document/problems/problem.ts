@@ -57,6 +57,9 @@ export const problemCodes = {
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
   dropped_intervals: warning('The DAG reads its interval, and its schedule can drop due times.'),
+  uneven_interval: warning(
+    'The DAG reads `run.interval_date`, and new times make its next interval shorter or longer.',
+  ),
   sources_never_agree: warning('The DAG sources of `schedule.after` are never due on the same date.'),
   empty_interval: warning('The DAG reads its interval, and the run was started by hand without a due time.'),
   repeated_interval: warning('The DAG reads its interval, and another run covers the same time.'),
