@@ -1,0 +1,13 @@
+import { afterAll, beforeAll, test } from 'vitest'
+import { LedgerPlatform } from './ledger-platform.ts'
+import { checkLedger } from './ledger.ts'
+
+const platform = new LedgerPlatform()
+beforeAll(() => platform.start())
+afterAll(() => platform.stop())
+
+const seeds = Array.from({ length: 18 }, (_, index) => 3 + index)
+
+test.for(seeds)('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
+  checkLedger(platform, seed),
+)
