@@ -1,17 +1,20 @@
 /**
- * The workflow benchmark: `npm run bench:workflows [-- --items 1000 --rounds 1 --seconds 5]`. One JSON line per measurement.
+ * The workflow benchmark: `npm run bench:workflows [-- --items 1000 --rounds 1 --seconds 5 --only child_runs]`. One JSON line per measurement.
  *
  * - for_each: one no-op operator repeated for each item, beside as many plain no-op operators in runs of 100, in turns;
  * - child_runs: the same, but each item is a run of another DAG with one no-op operator;
+ * - shared_value: the scheduler's peak memory and longest pause while 15,000 items each refer to one value of 105 kB;
  * - waiting: the CPU time of the scheduler while operators wait, each in a run of its own, beside an empty engine.
  *
  * The first two are measured at `--items` and at a tenth of it. The engine and the worker have a process each.
  */
 import { engineExecutor, sumOf, type DagPlan, type PlanOperator } from '@celeriac/core'
-import { newId } from '@celeriac/runtime'
+import { parseDagDocument } from '@celeriac/dag'
+import { builtinAlgorithmsDir, loadAlgorithms, newId } from '@celeriac/runtime'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -22,6 +25,7 @@ const { values } = parseArgs({
   options: {
     items: { type: 'string', default: '10000' },
     rounds: { type: 'string', default: '3' },
+    only: { type: 'string' },
     seconds: { type: 'string', default: '30' },
   },
 })
@@ -34,6 +38,7 @@ const print = (name: string, result: Record<string, unknown>): void =>
   console.log(
     JSON.stringify({ bench: `workflows/${name}`, at: new Date().toISOString(), ...machine, ...result }),
   )
+const isChosen = (name: string): boolean => (values.only ?? name) === name
 const median = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? NaN
 const round = (value: number, digits = 0): number => Number(value.toFixed(digits))
@@ -74,6 +79,34 @@ async function measureFanOut(
     items_per_s_at_a_tenth: round(median(rates.tenth)),
     // 1 is linear.
     exponent: round(1 + Math.log10(median(rates.tenth) / median(rates.whole)), 2),
+  })
+}
+
+const sharedValue = `
+dag:
+  operator_details:
+    ids:
+      algo_name: python
+      params: { outputs: [], code: "def run(inputs, params, ctx): pass" }
+    each:
+      algo_name: sql
+      params:
+        query: SELECT \${{ item }} + 1 IN (\${{ operators.ids.ids }}) AS has_next
+      for_each: \${{ operators.ids.ids }}
+`
+
+async function measureSharedValue(subject: EngineUnderTest): Promise<void> {
+  const { plan } = parseDagDocument(sharedValue, { algorithms: await loadAlgorithms([builtinAlgorithmsDir()]) })
+  const pauses = monitorEventLoopDelay()
+  let peak = 0
+  const sampling = setInterval(() => (peak = Math.max(peak, process.memoryUsage.rss())), 20)
+  pauses.enable()
+  const seconds = await subject.runAll(plan, 1).finally(() => clearInterval(sampling))
+  pauses.disable()
+  print('shared_value', {
+    items_per_s: round(15_000 / seconds),
+    peak_rss_mb: round(peak / 1e6),
+    longest_pause_ms: round(pauses.max / 1e6),
   })
 }
 
@@ -122,12 +155,13 @@ try {
     subject.topology.prefix,
   )
   try {
-    await measureFanOut(subject, 'for_each', {})
+    if (isChosen('shared_value')) await measureSharedValue(subject)
+    if (isChosen('for_each')) await measureFanOut(subject, 'for_each', {})
     const plan = planOf(1, () => [])
     await subject.store.registerDag({ name: 'child', source: '', document: {}, plan, contentHash: 'child' })
     const wait = { kind: 'run', dag: 'child' } as const
-    await measureFanOut(subject, 'child_runs', { algoName: '', executor: engineExecutor, wait })
-    await measureWaiting(subject)
+    if (isChosen('child_runs')) await measureFanOut(subject, 'child_runs', { algoName: '', executor: engineExecutor, wait })
+    if (isChosen('waiting')) await measureWaiting(subject)
   } finally {
     await stopWorker()
   }
