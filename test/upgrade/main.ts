@@ -8,7 +8,13 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildTopology, delayedDeliveryTopology, historyEventQueue, historyQueue } from '@celeriac/broker'
+import {
+  buildTopology,
+  delayedDeliveryTopology,
+  historyEventQueue,
+  historyQueue,
+  parkedReadersQueue,
+} from '@celeriac/broker'
 import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from '../support/api-client.ts'
@@ -261,7 +267,13 @@ try {
   const connection = await amqp.connect(amqpUrl)
   const channel = await connection.createChannel()
   const { queues = [], exchanges = [] } = delayedDeliveryTopology({ prefix: topology.prefix })
-  for (const queue of [...topology.queues, ...queues, historyQueue(topology), historyEventQueue(topology)])
+  for (const queue of [
+    ...topology.queues,
+    ...queues,
+    historyQueue(topology),
+    historyEventQueue(topology),
+    parkedReadersQueue(topology),
+  ])
     await channel.deleteQueue(queue.name)
   for (const exchange of [...topology.exchanges, ...exchanges]) await channel.deleteExchange(exchange.name)
   await connection.close()

@@ -13,7 +13,9 @@ const noop: Executor = {
   run: (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
     listener.onStarted()
     // The workflow benchmark shares this list of 105 kB between its items.
-    const values = attempt.operatorId === 'ids' && { ids: Array.from({ length: 15_000 }, (_, at) => 100_000 + at) }
+    const values = attempt.operatorId === 'ids' && {
+      ids: Array.from({ length: 15_000 }, (_, at) => 100_000 + at),
+    }
     const outcome = Promise.resolve({
       status: 'succeeded',
       result: { outputs: {}, metrics: {}, compat: [], ...(values && { values }) },

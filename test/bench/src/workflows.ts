@@ -96,7 +96,9 @@ dag:
 `
 
 async function measureSharedValue(subject: EngineUnderTest): Promise<void> {
-  const { plan } = parseDagDocument(sharedValue, { algorithms: await loadAlgorithms([builtinAlgorithmsDir()]) })
+  const { plan } = parseDagDocument(sharedValue, {
+    algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
+  })
   const pauses = monitorEventLoopDelay()
   let peak = 0
   const sampling = setInterval(() => (peak = Math.max(peak, process.memoryUsage.rss())), 20)
@@ -160,7 +162,8 @@ try {
     const plan = planOf(1, () => [])
     await subject.store.registerDag({ name: 'child', source: '', document: {}, plan, contentHash: 'child' })
     const wait = { kind: 'run', dag: 'child' } as const
-    if (isChosen('child_runs')) await measureFanOut(subject, 'child_runs', { algoName: '', executor: engineExecutor, wait })
+    if (isChosen('child_runs'))
+      await measureFanOut(subject, 'child_runs', { algoName: '', executor: engineExecutor, wait })
     if (isChosen('waiting')) await measureWaiting(subject)
   } finally {
     await stopWorker()

@@ -6,8 +6,7 @@ import { noteHeader, readSentTime, type CallNote } from './call-note.ts'
 import { Lease, type LeaseDeps } from './lease.ts'
 
 /** All stored calls of a task id begin with this, so that a revocation finds them. */
-export const entryPrefixOf = (taskId: string): string =>
-  hash('sha256', taskId, 'base64url').slice(0, 12)
+export const entryPrefixOf = (taskId: string): string => hash('sha256', taskId, 'base64url').slice(0, 12)
 
 /** A message that is delivered twice gets the same id. Another call with the same task id gets its own. */
 export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): string {

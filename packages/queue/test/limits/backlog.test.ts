@@ -21,6 +21,15 @@ async function setUp(limits: object, options = {}) {
 }
 
 describe('behind a backlog', () => {
+  it('quick calls of many keys are not stored', async () => {
+    const { app, task, ran, pass, startWorker } = await setUp({ concurrency: { key: ([n]) => n, max: 1 } })
+    await app.applyMany(range(400).map((n) => task.si(n)))
+    const { count } = await startWorker(8)
+    await pass(5_000)
+    expect(ran).toHaveLength(400)
+    expect(await count('task_limit_waits_total')).toBeLessThan(100)
+  })
+
   it('unique calls that were made before the run share it, however long the backlog takes', async () => {
     const { app, task, ran, pass, work, startWorker } = await setUp({ unique: { key: oneKey, for: 0 } })
     const slow = app.task('slow', z.tuple([]), () => work(60_000))

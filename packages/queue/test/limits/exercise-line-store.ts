@@ -91,6 +91,38 @@ export function exerciseLineStore(name: string, open: () => Promise<LimitStoreFi
       expect(await store.countCalls(own)).toBe(1)
     })
 
+    it('keeps the limits, the order of each line and every slot busy, whether calls start at once or wait', async () => {
+      const limits = { A: 1, B: 2, C: 1, D: 3, E: 1 }
+      const { own, entry, exchange, end } = setUp(limits)
+      let seed = 7
+      const draw = (count: number) => (seed = (seed * 48_271) % 2_147_483_647) % count
+      const [waiting, running] = [[], []]
+      const isFull = (key) => running.filter(({ keys }) => keys.includes(key)).length >= limits[key]
+      for (let step = 0; step < 300 || waiting.length > 0; step++) {
+        const arrivals = Array.from({ length: step < 300 && waiting.length < 3 ? draw(4) : 0 }, (_, at) => ({
+          id: `${step}-${at}`,
+          keys: ['A', 'B', 'C', 'D', 'E', 'A D', 'B C'][draw(7)],
+          priority: draw(8) === 0 ? 0 : 5,
+        }))
+        waiting.push(...arrivals)
+        const [ended, slots] = [running.splice(0, draw(5)).map(({ claim }) => claim), draw(6)]
+        const entries = arrivals.map(({ id, keys, priority }) => entry(id, keys, { priority }))
+        const answer = await exchange({ entries, slots, ...end(ended) })
+        for (const claim of answer.claims) {
+          const call = waiting.find(({ id }) => own + id === claim.id)
+          const line = waiting.filter(({ keys }) => keys === call.keys)
+          expect(line.toSorted((a, b) => a.priority - b.priority)[0]).toBe(call)
+          expect(call.keys.split(' ').filter(isFull)).toEqual([])
+          running.push({ ...waiting.splice(waiting.indexOf(call), 1)[0], claim })
+        }
+        const startable = waiting.filter(({ keys }) => !keys.split(' ').some(isFull))
+        expect(answer.claims.length).toBe(
+          startable.length > 0 ? slots : Math.min(slots, answer.claims.length),
+        )
+        expect(answer.waiting).toBe(waiting.length)
+      }
+    })
+
     it('grants no more than the limit, however many workers ask at once', async () => {
       const { entry, exchange } = setUp({ A: 3 })
       await exchange({ entries: Array.from({ length: 20 }, (_, n) => entry(`${n}`, 'A')) })
