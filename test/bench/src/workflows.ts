@@ -96,14 +96,15 @@ dag:
 `
 
 async function measureSharedValue(subject: EngineUnderTest): Promise<void> {
-  const { plan } = parseDagDocument(sharedValue, {
+  const parsed = parseDagDocument(sharedValue, {
     algorithms: await loadAlgorithms([builtinAlgorithmsDir()]),
   })
+  if (!parsed.ok) throw new Error('the document of the benchmark is invalid')
   const pauses = monitorEventLoopDelay()
   let peak = 0
   const sampling = setInterval(() => (peak = Math.max(peak, process.memoryUsage.rss())), 20)
   pauses.enable()
-  const seconds = await subject.runAll(plan, 1).finally(() => clearInterval(sampling))
+  const seconds = await subject.runAll(parsed.plan, 1).finally(() => clearInterval(sampling))
   pauses.disable()
   print('shared_value', {
     items_per_s: round(15_000 / seconds),

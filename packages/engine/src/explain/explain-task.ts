@@ -101,7 +101,7 @@ function explainReady({ operator, task, facts }: Subject): Told {
   const details = { queue, ready_since: since }
   const waits = reason(
     'message_not_confirmed',
-    `it is ready${waited}; the broker has not confirmed its message to ${queue} yet`,
+    `it is ready${waited}; the broker has not confirmed its message to ${queue} yet, or it waits behind large messages that no worker has started`,
     details,
   )
   if (broker === 'open') return { reasons: [waits], next: 'the broker confirms the message' }
