@@ -1,4 +1,12 @@
-import type { JsonValue, ModelVersionRecord, OperatorTask, Page, RunHead, Store } from '@celeriac/core'
+import type {
+  JsonValue,
+  ModelVersionRecord,
+  OperatorTask,
+  Page,
+  RunHead,
+  RunRecord,
+  Store,
+} from '@celeriac/core'
 import { mapReferences, ReferenceResolver, type ArtifactRoot } from './references.ts'
 
 const uriOfPin = (pin: JsonValue): unknown => (pin as { readonly uri?: unknown } | null)?.uri
@@ -31,6 +39,11 @@ export function withResolvedReferences(store: Store, artifacts: ArtifactRoot): S
   })
   const head = <T extends RunHead | null>(found: T): Promise<T> =>
     resolve(found, Object.values(found?.datasets ?? {}).map(uriOfPin))
+  const run = async <T extends Pick<RunRecord, 'head' | 'tasks'>>(found: T): Promise<T> => ({
+    ...found,
+    tasks: await resolve(found.tasks, found.tasks.flatMap(urisOfTask)),
+    head: await head(found.head),
+  })
 
   const resolving: Partial<Store> = {
     findDatasets: (ids) => store.findDatasets(ids).then(records),
@@ -46,18 +59,9 @@ export function withResolvedReferences(store: Store, artifacts: ArtifactRoot): S
       return resolve(route, [route?.primary.uri, route?.canary?.version.uri, route?.shadow?.version.uri])
     },
     findRunHead: (id) => store.findRunHead(id).then(head),
-    async findRun(id) {
-      const run = await store.findRun(id)
-      if (run === null) return null
-      const tasks = await resolve(run.tasks, run.tasks.flatMap(urisOfTask))
-      return { ...run, head: await head(run.head), tasks }
-    },
-    async findRunOutline(id) {
-      const run = await store.findRunOutline(id)
-      if (run === null) return null
-      const tasks = await resolve(run.tasks, run.tasks.flatMap(urisOfTask))
-      return { ...run, head: await head(run.head), tasks }
-    },
+    findRun: (id) => store.findRun(id).then((found) => found && run(found)),
+    findSmallRuns: async (query) => Promise.all((await store.findSmallRuns(query)).map(run)),
+    findRunOutline: (id) => store.findRunOutline(id).then((found) => found && run(found)),
     async listItemTasks(query) {
       const found = await store.listItemTasks(query)
       return resolve(found, found.items.flatMap(urisOfTask))

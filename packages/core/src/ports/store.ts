@@ -299,6 +299,11 @@ export interface Store
     run: NewRun,
   ): Promise<{ readonly head: RunHead; readonly isNew: boolean; readonly isAdmitted: boolean }>
   findRun(id: string): Promise<RunRecord | null>
+  /** As `findRun` for many runs, in any order. It leaves out those with more than `mostTasks` operator tasks. */
+  findSmallRuns(query: {
+    readonly ids: readonly string[]
+    readonly mostTasks: number
+  }): Promise<readonly RunRecord[]>
   findRunHead(id: string): Promise<RunHead | null>
   /** One operator task, without the rest of its run. Null when there is no such run, or the run has no such operator. */
   findOperatorTask(query: {

@@ -1,4 +1,4 @@
-import { AppError, isFinalRunState, partitionOf, type EngineEvent } from '@celeriac/core'
+import { AppError, isFinalRunState, partitionOf, type EngineEvent, type RunRecord } from '@celeriac/core'
 import { newId } from '@celeriac/runtime'
 import type { EngineState } from '../engine-state.ts'
 import type { Partitions } from '../partitions/partitions.ts'
@@ -9,6 +9,8 @@ import type { DeliveryItem, EventItem, InboxItem, StrayItem } from './inbox.ts'
 import { readIncoming, type RunRequest } from './incoming.ts'
 
 const cancelGraceMs = 15_000
+/** A batch would put a larger child back before it had used the others. */
+const smallChildTasks = 50
 
 export interface BatchDeps extends EngineState {
   readonly partitions: Partitions
@@ -18,9 +20,34 @@ export interface BatchDeps extends EngineState {
 /** Applies the items of the inbox to a batch: it reads each one, loads the run that it needs, and advances that run. */
 export class EventApplier {
   readonly #deps: BatchDeps
+  /** The new child runs of the present batch. Each record is used once, because the batch may then change its run. */
+  readonly #children = new Map<string, RunRecord>()
 
   constructor(deps: BatchDeps) {
     this.#deps = deps
+  }
+
+  /** Reads the child runs that a batch starts in one query, instead of one each. Returns a promise only if there are any. */
+  readAhead(items: readonly InboxItem[]): Promise<void> | undefined {
+    const { cache, ownership, store, database } = this.#deps
+    this.#children.clear()
+    const ids = items.flatMap((item) =>
+      item.kind === 'event' &&
+      item.event.type === 'run_created' &&
+      (item.depth ?? 0) > 0 &&
+      ownership.owns(item.partition ?? -1) &&
+      cache.get(item.runId) === undefined
+        ? item.runId
+        : [],
+    )
+    if (ids.length < 2) return undefined
+    return database
+      .whileThere(() => store.findSmallRuns({ ids, mostTasks: smallChildTasks }))
+      .then(
+        (records) => records.forEach((record) => this.#children.set(record.id, record)),
+        // Each run is then read alone, which tells an outage from one broken run.
+        () => {},
+      )
   }
 
   /**
@@ -42,6 +69,8 @@ export class EventApplier {
   }
 
   async #takeOverFor(draft: BatchDraft, item: DeliveryItem): Promise<boolean> {
+    // Another owner may have changed them since they were read.
+    this.#children.clear()
     await this.#deps.partitions.takeOver(item.partition)
     if (this.#isOurs(item)) return this.#takeDelivery(draft, item)
     this.#deps.partitions.giveUp(item.partition)
@@ -109,8 +138,10 @@ export class EventApplier {
       const isRequest = event.type === 'cancel_requested' || event.type === 'rerun_requested'
       if (!isRequest && !setAside.isTried(runId) && !runs.backpressure.mayTakeUp(runId, item.depth))
         return true
+      const record = this.#children.get(runId)
+      this.#children.delete(runId)
       return runs
-        .load(runId, partition, { evenWaiting: isRequest })
+        .load(runId, partition, { evenWaiting: isRequest, record })
         .then((loaded) => loaded === null || this.#takeEvent(draft, item))
     }
     // An attempt that was handed over while this event waited has a worker, and must keep its lease.

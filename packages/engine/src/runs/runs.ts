@@ -1,4 +1,11 @@
-import { isFinalRunState, wakeOfRun, wakeOfTask, type EngineEvent, type RunHead } from '@celeriac/core'
+import {
+  isFinalRunState,
+  wakeOfRun,
+  wakeOfTask,
+  type EngineEvent,
+  type RunHead,
+  type RunRecord,
+} from '@celeriac/core'
 import { isOutage } from '@celeriac/runtime'
 import type { RunEffect } from '../batch/batch-draft.ts'
 import { Children } from '../children/children.ts'
@@ -12,6 +19,12 @@ import { WakeTimer } from './wake-timer.ts'
 
 /** A takeover reads this many runs at a time, which uses most of the pool's connections but not all. */
 const loadsAtATime = 6
+
+interface LoadOptions {
+  readonly evenWaiting?: boolean
+  /** The run as the present batch has read it already. */
+  readonly record?: RunRecord | undefined
+}
 
 /** Brings runs into memory and drops them from it, and keeps their timers and leases while they are there. */
 export class Runs {
@@ -58,11 +71,15 @@ export class Runs {
    * owned partition has the run, if it waits for its admission, or if it is corrupt and so is set aside. Throws if the
    * database is not reached. With `evenWaiting`, a run that waits for its admission is loaded but not started.
    */
-  async load(runId: string, partition: number, { evenWaiting = false } = {}): Promise<CachedRun | null> {
+  async load(
+    runId: string,
+    partition: number,
+    { evenWaiting = false, record: given }: LoadOptions = {},
+  ): Promise<CachedRun | null> {
     const { store, database, cache, ownership, setAside, inbox } = this.#state
     if (setAside.has(runId)) return null
     try {
-      const record = await database.whileThere(() => store.findRun(runId))
+      const record = given ?? (await database.whileThere(() => store.findRun(runId)))
       if (record?.head.partition !== partition || !ownership.owns(partition)) return null
       const isWaiting = record.head.state === 'queued' && !record.isAdmitted
       if (isWaiting && !evenWaiting) return null

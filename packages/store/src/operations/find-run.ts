@@ -1,4 +1,11 @@
-import { itemOperator, parseItemId, withItems, type DagPlan, type OperatorTaskRecord } from '@celeriac/core'
+import {
+  itemOperator,
+  parseItemId,
+  withItems,
+  type DagPlan,
+  type OperatorTaskRecord,
+  type RunRecord,
+} from '@celeriac/core'
 import type { Database, Operation, Statement } from '../database.ts'
 import { PlanCache } from '../plan-cache.ts'
 import { isUuid } from '../uuid.ts'
@@ -9,9 +16,7 @@ import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
  * Head and operator tasks in one statement, so both are of the same moment whatever the engine writes meanwhile. That is
  * why the tasks come as one JSON text of arrays; reading 5,000 of them as rows takes as long (37 ms against 36 ms).
  */
-const runWithTasks: Statement = {
-  name: 'find_run',
-  text: `
+const selectRun = `
     select ${runHeadColumns}, d.name as dag_name, r.submitted_by,
       r.state <> 'queued' or r.admitted_at is not null as is_admitted,
       (
@@ -19,7 +24,19 @@ const runWithTasks: Statement = {
         from operator_tasks t where t.run_id = r.id
       ) as tasks
     from runs r join dags d on d.id = r.dag_id
-    where r.id = $1`,
+    `
+
+const runWithTasks: Statement = { name: 'find_run', text: `${selectRun} where r.id = $1` }
+
+/** The lateral subquery keeps a plan that was cached for a small table from scanning it. */
+const smallRuns: Statement = {
+  name: 'find_small_runs',
+  text: `
+    select found.* from unnest($1::uuid[]) as asked (id) cross join lateral (
+      ${selectRun} where r.id = asked.id
+        and not exists (select 1 from operator_tasks t where t.run_id = r.id and t.ordinal = $2)
+      limit 1
+    ) found`,
 }
 
 interface RunRow extends RunHeadRow {
@@ -32,9 +49,17 @@ interface RunRow extends RunHeadRow {
 export const findRun: Operation<'findRun'> = async (database, id) => {
   if (!isUuid(id)) return null
   const [row] = await database.call<RunRow>(runWithTasks, [id])
-  if (row === undefined) return null
+  return row === undefined ? null : toRecord(database, row)
+}
+
+export const findSmallRuns: Operation<'findSmallRuns'> = async (database, { ids, mostTasks }) => {
+  const rows = await database.call<RunRow>(smallRuns, [ids.filter(isUuid), mostTasks])
+  return Promise.all(rows.map((row) => toRecord(database, row)))
+}
+
+async function toRecord(database: Database, row: RunRow): Promise<RunRecord> {
   const head = toRunHead(row)
-  const { dagId, dagVersion, state, version, createdAt, startedAt, finishedAt } = head
+  const { id, dagId, dagVersion, state, version, createdAt, startedAt, finishedAt } = head
   const tasks = row.tasks.map(toTask)
   const plan = withItems(await planOfVersion(database, dagId, dagVersion), tasks)
   return {

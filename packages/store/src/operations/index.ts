@@ -37,7 +37,7 @@ export { findBackfillProgress, findDagNames, listSchedulesOfDags } from './grid/
 export { findGridCells, listOperatorIds } from './grid/grid-cells.ts'
 export { findGridRuns, listGridRuns, listRecentRuns } from './grid/grid-runs.ts'
 export { findDagVersion } from './find-dag-version.ts'
-export { findOperatorTask, findRun, findRunHead } from './find-run.ts'
+export { findOperatorTask, findRun, findRunHead, findSmallRuns } from './find-run.ts'
 export {
   createIris,
   deleteIris,

@@ -145,6 +145,12 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
     { what: 'of one run', run: (store) => store.listUnlinkedChildren([runningRun]), index: 'runs_children' },
   ],
   findRun: [{ what: 'a finished run', run: (store) => store.findRun(finishedRun) }],
+  findSmallRuns: [
+    {
+      what: 'two runs',
+      run: (store) => store.findSmallRuns({ ids: [finishedRun, runningRun], mostTasks: 50 }),
+    },
+  ],
   findRunHead: [{ what: 'a finished run', run: (store) => store.findRunHead(finishedRun) }],
   findOperatorTask: [
     {

@@ -67,6 +67,16 @@ export function exerciseRuns(use: () => StoreUnderTest): void {
     expect(await store.findRun(run.id)).toMatchObject({ submittedBy: '阿达\ufffd' })
   })
 
+  test('many runs are read at once, except those with too many tasks', async () => {
+    const { store } = use()
+    const ids = [(await aRun(store)).head.id, (await aRun(store)).head.id]
+    const whole = await Promise.all(ids.map((id) => store.findRun(id)))
+    const mostTasks = whole[0]?.tasks.length ?? 0
+    const found = await store.findSmallRuns({ ids: [...ids, randomUUID(), 'no id'], mostTasks })
+    expect(new Set(found)).toEqual(new Set(whole))
+    expect(await store.findSmallRuns({ ids, mostTasks: mostTasks - 1 })).toEqual([])
+  })
+
   test('one operator task is found without the rest of its run', async () => {
     const { store } = use()
     const run = await aRun(store)

@@ -122,6 +122,10 @@ export class MemoryDatabase {
     return []
   }
 
+  findSmallRuns({ ids, mostTasks }: Parameters<Store['findSmallRuns']>[0]): RunRecord[] {
+    return ids.flatMap((id) => this.findRun(id) ?? []).filter(({ tasks }) => tasks.length <= mostTasks)
+  }
+
   listChildRuns(parentId: string): Pick<RunHead, 'id' | 'state' | 'version'>[] {
     return [...this.runs.values()]
       .filter(({ head }) => head.parent?.runId === parentId)

@@ -31,6 +31,7 @@ const operations = [
   'listChildRuns',
   'listUnlinkedChildren',
   'findRun',
+  'findSmallRuns',
   'findRunHead',
   'findOperatorTask',
   'listAttempts',
