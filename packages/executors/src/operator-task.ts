@@ -16,6 +16,7 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.context !== undefined && { context: attempt.context }),
   ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
   ...(attempt.work && { work: attempt.work }),
+  ...(attempt.isDryRun && { is_dry_run: true }),
   ...(attempt.cache && { cache: attempt.cache }),
   ...(attempt.viewPorts && { view_ports: attempt.viewPorts }),
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),

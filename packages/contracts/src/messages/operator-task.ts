@@ -4,7 +4,7 @@ import { compileOnce, jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
 import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
-import { requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
+import { dryOperatorTaskVersion, requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
 import { valueFormSchema } from '../value-form.ts'
 
 const artifactRef = z.looseObject({ uri: z.string(), type: z.string() })
@@ -42,6 +42,7 @@ const kwargsSchema = z.object({
   conf: z.record(z.string(), z.string()).optional(),
   connection_names: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
+  is_dry_run: z.boolean().optional(),
   work_key: z.string().min(1).optional(),
   work: runStamp.extend({ operator: z.string(), started_at: z.int(), former: z.array(runStamp) }).optional(),
   stage: z.object({ id: z.string().min(1), next: z.array(z.string()) }).optional(),
@@ -74,6 +75,7 @@ export function operatorTaskMessage(
     ...(attempt.workKey === undefined ? {} : { work_key: attempt.workKey }),
     ...(attempt.work && { work: attempt.work }),
     ...(attempt.stage && { stage: attempt.stage }),
+    ...(attempt.isDryRun && { is_dry_run: true }),
   }
   return {
     id: attempt.attemptId,
@@ -89,13 +91,14 @@ export function operatorTaskMessage(
     expires: null,
     origin: sender.origin,
     isLeasable: true,
-    version: writtenVersion('operatorTask'),
+    version: attempt.isDryRun ? dryOperatorTaskVersion : writtenVersion('operatorTask'),
   }
 }
 
 /** Throws BROKER_MESSAGE_MALFORMED; `isUnknownVersion` tells whether newer code may understand it. */
 export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
-  requireKnownVersion('operatorTask', { headers: { [versionHeader]: message.version ?? null } })
+  if (message.version !== dryOperatorTaskVersion || message.kwargs['is_dry_run'] !== true)
+    requireKnownVersion('operatorTask', { headers: { [versionHeader]: message.version ?? null } })
   const kwargs = parseWith(compileOnce(kwargsSchema), message.kwargs, 'kwargs')
   return {
     attemptId: message.id,
@@ -121,6 +124,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),
     ...(kwargs.work_key === undefined ? {} : { workKey: kwargs.work_key }),
     ...(kwargs.work && { work: kwargs.work }),
+    ...(kwargs.is_dry_run === true && { isDryRun: true }),
     ...(kwargs.stage && { stage: kwargs.stage }),
   }
 }

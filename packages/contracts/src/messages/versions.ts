@@ -24,6 +24,9 @@ export const messageVersions: Readonly<Record<VersionedMessage, number>> = {
   workerEvent: 1,
 }
 
+/** Only an attempt of a dry run has this version, because an earlier worker could not tell its code that the run is dry. */
+export const dryOperatorTaskVersion = 2
+
 /** Why such a message is parked; `celeriac parked` and the metrics say it as well. */
 export const unknownVersionReason = 'unknown_version'
 

@@ -77,6 +77,13 @@ test.each<(typeof cases)[number]>(cases)(
   },
 )
 
+test('an attempt of a dry run has a version that workers of release 0.3 refuse', () => {
+  const attempt = { ...operatorAttemptOf(decodeTaskMessage(delivered(task))), isDryRun: true } as const
+  const message = encodeTaskMessage(operatorTaskMessage(attempt, { replyTo: 'q', origin: 's' }), 'q')
+  expect(message.headers?.[versionHeader]).toBe(2)
+  expect(operatorAttemptOf(decodeTaskMessage(delivered(message)))).toEqual(attempt)
+})
+
 test('a heartbeat of any version is heard as far as it can be read: silence would cost its attempts', () => {
   expect(heartbeat.headers?.[versionHeader] ?? 1).toBe(messageVersions.workerEvent)
   expect(decodeWorkerEvent(withHeader(heartbeat, 99))).toMatchObject({ hostname: 'w' })

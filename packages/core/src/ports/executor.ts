@@ -27,6 +27,8 @@ export interface OperatorAttempt {
   readonly datasets: Readonly<Record<string, JsonValue>>
   /** The parameters and times of the run, if it has any. */
   readonly context?: RunContext | undefined
+  /** Present in a dry run, whose attempts must change nothing outside it. */
+  readonly isDryRun?: true
   /** Seconds after which the operator is asked to end; null = never. */
   readonly softTimeLimitS: number | null
   /** Seconds after which its process is killed; null = never. */

@@ -64,6 +64,8 @@ class Context:
         self.run_id: str = task.get("run_id", "")
         self.operator_id: str = task.get("operator_id", "")
         self.attempt: int = task.get("attempt", 1)
+        # In a dry run or a preview, an algorithm that runs must change nothing outside the run.
+        self.is_dry_run: bool = task.get("is_dry_run", False)
         self.work_key: str | None = task.get("work_key")
         self.work: dict[str, Any] | None = task.get("work")
         self.algo_name: str = manifest["algo_name"]

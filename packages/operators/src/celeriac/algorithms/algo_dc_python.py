@@ -55,7 +55,7 @@ def run(ctx: Context) -> None:
             module = code.load()
             if not callable(getattr(module, "run", None)):
                 raise ctx.invalid(code.param, "must define run(spark, inputs, params)")
-            step = StepContext()
+            step = StepContext(is_dry_run=ctx.is_dry_run)
             offered = {PARAMETER: step} if takes_context(module.run, skipped=3) else {}
             returned = module.run(
                 spark, inputs, decode(ctx.params["params"], ctx.params.get("python_types")), **offered

@@ -77,7 +77,7 @@ def run_once(ctx: Context, program: AnyProgram, source: Source) -> None:
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
     values = {port["name"]: read_input(ctx, port, source) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
-    results, passed = program.call("run", values, [(port["name"], port["type"]) for port in outputs])
+    results, passed = program.call("run", values, [(port["name"], port["type"]) for port in outputs], ctx.is_dry_run)
     made = [result for port, result in zip(outputs, results, strict=True) if port["type"] == "Table"]
     if len(made) == 1 and [port["type"] for port in inputs] == ["Table"] and ctx.has_input(0):
         ctx.learning = describe_learning(source, values[inputs[0]["name"]].table, made[0].table)

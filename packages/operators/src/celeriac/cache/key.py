@@ -18,7 +18,12 @@ Fields = dict[str, str]
 LONGEST_VALUE = 60
 MOST_CHANGES = 10
 # Every operator gets these values of its run, but they count only for an algorithm that reads them.
-RUN_VALUES = {"parameters": "run.parameters", "run_context": "run.context", "datasets": "run.datasets"}
+RUN_VALUES = {
+    "parameters": "run.parameters",
+    "run_context": "run.context",
+    "datasets": "run.datasets",
+    "is_dry_run": "run.is_dry_run",
+}
 
 
 class WatchedContext(Context):
