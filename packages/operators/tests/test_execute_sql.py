@@ -192,3 +192,9 @@ def test_sqlite_reaches_no_file_but_that_of_its_connection(db, run, tmp_path, sq
     parameters = {"path": path} if ":path" in sql else {}
     assert "only the file of the connection" in refusal(run, sql.format(path), parameters=parameters, transaction=False)
     assert not os.path.lexists(path)
+
+
+@only("mysql")
+def test_mysql_keeps_the_row_count_between_statements(db, run):
+    run("INSERT INTO t VALUES (0), (0); INSERT INTO t VALUES (ROW_COUNT())", transaction=False)
+    assert numbers(db) == [0, 0, 2]

@@ -159,7 +159,7 @@ class Mysql(Database):
         return changed if is_change else 0
 
     def is_in_transaction(self) -> bool:
-        self.execute("DO 0")  # Only an answer without rows brings the status.
+        # An answer with rows leaves the status as it was, but a query neither begins nor ends a transaction here.
         return bool(self._session.server_status & SERVER_STATUS.SERVER_STATUS_IN_TRANS)
 
     def find_default_schema(self) -> str:
