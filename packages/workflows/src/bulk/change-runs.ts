@@ -1,10 +1,10 @@
 /** Reruns or cancels many runs. One that fails does not stop the others, and each gets its own outcome. */
 import type { ChangeRunsBody, ChangedRunsView, ChangedRunView } from '@celeriac/contracts'
 import {
+  inheritTimes,
   isAppError,
   spellParameters,
   type CodeRole,
-  type DagVersionRecord,
   type Grant,
   type GridRun,
   type JsonObject,
@@ -16,6 +16,7 @@ import { refuseImportRerun } from '../models/import-model.ts'
 import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
 import { standInFor } from '../runs/replacement.ts'
 import { inputsOf, submitRun } from '../runs/submit-run.ts'
+import { NewestVersions } from './outdated-runs.ts'
 import { planChanges, type PlannedChange } from './plan-changes.ts'
 
 export type ChangeRunsDeps = BackfillDeps & { readonly codeRole: CodeRole }
@@ -31,21 +32,28 @@ const timeLimitMs = 25_000
 export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDeps): Promise<ChangedRunsView> {
   const ids = [...new Set(request.runs.map((id) => id.toLowerCase()))]
   const runs = await deps.store.findGridRuns(ids)
-  const dags = new Map<string, DagVersionRecord>()
-  for (const { dagId } of runs)
-    if (!dags.has(dagId)) dags.set(dagId, await findDag({ idOrName: dagId }, deps))
-  const isOutdated = ({ dagId, dagVersion }: GridRun): boolean => dags.get(dagId)?.version !== dagVersion
+  const dags = new Map<string, NewestVersions>()
+  const outdated = new Set<GridRun>()
+  for (const run of runs) {
+    const { dagId } = run
+    const newest =
+      dags.get(dagId) ?? (await NewestVersions.load(await findDag({ idOrName: dagId }, deps), deps.store))
+    dags.set(dagId, newest)
+    if (await newest.isOutdated(run)) outdated.add(run)
+  }
+  const isOutdated = (run: GridRun): boolean => outdated.has(run)
   const shared = { ...request, backfillId: deps.newId(), deadlineAt: deps.clock.now() + timeLimitMs }
   const items: ChangedRunView[] = []
   // One at a time, because runs are admitted in the order in which they return to the queue.
   for (const change of planChanges(runs, request, isOutdated)) {
     const { run, ...decision } = change
-    const dag = dags.get(run.dagId) as DagVersionRecord
-    const done = decision.outcome === 'skipped' ? {} : await apply(change, dag, shared, deps).catch(refusalOf)
+    const newest = dags.get(run.dagId) as NewestVersions
+    const done =
+      decision.outcome === 'skipped' ? {} : await apply(change, newest, shared, deps).catch(refusalOf)
     const parameters = run.context?.parameters ?? {}
     items.push({
       run_id: run.id,
-      dag_name: dag.name,
+      dag_name: newest.dag.name,
       at: isoOf(run.at),
       is_outdated: isOutdated(run),
       ...(Object.keys(parameters).length > 0 && { parameters }),
@@ -64,14 +72,14 @@ type Result = Partial<Pick<ChangedRunView, 'outcome' | 'reason' | 'other_run_id'
 
 async function apply(
   { run, outcome }: PlannedChange,
-  dag: DagVersionRecord,
+  newest: NewestVersions,
   request: SharedRequest,
   deps: ChangeRunsDeps,
 ): Promise<Result> {
   if (!request.dry_run && deps.clock.now() > request.deadlineAt)
     return { outcome: 'refused', reason: 'time_limit' }
   if (outcome !== 'cancelled') await refuseImportRerun(run.id, request.caller, deps)
-  if (outcome === 'replaced') return replace(run, dag, request, deps)
+  if (outcome === 'replaced') return replace(run, newest, request, deps)
   if (request.dry_run) return {}
   if (outcome === 'cancelled') await requestCancel(run.id, deps)
   else await requestRerun({ runId: run.id, from: 'failed', only: false }, deps)
@@ -81,12 +89,12 @@ async function apply(
 /** Starts the newest version as a replacement, with the times and values of the run. */
 async function replace(
   run: GridRun,
-  dag: DagVersionRecord,
+  { dag, key }: NewestVersions,
   request: SharedRequest,
   deps: ChangeRunsDeps,
 ): Promise<Result> {
   // With a derived id, a repeated request finds the run that the first one made.
-  const runId = derivedId(`${run.id} ${dag.version}`, dag.dagId)
+  const runId = derivedId(`${run.id} ${key}`, dag.dagId)
   if ((await deps.store.findRunHead(runId)) !== null)
     return { outcome: 'skipped', reason: 'superseded', other_run_id: runId }
   const declared = new Set(dag.plan.parameters?.map(({ name }) => name))
@@ -99,7 +107,11 @@ async function replace(
   const parameters = Object.fromEntries(
     values.filter(([name, value]) => declared.has(name) && value !== null),
   )
-  const inputs = await inputsOf(runId, { dag, parameters, times: run.context ?? undefined }, deps)
+  const inputs = await inputsOf(
+    runId,
+    { dag, parameters, times: inheritTimes({ context: run.context ?? undefined }) },
+    deps,
+  )
   if (request.dry_run) return {}
   const origin = await standInFor(run, dag.plan, { ...deps, newId: () => request.backfillId })
   const { submittedBy } = request
