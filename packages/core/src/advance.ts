@@ -13,6 +13,7 @@
  */
 import type { AdvanceContext } from './advance-context.ts'
 import { unquoteVerdict } from './condition-text.ts'
+import { withBase } from './dataset-trail.ts'
 import type { Instant } from './json.ts'
 import type { EngineEvent, Effect, Fact, FailedEvent, StartedEvent, SucceededEvent } from './engine-event.ts'
 import { collectItems } from './item-values.ts'
@@ -230,7 +231,7 @@ function onStarted(
 
 function onSucceeded(draft: RunDraft, task: OperatorTask, event: SucceededEvent, ctx: AdvanceContext): null {
   const { forEach, condition } = draft.operator(task.ordinal)
-  let result = markUnlisted(draft, task, event.result)
+  let result = markUnlisted(draft, task, withBase(draft.run, task.ordinal, event.result))
   if (forEach !== undefined) result = collectItems(draft, task, result)
   if (condition !== undefined && result.skipped !== undefined)
     result = { ...result, skipped: unquoteVerdict(result.skipped) }

@@ -30,9 +30,10 @@ export function cancelChild(
 
 export function onChildEnded(
   draft: RunDraft,
-  task: OperatorTask,
-  { outcome, version }: ChildEndedEvent,
+  waiting: OperatorTask,
+  { outcome, version, datasets }: ChildEndedEvent,
 ): IgnoredWhy | null {
+  const task = waiting.wait && datasets ? { ...waiting, wait: { ...waiting.wait, datasets } } : waiting
   const { ordinal, attemptId: childId, wait } = task
   if ('result' in outcome) {
     draft.finish(task, outcome.result.skipped === undefined ? 'succeeded' : 'skipped', {
@@ -77,11 +78,16 @@ export function awaitsStoppedChild(draft: RunDraft): boolean {
   return false
 }
 
+/** A child keeps its pins, so one whose data set has changed under it would only fail again. */
+export const needsNewChild = ({ error }: OperatorTask): boolean =>
+  error?.details?.['code'] === 'CONFLICT_DATASET_CHANGED'
+
 /** Whether a rerun may resume the child of this task. It must not if the child was given values that are out of date. */
 export function canResumeChild(draft: RunDraft, ordinal: number, outdated: ReadonlySet<number>): boolean {
   const { wait, state } = draft.task(ordinal)
   const operator = draft.operator(ordinal)
   if (!isCall(operator) || wait === undefined || state === 'succeeded' || state === 'skipped') return false
+  if (needsNewChild(draft.task(ordinal))) return false
   const whole = draft.operator(operator.itemOf ?? ordinal)
   const sources = whole.upstream.flatMap((each) =>
     each === whole.guard ? draft.operator(each).upstream : each,

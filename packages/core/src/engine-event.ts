@@ -1,5 +1,5 @@
 import type { Instant } from './json.ts'
-import type { TaskFailure, TaskProgress, TaskResult } from './run.ts'
+import type { DatasetTrail, TaskFailure, TaskProgress, TaskResult } from './run.ts'
 import type { OperatorTaskState } from './states.ts'
 
 /** What can happen to a run. Events about an attempt carry its number; another number than the current is stale. */
@@ -126,6 +126,7 @@ export interface ChildEndedEvent {
   readonly attempt: number
   /** The version of the child's head. Absent if there is no child. */
   readonly version?: number
+  readonly datasets?: DatasetTrail
   readonly outcome:
     { readonly result: TaskResult } | { readonly failure: TaskFailure; readonly retryable: boolean }
 }

@@ -136,6 +136,11 @@ export const errorCodes = {
     false,
     'The task is a plain task, not a run, so only its worker can handle this request (`celeriac control`).',
   ),
+  CONFLICT_DATASET_CHANGED: code(
+    409,
+    false,
+    'The data set was replaced after the run read it, so the run did not overwrite it.',
+  ),
   CONFLICT_DATASET_EXISTS: code(409, false, 'A data set with this id or name already exists.'),
   CONFLICT_MODEL_ARCHIVED: code(
     409,

@@ -39,6 +39,12 @@ export interface ReturnedValue {
   readonly isCutOff: boolean
 }
 
+/** By the id of each data set: the pin that was read, and the `written_dataset` of the last write. */
+export type DatasetTrail = {
+  readonly read: Readonly<Record<string, JsonObject>>
+  readonly written: Readonly<Record<string, JsonObject>>
+}
+
 /** What a successful attempt produced. References only: the data is in the artifact store. */
 export interface TaskResult {
   /** Output port (decimal string) → artifact. */
@@ -62,6 +68,8 @@ export interface TaskResult {
   readonly deployment?: JsonObject
   /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */
   readonly written_dataset?: JsonObject
+  /** Present when a partial run took the outcome of an operator that read or wrote data sets. */
+  readonly datasets?: DatasetTrail
   /** Present when the operator chose to be skipped. */
   readonly skipped?: string
   /** Present when a dry run has skipped the operator. */
@@ -112,6 +120,8 @@ export interface TaskWait {
   readonly resumedFrom?: number
   /** Why the child run was cancelled. The task waits until it has ended. */
   readonly stop?: 'cancel' | 'timeout'
+  /** Present once a child run that read or wrote data sets has ended. */
+  readonly datasets?: DatasetTrail
 }
 
 /** The place of an operator task in the list of the `for_each` operator `of`. */

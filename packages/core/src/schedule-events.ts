@@ -28,6 +28,8 @@ export interface ScheduleEvent {
   readonly runId?: string
   /** Present for a DAG source. */
   readonly times?: RunTimes
+  /** Present for a data set that a run with a due time wrote. Unlike `times`, it pairs no sources. */
+  readonly writerTimes?: RunTimes
   /** The data set that was replaced, or those that the run and its descendants wrote. */
   readonly datasets?: readonly DatasetSnapshot[]
   /** The run belongs to a backfill, or follows one. */
@@ -203,7 +205,7 @@ class News {
 
 /** What the run of a firing takes over from its causes. */
 export function inheritFromCauses(causes: readonly ScheduleEvent[]): {
-  /** Those of the first DAG source. */
+  /** Those of the first DAG source, or else of the run that wrote the data set of the latest event. */
   readonly times: RunTimes | undefined
   readonly datasets: ReadonlyMap<number, DatasetSnapshot>
   readonly isBackfill: boolean
@@ -212,7 +214,7 @@ export function inheritFromCauses(causes: readonly ScheduleEvent[]): {
   // A data set that is a source itself takes precedence over what a DAG source wrote.
   const ordered = causes.toSorted((a, b) => Number(a.times === undefined) - Number(b.times === undefined))
   return {
-    times: ordered[0]?.times,
+    times: ordered[0]?.times ?? causes.toSorted((a, b) => a.at - b.at).at(-1)?.writerTimes,
     datasets: new Map(
       ordered.flatMap(({ datasets = [] }) => datasets.map((each) => [each.id, each] as const)),
     ),

@@ -1,7 +1,8 @@
 import type { Choice } from './choose-operators.ts'
+import { isEmptyTrail } from './dataset-trail.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
 import type { FieldChange } from './reuse.ts'
-import type { OperatorTask, SettledTask } from './run.ts'
+import type { DatasetTrail, OperatorTask, SettledTask } from './run.ts'
 
 const nothing = { outputs: {}, metrics: {}, compat: [] } as const
 
@@ -11,6 +12,7 @@ export function takenTask(
   { state, result }: OperatorTask,
   runId: string,
   changes: readonly FieldChange[],
+  trail?: DatasetTrail,
 ): SettledTask | null {
   const earlier = result?.reuse
   if ((state !== 'succeeded' && state !== 'skipped') || earlier?.kind === 'left_out') return null
@@ -23,8 +25,13 @@ export function takenTask(
   } as const
   if (result === null) return { ordinal, state, attempt: 0, result: { reuse, ...nothing } }
   // A model version or a data set belongs to the run that registered it.
-  const { deployment: _deployed, written_dataset: _written, ...kept } = result
-  return { ordinal, state, attempt: 1, result: { ...kept, reuse } }
+  const { deployment: _deployed, written_dataset: _written, datasets: _trail, ...kept } = result
+  return {
+    ordinal,
+    state,
+    attempt: 1,
+    result: { ...kept, reuse, ...(trail && !isEmptyTrail(trail) && { datasets: trail }) },
+  }
 }
 
 /** The tasks that a partial run does not run. What lies upstream is taken if `take` has it, and the rest is left out. */

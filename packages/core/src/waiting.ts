@@ -1,6 +1,6 @@
 /** Operators that wait for a time, a poll, a decision or a child run. Only a wake or an event moves them on. */
 import { AppError, isAppError } from './app-error.ts'
-import { cancelChild, endAtTimeout, onChildEnded } from './child-calls.ts'
+import { cancelChild, endAtTimeout, needsNewChild, onChildEnded } from './child-calls.ts'
 import { skipEffects } from './dry-run.ts'
 import type { EngineEvent, NotYetEvent } from './engine-event.ts'
 import type { Instant } from './json.ts'
@@ -29,7 +29,7 @@ export function beginAttempt(draft: RunDraft, task: OperatorTask): void {
   beginWait(draft, task, () => readWait(withRunValues(operator, draft), wait, draft.ctx.now))
   const begun = draft.task(task.ordinal)
   if (wait.kind !== 'run' || begun.state !== 'waiting') return
-  if (task.state === 'retry_wait' || task.wait?.resumes)
+  if ((task.state === 'retry_wait' && !needsNewChild(task)) || task.wait?.resumes)
     draft.put({ ...begun, attemptId: task.attemptId, wait: { since: draft.ctx.now, resumes: true } })
   draft.effects.push({ type: 'start_child', ordinal: task.ordinal })
 }

@@ -1,6 +1,13 @@
 import { parkMalformed } from '@celeriac/broker'
 import { isUnknownVersion, unknownVersionReason } from '@celeriac/contracts'
-import { AppError, messageOf, type CommitOutcome, type Delivery, type EngineBatch } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  messageOf,
+  type CommitOutcome,
+  type Delivery,
+  type EngineBatch,
+} from '@celeriac/core'
 import { sleep, isOutage } from '@celeriac/runtime'
 import { BatchDraft } from './batch-draft.ts'
 import { EventApplier, type BatchDeps } from './event-applier.ts'
@@ -194,8 +201,19 @@ export class BatchLoop {
   /** Either what a worker said cannot be stored, or nothing of the run can. */
   async #onRefused(runIds: string[], item: InboxItem | undefined, error: unknown): Promise<void> {
     const { broker, topology, logger, cache, runs, inbox } = this.#deps
-    logger.error({ err: error, run_ids: runIds }, 'event refused by the database')
     const attempt = item?.kind === 'delivery' ? attemptIn(item, cache.findAttempt) : null
+    if (
+      attempt !== null &&
+      item !== undefined &&
+      isAppError(error) &&
+      error.code === 'CONFLICT_DATASET_CHANGED'
+    ) {
+      const { code, message, details } = error
+      inbox.send(attempt.place.runId, failedForGood(attempt.place, { code, message, details }))
+      // The result comes back behind that failure, and is acked as stale.
+      return this.#requeue([item])
+    }
+    logger.error({ err: error, run_ids: runIds }, 'event refused by the database')
     if (attempt === null) for (const runId of runIds) runs.setAside(runId, error)
     else if (['succeeded', 'failed', 'revoked'].includes(attempt.event.type)) {
       // No other outcome will come, and the operator must not wait for ever.

@@ -1,4 +1,5 @@
 import {
+  findBases,
   partOf,
   priorityOf,
   resolvedOperator,
@@ -21,6 +22,8 @@ export interface ChildRequest extends PoolChoice {
   readonly parent: RunParent
   /** The `workStep` of the operator. */
   readonly step: string
+  /** The versions of data sets that were read upstream of the operator. */
+  readonly bases: Readonly<Record<string, JsonObject>>
   readonly dag: string
   readonly output?: string | undefined
   readonly parameters: JsonObject
@@ -56,6 +59,7 @@ export function childRequest(run: Run, ordinal: number): ChildRequest | null {
     id,
     parent: { runId: head.id, ordinal, attempt: task.attempt, operatorId: operator.id, depth },
     step: workStep(run, ordinal),
+    bases: findBases(run, ordinal),
     dag: operator.wait.dag,
     output: operator.wait.output,
     parameters: spellParameters(

@@ -10,7 +10,9 @@
  * - A child that is loaded looks at its parent. It is cancelled if nothing waits for it, and reported if it has ended.
  */
 import {
+  isEmptyTrail,
   isFinalRunState,
+  trailOfRun,
   type OperatorTask,
   type RunHead,
   type RunParent,
@@ -130,7 +132,15 @@ export class Children {
     const { runId, ordinal } = parent
     const wait = this.#state.cache.get(runId)?.run.plan.operators[ordinal]?.wait
     const outcome = childOutcome(child, wait?.kind === 'run' ? wait.output : undefined)
-    this.#state.inbox.send(runId, { type: 'child_ended', ordinal, attempt: task.attempt, version, outcome })
+    const datasets = trailOfRun(child)
+    const end = {
+      ordinal,
+      attempt: task.attempt,
+      version,
+      outcome,
+      ...(!isEmptyTrail(datasets) && { datasets }),
+    }
+    this.#state.inbox.send(runId, { type: 'child_ended', ...end })
   }
 
   /** The task in memory that waits for the child. */

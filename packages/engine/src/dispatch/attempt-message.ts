@@ -4,9 +4,9 @@ import {
   AppError,
   attemptWork,
   connectionsOf,
-  isDagPinKey,
   maxMessageBytes,
   partOf,
+  pinsFor,
   resolvedOperator,
   stageOf,
   withRoomForForm,
@@ -52,7 +52,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
   const operator = resolvedOperator(run, ordinal)
   deps.checkParams?.(operator)
   const { attemptId, attempt } = state
-  const { id: runId, partition, datasets, context } = run.head
+  const { id: runId, partition, context } = run.head
   const replyTo = topology.eventQueue(partition)
   const timeoutS = operator.timeoutMs === null ? null : operator.timeoutMs / 1_000
   const limits = {
@@ -87,7 +87,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       inputs: inputsOf(run, operator),
       outputPrefix: artifacts.attemptPrefix(key),
       artifactRoot: artifacts.root,
-      datasets: withoutDagPins(datasets),
+      datasets: pinsFor(run, operator),
       context,
       ...limits,
       ...(operator.cache && {
@@ -118,12 +118,6 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
     withRoomForForm(encodeTaskMessage(message, topology.executorQueue(operator.executor)), paramsForm),
   )
 }
-
-/** Only the scheduler needs them, and operators would take them for data sets. */
-const withoutDagPins = (pins: Run['head']['datasets']): Run['head']['datasets'] =>
-  Object.keys(pins).some(isDagPinKey)
-    ? Object.fromEntries(Object.entries(pins).filter(([key]) => !isDagPinKey(key)))
-    : pins
 
 /** Whoever reruns an operator wants it computed, and a retry has had its miss already. */
 function mustCompute({ head }: Run, attempt: number): boolean {

@@ -6,6 +6,7 @@ import {
   type HeadWrite,
   type TaskWrite,
 } from '@celeriac/core'
+import { AppError } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
 import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
@@ -44,6 +45,7 @@ const statement: Statement = {
 /** SQLSTATEs that the function raises. */
 const fenced = 'ZC001'
 const conflict = 'ZC002'
+const datasetChanged = 'ZC004'
 
 export const commitBatch: Operation<'commitBatch'> = async (database, batch) => {
   const { fences, heads, tasks, attempts, deployments } = batch
@@ -64,10 +66,20 @@ export const commitBatch: Operation<'commitBatch'> = async (database, batch) => 
   } catch (error) {
     const refusal = sqlErrorOf(error)
     if (refusal?.sqlState === fenced) return { kind: 'fenced', partitions: listOf<number>(refusal.detail) }
+    if (refusal?.sqlState === datasetChanged) throw explainDatasetChange(refusal.detail)
     if (refusal?.sqlState !== conflict) throw error
     refuseDuplicates(batch)
     return { kind: 'conflict', runIds: listOf<string>(refusal.detail) }
   }
+}
+
+function explainDatasetChange(detail: string | undefined): AppError {
+  const { id, run_id: runId } = JSON.parse(detail ?? '{}') as { id: number; run_id: string | null }
+  const cause = `data set ${id} was replaced by ${runId === null ? 'an upload' : `run ${runId}`} after this run read it`
+  const advice = 'Start a new run or replace this one; max_active_runs: 1 makes the runs of a DAG take turns'
+  return new AppError('CONFLICT_DATASET_CHANGED', `${cause}, so it was not overwritten. ${advice}`, {
+    details: { dataset_id: id, replaced_by: runId },
+  })
 }
 
 const listOf = <T>(detail: string | undefined): readonly T[] => JSON.parse(detail ?? '[]') as T[]

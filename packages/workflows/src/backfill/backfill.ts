@@ -106,7 +106,7 @@ const halved = ({ maxOpenRuns, maxOpenRunsPerDag }: SubmissionGate): SubmissionG
 async function repeatWork({ latest }: BackfillStep, { store }: BackfillDeps): Promise<Partial<Submission>> {
   const source =
     latest === undefined || latest.state === 'succeeded' ? null : await store.findRunHead(latest.id)
-  return source === null ? {} : inheritOrigin({ kind: 'repeat', source })
+  return source === null ? {} : { ...inheritOrigin({ kind: 'repeat', source }), redoes: source }
 }
 
 /** At the limit of open runs the rest is left for a repeated request, and the answer tells how far this one got. */

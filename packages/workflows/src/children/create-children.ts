@@ -4,6 +4,7 @@ import {
   inheritTimes,
   isAppError,
   maxChildDepth,
+  toPinNotes,
   type DagVersionRecord,
   type NewChildRun,
   type RunTimes,
@@ -51,9 +52,10 @@ export const childCreator =
     for (const request of requests) {
       try {
         const child = await planChild(request, called.get(request.dag) ?? null, times)
+        const datasets = { ...(await inheritPins(child.datasets)), ...toPinNotes('read', request.bases) }
         const former = formerOf(child)
         const origin = inheritOrigin({ kind: 'child', source: parent, step: request.step, former })
-        children.push({ ...child, ...origin, datasets: await inheritPins(child.datasets) })
+        children.push({ ...child, ...origin, datasets })
       } catch (error) {
         if (!isAppError(error) || isOutage(error as unknown)) throw error
         refusals.set(request.id, refusalOf(request, error))

@@ -52,6 +52,7 @@ export async function standInFor(
   const { pool, priority } = source
   return {
     ...inheritOrigin({ kind: 'replacement', source, original }),
+    redoes: source,
     replacement: { originalId, trigger, eventDepth },
     // Failures are notified once per backfill id, so the original's id would hide a new failure.
     ...(backfillLimit === null

@@ -21,6 +21,7 @@ import { announceRun } from './announce-run.ts'
 import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../inputs/dataset-pins.ts'
+import { keepPins } from '../inputs/kept-pins.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
 import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from '../inputs/run-inputs.ts'
 
@@ -49,6 +50,8 @@ export interface Submission extends PoolChoice, Omit<RunOrigin, 'trigger'> {
   readonly scheduleName?: NewRun['scheduleName']
   readonly previousRunId?: NewRun['previousRunId']
   readonly replacement?: Replacement
+  /** The run that it replaces or repeats, and some of whose data set versions it keeps. */
+  readonly redoes?: RunHead
   readonly part?: Pick<NewRun, 'selection' | 'settled'>
   /** Given when they are inherited from the run that outputs are taken from. */
   readonly inputs?: Pick<RunHead, 'context' | 'datasets'>
@@ -70,7 +73,8 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
-  const { datasets, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
+  const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
+  const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
   const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)
   const created = deps.store.createRun({
     id,

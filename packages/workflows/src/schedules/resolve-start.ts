@@ -7,6 +7,7 @@ import {
   maxEventDepth,
   partOf,
   spellParameters,
+  toPinNotes,
   type AppError,
   type DagPlan,
   type FiringRecord,
@@ -93,18 +94,19 @@ function startedByEvents(
   { datasets, depth, isBackfill }: ReturnType<typeof inheritFromCauses>,
   plan: DagPlan,
 ): FiringStart {
-  const pins = Object.entries(start.datasets).map(([key, pin]) => {
+  const own = Object.keys(start.datasets).flatMap((key) => {
     const snapshot = datasets.get(idOf(key) ?? -1)
-    return [key, snapshot === undefined ? pin : pinOf(snapshot)] as const
+    return snapshot === undefined ? [] : [[key, pinOf(snapshot)] as const]
   })
   // A child may read a data set that the run itself does not.
   const forChildren = listCalledDags(plan).length > 0 ? [...datasets.values()] : []
+  const caused = Object.fromEntries([
+    ...forChildren.map((each) => [String(each.id), pinOf(each)] as const),
+    ...own,
+  ])
   return {
     ...start,
-    datasets: Object.fromEntries([
-      ...forChildren.map((each) => [String(each.id), pinOf(each)] as const),
-      ...pins,
-    ]),
+    datasets: { ...start.datasets, ...caused, ...toPinNotes('cause', caused) },
     eventDepth: depth,
     origin: inheritOrigin({ kind: 'follower', source: isBackfill ? { isBackfill } : {} }),
   }

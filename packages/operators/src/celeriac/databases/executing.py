@@ -93,7 +93,7 @@ class ScriptRun:
                 "an earlier attempt began the statements and has not finished them, and some may be committed. "
                 f"Check the database, then start a new run; {REPEAT_ADVICE}"
             )
-        done = f"this run has already executed the statements, which changed {earlier.rows} rows"
+        done = f"{earlier.name_run(self._ctx)} has already executed the statements, which changed {earlier.rows} rows"
         if not earlier.is_before_rerun:
             print(f"{done}; they are not executed again")
         elif earlier.content != self._content:

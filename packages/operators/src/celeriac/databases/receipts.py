@@ -23,7 +23,10 @@ class Earlier(NamedTuple):
     is_before_rerun: bool
     content: str
     rows: int
-    run_id: str = ""
+    run_id: str
+
+    def name_run(self, ctx: Context) -> str:
+        return "this run" if self.run_id == ctx.run_id else f"run {self.run_id}, which this one repeats,"
 
 
 class Receipt:

@@ -70,12 +70,12 @@ class TableWrite:
             return True
         if self._ctx.params["mode"] != "append" or earlier.rows == 0:
             return False
-        writer = "this run" if earlier.run_id == self._ctx.run_id else f"run {earlier.run_id}, which this one repeats,"
-        done = f"{writer} has already appended {earlier.rows} rows to {target}"
+        done = f"{earlier.name_run(self._ctx)} has already appended {earlier.rows} rows to {target}"
         if earlier.content != self._content:
             raise InvalidInput(
                 f"{done}, and the rerun has other rows. Start a new run to append them too; "
-                "to correct rows by a rerun, use mode upsert, or replace with where. To go on without them, use celeriac skip"
+                "to correct rows by a rerun, use mode upsert, or replace with where. "
+                "To go on without them, use celeriac skip"
             )
         self._ctx.warn("sql_already_written", f"{done}, so the rerun writes nothing; a new run appends again")
         return True

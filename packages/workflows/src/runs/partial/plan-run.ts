@@ -6,6 +6,7 @@ import {
   chooseOperators,
   settleTasks,
   takenTask,
+  takeTrail,
   type Choice,
   withoutItems,
   type DagPlan,
@@ -111,7 +112,8 @@ async function planAfter(
       definitionOf(earlier, source, algorithms),
       definitionOf(operator, present, algorithms),
     )
-    return takenTask(operator.ordinal, withExcusedFailure(operator, task), source.id, changes)
+    const trail = takeTrail(source, task, isReplacement === true)
+    return takenTask(operator.ordinal, withExcusedFailure(operator, task), source.id, changes, trail)
   })
   return { sourceId: source.id, given, settled }
 }

@@ -4,7 +4,9 @@ import {
   inheritOrigin,
   inheritTimes,
   isAppError,
+  pinsOfWrites,
   spellParameters,
+  toPinNotes,
   type DagPlan,
   type GridRun,
   type JsonObject,
@@ -14,6 +16,7 @@ import {
 } from '@celeriac/core'
 import { bindParameters } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
+import { keepPins } from '../../inputs/kept-pins.ts'
 import { isSameValues } from '../../inputs/run-inputs.ts'
 import { type MaterializeDeps, materializeTaken } from '../../tables/materialize-view.ts'
 import { findReplacedRun, standInFor } from '../replacement.ts'
@@ -74,7 +77,10 @@ export async function planSelection(
             ? { kind: 'partial', source: head, isSameWork }
             : { kind: 'replacement', source: head },
         )
-        return { ...origin, ...trial, ...inputs }
+        const datasets = replaced
+          ? await keepPins(inputs.datasets, dag.plan, head, deps.store)
+          : inputs.datasets
+        return { ...origin, ...trial, ...inputs, datasets }
       },
     },
     deps,
@@ -121,8 +127,13 @@ export async function submitSelection(
     const taken = await takeOutputs({ runId, sourceId, plan: submission.dag.plan, settled }, deps.artifacts)
     mayExist = true
     const part = { selection, settled: taken }
+    // Its children read what the operators that it takes have written.
+    const written = taken.flatMap(({ result }) =>
+      result.datasets ? Object.entries(pinsOfWrites(result.datasets)) : [],
+    )
+    const datasets = { ...given.datasets, ...toPinNotes('written', Object.fromEntries(written)) }
     const submitted = await submitRun(
-      { ...given, ...origin, ...submission, pool, priority, runId, part, inputs: given },
+      { ...given, ...origin, ...submission, pool, priority, runId, part, inputs: { ...given, datasets } },
       deps,
     )
     mayExist = submitted.head.id === runId
