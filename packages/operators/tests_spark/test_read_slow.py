@@ -57,6 +57,8 @@ def test_a_quoted_null_token_stays_text_also_for_a_served_model(workspace: Spark
     expected = {"land": ["NA", None, "land"], "n": [None, 2, 3], "note": ['a,"NA",b', "", "\\N"]}
     assert ours.columns() == local.columns() == expected
     assert ours.sidecar()["reading"]["kept"] == {"land": ["", "NA"], "note": ["", "\\N"]}
+    broken = workspace.run("algo_dc_read_file", {"data_id": workspace.dataset("e", 'a,b\n"NA","x\ny"\n')})
+    assert [warning["code"] for warning in broken.raw["warnings"]] == ["null_or_code"]
 
 
 def test_a_file_by_path_that_an_upload_would_read_differently_is_reported(workspace: SparkWorkspace) -> None:

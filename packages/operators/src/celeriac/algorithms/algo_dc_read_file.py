@@ -36,7 +36,13 @@ def run(ctx: Context) -> None:
         frame = frame.toDF(*(rename.get(name, name) for name in frame.columns))
     else:
         options = local.csv_options(ctx, rename)
-        frame, quoted = read_csv(session(ctx), files, options)
+        frame, quoted, has_lost_tokens = read_csv(session(ctx), files, options)
+        if has_lost_tokens:
+            ctx.warn(
+                "null_or_code",
+                'Spark reads a quoted null token such as "NA" as missing in this file, because a cell has a line break '
+                "or a lone quote. If it is a value, remove it from null_tokens, or upload its column as string",
+            )
         if ctx.params["data_id"] is None:
             warn_of_irregularities(ctx, files[0], options)
         # The frame's shape has no rows in which to find the tokens that stay text.

@@ -47,6 +47,7 @@ class Layout(NamedTuple):
 class Rows(NamedTuple):
     frame: DataFrame
     kept_tokens: dict[str, list[str]]  # The null tokens that each column holds in quotes.
+    has_lost_tokens: bool = False  # The file has quoted tokens that Spark could not tell from bare ones.
 
 
 def read_csv(spark: SparkSession, files: Sequence[str], options: CsvOptions) -> Rows:
@@ -58,8 +59,8 @@ def read_csv(spark: SparkSession, files: Sequence[str], options: CsvOptions) -> 
                 raise InvalidInput(f"{file} has different columns, delimiter or encoding from {files[0]}")
         names = [(options.rename or {}).get(name, name) for name in layout.names]
         reading.check_names(names, options)
-        cells = first_rows(_cells(spark, files, layout, options), options.limit)
-        return _typed(cells, names, options)
+        cells, has_lost_tokens = _cells(spark, files, layout, options)
+        return _typed(first_rows(cells, options.limit), names, options)._replace(has_lost_tokens=has_lost_tokens)
     except InvalidInput:
         if len(files) == 1 and len(content := first_bytes(files[0], EXPLAINED_UP_TO_BYTES)) < EXPLAINED_UP_TO_BYTES:
             reading.read_csv(content, options)
@@ -81,8 +82,11 @@ def _layout(file: str, options: CsvOptions) -> Layout:
     return Layout(_CHARSETS.get(codec.name, codec.name), delimiter, reading.header_names(head, delimiter, options))
 
 
-def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: CsvOptions) -> DataFrame:
-    """All cells as text in columns f0, f1, …, and in `fault` what is wrong with the record, if anything."""
+def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: CsvOptions) -> tuple[DataFrame, bool]:
+    """All cells as text in columns f0, f1, …, and in `fault` what is wrong with the record, if anything.
+
+    The flag is `Rows.has_lost_tokens`.
+    """
     spark.conf.set("spark.sql.legacy.javaCharsets", "true")
     spark.conf.set("spark.sql.csv.parser.columnPruning.enabled", "false")  # Or fields would not be counted.
     fields, is_utf8 = [f"f{i}" for i in range(len(layout.names))], layout.charset == "utf-8"
@@ -114,7 +118,7 @@ def _cells(spark: SparkSession, files: Sequence[str], layout: Layout, options: C
         reader = spark.read.schema(schema).options(**settings)
         scans = [reader.csv(exact_path(file)).select("*", "_metadata.file_name") for file in files]
     located = F.concat("file_name", F.lit(": "), F.substring(fault, 1, 300))
-    return union([scan.select(*fields, located.alias("fault")) for scan in scans])
+    return union([scan.select(*fields, located.alias("fault")) for scan in scans]), has_tokens and is_broken
 
 
 def _match_quoted_tokens(delimiter: str, options: CsvOptions) -> str:
