@@ -7,8 +7,6 @@ import type { FanOut, OperatorTask } from './run.ts'
 import { isFinalTaskState } from './states.ts'
 import { isFinally } from './upstream.ts'
 
-export { withoutUnlisted } from './unlisted-values.ts'
-
 export const maxItems = 20_000
 /** A scheduler holds a whole run in memory. */
 export const maxItemsPerRun = 100_000

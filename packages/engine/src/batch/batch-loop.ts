@@ -88,6 +88,8 @@ export class BatchLoop {
     const startedAt = clock.now()
     const draft = new BatchDraft()
     const taken: InboxItem[] = []
+    const reading = this.#applier.readAhead(items)
+    if (reading !== undefined) await reading
     for (const [index, item] of items.entries()) {
       if (draft.moves.length >= moveLimit) {
         inbox.putBack(items.splice(index))
