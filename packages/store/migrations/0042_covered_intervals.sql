@@ -39,20 +39,27 @@ UPDATE schedules s SET (tracked_from, tracked_until) = (
 )
 WHERE jsonb_typeof(s.spec -> 'after') IS DISTINCT FROM 'array';
 
+-- It runs once for a statement, so that a bulk insert does not update one schedule many times.
 CREATE FUNCTION track_due_time() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
 AS $$
 BEGIN
 	UPDATE schedules s SET
-		tracked_from = coalesce(s.tracked_from, NEW.interval_start, NEW.due_at),
-		tracked_until = greatest(s.tracked_until, NEW.due_at)
-	WHERE s.id = NEW.schedule_id;
+		tracked_from = coalesce(s.tracked_from, f.start_at),
+		tracked_until = greatest(s.tracked_until, f.end_at)
+	FROM (
+		SELECT i.schedule_id, min(coalesce(i.interval_start, i.due_at)) AS start_at, max(i.due_at) AS end_at
+		FROM inserted i WHERE i.cause = 'due' GROUP BY i.schedule_id
+	) f
+	WHERE s.id = f.schedule_id;
 	RETURN NULL;
 END
 $$;
-CREATE TRIGGER due_time_recorded AFTER INSERT ON "schedule_firings" FOR EACH ROW
-	WHEN (NEW.cause = 'due') EXECUTE FUNCTION track_due_time();
+CREATE TRIGGER due_time_recorded AFTER INSERT ON "schedule_firings" REFERENCING NEW TABLE AS inserted
+	FOR EACH STATEMENT EXECUTE FUNCTION track_due_time();
 
 -- The schedule whose interval a run covers. It is derived for fired runs, so it is also right for those of earlier versions.
 CREATE FUNCTION run_schedule_name(p_run runs) RETURNS text

@@ -20,6 +20,8 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
       case when n <= 50 then 'queue' else 'allow' end, 3600000, n % 10 > 0, 1, now(),
       case when n <= 20 then date_trunc('milliseconds', now()) else now() + n * interval '1 second' end, now(), now()
     from generate_series(1, 5000) n`)
+  // The trigger would rewrite every entry, and so shuffle the table that the plans are about.
+  await sql('alter table schedule_firings disable trigger due_time_recorded')
   await sql(`
     insert into schedule_firings (id, schedule_id, due_at, cause, state, kind, created_at, started_at, is_open)
     select md5('firing' || n)::uuid, md5('schedule' || case when n % 2 = 0 then 1 else n % 5000 + 1 end)::uuid,
@@ -31,6 +33,7 @@ export async function fillSchedules(sql: RunSql): Promise<void> {
     select md5('waiting' || n || '/' || k)::uuid, md5('schedule' || n)::uuid, now() + k * interval '1 second', 'due',
       'waiting', 'task', now(), false
     from generate_series(1, 50) n, generate_series(1, 3) k`)
+  await sql('alter table schedule_firings enable trigger due_time_recorded')
   await sql(`
     insert into scheduled_tasks (id, task, schedule_name, created_at, claimed_until)
     select md5('outbox' || n)::uuid, '{}', 'schedule-1', now(), now() - n * interval '1 second'
