@@ -134,6 +134,7 @@ test('of the built-in algorithms, a trial asks about exactly those that write or
     'dc_python',
     'dc_write',
     'local_command',
+    'local_execute_sql',
     'local_http',
     'local_model_deploy',
     'local_model_import',

@@ -29,6 +29,8 @@ export interface PlanRequest {
   readonly selection: RunSelection
   /** Only a draft takes outputs from a draft that it does not name, or trial values would reach production. */
   readonly isDraft: boolean
+  /** Only a dry run takes outputs from a dry run, where writes were skipped and code may have acted differently. */
+  readonly isDryRun?: boolean
   /** A replacement also takes the branches beside the selected operators, so that it stands for the whole DAG. */
   readonly isReplacement?: boolean
   /** The origin, the context and the data sets that the run has if it takes outputs from `source`. */
@@ -66,17 +68,22 @@ export async function planRun(request: PlanRequest, deps: PlanDeps): Promise<Run
   throw new AppError(
     'CONFLICT_OUTPUTS_UNAVAILABLE',
     firstObstacle ??
-      `the DAG has no run to take outputs from${request.isDraft ? '' : ' (drafts do not count)'}; run the whole DAG, or name a run to reuse`,
+      `the DAG has no run to take outputs from${request.isDryRun ? '' : request.isDraft ? ' (dry runs do not count)' : ' (drafts do not count)'}; run the whole DAG, or name a run to reuse`,
   )
 }
 
 async function* sourcesOf(
-  { dagId, selection: { reuse }, isDraft }: PlanRequest,
+  { dagId, selection: { reuse }, isDraft, isDryRun = false }: PlanRequest,
   { store }: PlanDeps,
 ): AsyncGenerator<RunRecord> {
   if (reuse !== undefined) {
     const named = await store.findRun(reuse)
     if (named === null) throw runNotFound(reuse)
+    if (named.head.isDryRun && !isDryRun)
+      throw new AppError(
+        'CONFLICT_OUTPUTS_UNAVAILABLE',
+        `run ${reuse} was a dry run, and only a dry run can reuse it; run the whole DAG, or name another run`,
+      )
     yield named
   } else if (dagId !== null)
     for (const id of await store.listLatestDueRunIds({
@@ -85,7 +92,7 @@ async function* sourcesOf(
       includeDrafts: isDraft,
     })) {
       const run = await store.findRun(id)
-      if (run !== null) yield run
+      if (run !== null && (isDryRun || !run.head.isDryRun)) yield run
     }
 }
 

@@ -55,6 +55,7 @@ export async function planSelection(
       plan: dag.plan,
       selection,
       isDraft: isDraft === true,
+      isDryRun: isDryRun === true,
       isReplacement: replaced !== null,
       async givenAfter(source) {
         if (source === null)
