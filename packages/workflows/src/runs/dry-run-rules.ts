@@ -17,8 +17,22 @@ export function createDryRunRules(algorithms: AlgorithmCatalog): DryRunRules {
       return isBuiltinAlgorithm(algoName) && category === 'deploy' && outputs[0]?.type === 'Table'
     },
     checkParams: (operator) => checkFilledParams(operator, algorithms),
-    showParams: (operator, referred) => maskParams(listGiven(operator), referred),
+    showParams: (operator, referred) => withBoundValues(maskParams(listGiven(operator), referred)),
   }
+}
+
+/** SQL for a database keeps its references, whose values are bound from `parameters`. The report shows them in place. */
+function withBoundValues(params: JsonObject): JsonObject {
+  const bound = new Map(Object.entries(params['parameters'] ?? {}) as [string, unknown][])
+  const fill = (text: string): string =>
+    text.replaceAll(/(?<!\$)\$\{\{ *([^{}\s]+) *\}\}/g, (written, name: string) => {
+      const value = bound.get(name)
+      if (value === undefined) return written
+      return typeof value === 'string' ? `'${value.replaceAll("'", "''")}'` : JSON.stringify(value)
+    })
+  return Object.fromEntries(
+    Object.entries(params).map(([name, value]) => [name, typeof value === 'string' ? fill(value) : value]),
+  )
 }
 
 /** Leaves out what is null or empty, as most defaults are. */
