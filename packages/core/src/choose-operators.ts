@@ -1,7 +1,7 @@
 import { AppError } from './app-error.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
 import type { RunSelection } from './reuse.ts'
-import { reachOperators } from './upstream.ts'
+import { isFinally, reachOperators } from './upstream.ts'
 
 /** The operators of a partial run, by ordinal. */
 export interface Choice {
@@ -19,7 +19,7 @@ const sourcesOf = ({ upstream, inputs }: PlanOperator): number[] => [
 
 /**
  * `from` chooses operators with all that follows them, `to` with all that leads to them, and both together what lies
- * between. Throws NOT_FOUND_OPERATOR, and VALIDATION_BODY_INVALID for a selection that contradicts itself.
+ * between. `to` includes the cleanup. Throws NOT_FOUND_OPERATOR, and VALIDATION_BODY_INVALID for a selection that contradicts itself.
  */
 export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection): Choice {
   if (only !== undefined && (from ?? to) !== undefined)
@@ -57,7 +57,21 @@ export function chooseOperators(plan: DagPlan, { from, to, only }: RunSelection)
       throw invalid(`${operator.id} is between selected operators; select it too`)
     return sources
   })
+  if (to !== undefined) addCleanups(plan, running, before)
   return { running, before, needed }
+}
+
+/** Adds the `finally` operators that follow a running one. They treat what is left out as skipped. */
+function addCleanups(plan: DagPlan, running: Set<number>, before: ReadonlySet<number>): void {
+  const following = reachOperators(plan, running, ({ downstream }) => downstream)
+  for (const operator of plan.operators) {
+    const { ordinal, guard = ordinal, inputs, cleansUp = [] } = operator
+    if (!following.has(ordinal) || !isFinally(operator, plan) || operator.condition !== undefined) continue
+    const hasInputs = inputs.every(({ from }) => running.has(from) || before.has(from))
+    const hasSetup =
+      cleansUp.length === 0 || cleansUp.some((setup) => running.has(setup) || before.has(setup))
+    if (hasInputs && hasSetup) running.add(ordinal).add(guard)
+  }
 }
 
 const invalid = (message: string): AppError => new AppError('VALIDATION_BODY_INVALID', message)

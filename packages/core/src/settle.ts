@@ -4,7 +4,7 @@ import { beginFanOut, continueFanOut, dropItems } from './fan-out.ts'
 import type { RunDraft } from './run-draft.ts'
 import { placeholdersIn } from './template.ts'
 import { countedAs, decideByCounts } from './trigger-rules.ts'
-import { isFinally } from './upstream.ts'
+import { isFinally, reachOperators } from './upstream.ts'
 import { valuesOf } from './values.ts'
 import { beginAttempt } from './waiting.ts'
 
@@ -13,7 +13,7 @@ export function decideTask(draft: RunDraft, ordinal: number): void {
   const task = draft.task(ordinal)
   const { forEach, triggerRule } = draft.operator(ordinal)
   if (forEach !== undefined && task.state === 'waiting') return continueFanOut(draft, task, forEach)
-  if (task.state !== 'pending' || task.item !== undefined) return
+  if (task.state !== 'pending' || task.item !== undefined || awaitsSelectedWork(draft, ordinal)) return
   const ruled = decideByCounts(triggerRule, draft.countsOf(ordinal))
   if (draft.head.isDryRun && (ruled === 'run' || ruled === 'skip') && skipDependent(draft, task, ruled))
     return dropItems(draft, ordinal, 'skipped')
@@ -24,6 +24,14 @@ export function decideTask(draft: RunDraft, ordinal: number): void {
   const state = verdict === 'skip' ? 'skipped' : verdict
   draft.finish(task, state, {})
   if (forEach !== undefined) dropItems(draft, ordinal, state)
+}
+
+/** In a run that ends early, the operators right before a cleanup may be left out while earlier ones still run. */
+function awaitsSelectedWork(draft: RunDraft, ordinal: number): boolean {
+  const operator = draft.operator(ordinal)
+  if (draft.head.selection?.to === undefined || !isFinally(operator, draft.plan)) return false
+  const before = reachOperators(draft.plan, operator.upstream, ({ upstream }) => upstream)
+  return [...before].some((each) => countedAs(draft.task(each).state) === 'open')
 }
 
 /** Whether the operator needs a value of an allowed failure or, as a cleanup, of an operator that had nothing to do. */
@@ -49,7 +57,10 @@ export function settle(draft: RunDraft): void {
   // A run that waits for its admission is decided when it starts.
   if (draft.head.state === 'queued') return
   decideUndecided(draft)
-  if (draft.head.state === 'cancelling' && !awaitsStoppedChild(draft)) {
+  // A cleanup that was held back has no upstream operator left whose end would bring it up again.
+  if (
+    draft.head.state === 'cancelling' ? !awaitsStoppedChild(draft) : draft.head.selection?.to !== undefined
+  ) {
     for (const { ordinal, itemOf } of draft.plan.operators) {
       if (itemOf !== undefined) break
       if (draft.task(ordinal).state === 'pending') draft.undecided.push(ordinal)

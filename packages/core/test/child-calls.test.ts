@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
-import { defaultRetryPolicy, type PlanOperator } from '../src/index.ts'
-import { aResult, RunHarness, type OperatorSpec } from './builders.ts'
+import {
+  assembleRun,
+  chooseOperators,
+  defaultRetryPolicy,
+  settleTasks,
+  type PlanOperator,
+} from '../src/index.ts'
+import { aHead, aPlan, aResult, RunHarness, type OperatorSpec } from './builders.ts'
 
 const calls = { wait: { kind: 'run', dag: 'child' }, executor: 'engine', inputs: [] } as const
 const retry = { ...defaultRetryPolicy, max: 1, jitter: false }
@@ -94,4 +100,21 @@ test.each([
   harness.send({ type: 'rerun_requested', from: 'failed', only: false, isResume })
   const open = Object.entries(harness.states()).filter(([, state]) => state !== 'succeeded')
   expect(open.map(([id]) => id)).toEqual(repeated)
+})
+
+test('a run that ends at an early operator cleans up after it', () => {
+  const plan = aPlan([
+    follows('start'),
+    follows('train', 'start'),
+    { ...follows('stop', 'train'), rule: 'finally' },
+  ])
+  const selection = { to: ['start'] }
+  const harness = new RunHarness(plan)
+  const tasks = harness.run.tasks
+  for (const task of settleTasks(plan, chooseOperators(plan, selection), () => null))
+    tasks[task.ordinal] = { ...tasks[task.ordinal]!, ...task }
+  Object.assign(harness.run, assembleRun(aHead({ selection }), plan, tasks))
+  expect(harness.start().states()).toEqual({ start: 'ready', train: 'skipped', stop: 'pending' })
+  harness.succeed('start')
+  expect(harness.task('stop').state).toBe('ready')
 })
