@@ -27,6 +27,7 @@ const detailKeys = [
   'max_active',
   ...flowKeys,
   'trigger_rule',
+  'cleans_up',
   'when',
   'cache',
   'materialize',

@@ -7,6 +7,7 @@ import { type BundleUse, listBundleUses } from '../steps/bundle-uses.ts'
 import { checkEdges } from './checks/check-edges.ts'
 import { checkGraph, checkTriggerRules } from './checks/check-graph.ts'
 import { checkOperators } from './checks/check-operators.ts'
+import { withSetups } from './checks/read-setups.ts'
 import { checkSkips } from './checks/check-skips.ts'
 import { finallyEdges, referenceEdges } from './checks/implied-edges.ts'
 import { checkItemIds } from './checks/read-for-each.ts'
@@ -123,7 +124,12 @@ function checkParts(
   checkGraph(operators, { edges: allEdges, spokenFor: edges.spokenFor }, problems)
   const notify = readNotify(root, options.notifyTargets, problems)
   if (problems.hasErrors) return refused()
-  const plan = withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools)
+  const plan = withSetups(
+    withPools(compilePlan(operators, inputs, allEdges, cached), shape.pools),
+    shape,
+    problems,
+  )
+  if (problems.hasErrors) return refused()
   const bundleUses = listBundleUses(operators.values(), problems)
   return {
     ok: true,

@@ -64,6 +64,7 @@ export const operatorKeys: KnownKeys = {
     'materialize',
     'timeout',
     'trigger_rule',
+    'cleans_up',
     'when',
     ...dependencyKeys,
     'wait',

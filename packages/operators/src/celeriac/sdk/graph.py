@@ -32,6 +32,7 @@ class Settings(TypedDict, total=False):
     timeout: Duration
     on_timeout: Literal["fail", "skip"]
     allow_failure: bool | Literal["items"]
+    cleans_up: list[str]
     cache: bool
     materialize: bool
     pool: str
@@ -40,7 +41,17 @@ class Settings(TypedDict, total=False):
     conf: Mapping[str, str | float | bool]
     executor: str
     platform: str
-    trigger_rule: Literal["all_success", "all_done", "one_success", "none_failed", "none_failed_min_one_success", "unless_failed", "one_failed", "always", "finally"]
+    trigger_rule: Literal[
+        "all_success",
+        "all_done",
+        "one_success",
+        "none_failed",
+        "none_failed_min_one_success",
+        "unless_failed",
+        "one_failed",
+        "always",
+        "finally",
+    ]
 
 
 @dataclass(frozen=True)
