@@ -151,7 +151,7 @@ def approvals():
         run.wait()
     run.rerun().wait_for_approval().approve("now")
     assert run.wait().values("relays")["comment"] == "now"
-    assert [each.state for each in run.children()] == ["succeeded", "failed"]
+    assert [each.state for each in run.children()] == ["succeeded"]
     with pytest.raises(ApiError, match="CONFLICT_OPERATOR_STATE"):
         first.approve()
     assert unrelated.approve("approval").wait().state == "succeeded"

@@ -8,6 +8,7 @@ import { placeholdersIn, placeholdersOf } from './template.ts'
 import { countedAs } from './trigger-rules.ts'
 import { listForm, partOf, type ValueForm } from './value-form.ts'
 import { gapRuleOf, maxValuesBytes, showJson, valuesOf } from './values.ts'
+import { withSkippedWrites } from './work-identity.ts'
 
 export const currentItems = (draft: RunDraft, { ordinal, wait }: OperatorTask): OperatorTask[] =>
   draft
@@ -26,8 +27,9 @@ export function describeFailedItems(
 }
 
 /** Completes the result of a `for_each` that succeeds. `own` is that of the attempt that appended its tables. */
-export function collectItems(draft: RunDraft, task: OperatorTask, own: TaskResult): TaskResult {
+export function collectItems(draft: RunDraft, task: OperatorTask, result: TaskResult): TaskResult {
   const items = currentItems(draft, task)
+  const own = withSkippedWrites(result, items)
   const lists = listValues(draft, task, items)
   if (draft.operator(task.ordinal).forEach?.allowsItemFailure !== true)
     return withWarning({ ...own, ...lists }, 'null_for_item', describeNulls(draft, task, lists))

@@ -2,7 +2,7 @@
 import { workOf } from './inherit-origin.ts'
 import type { JsonValue } from './json.ts'
 import type { AttemptWork } from './ports/executor.ts'
-import type { Run } from './run.ts'
+import type { OperatorTask, Run, TaskResult } from './run.ts'
 
 /** The names of the items of each reading of a list. */
 const itemNames = new WeakMap<object, readonly string[]>()
@@ -44,4 +44,24 @@ export function attemptWork(run: Run, ordinal: number): AttemptWork {
     started_at: Math.round(run.head.startedAt ?? run.head.createdAt),
     former: former.map((each) => ({ run_id: each.runId, created_at: each.createdAt })),
   }
+}
+
+const skippedWriteCodes: ReadonlySet<string> = new Set([
+  'sql_already_written',
+  'sql_already_executed',
+  'already_written',
+  'later_run_wrote',
+  'dataset_held',
+])
+const maxLiftedWarnings = 3
+
+/** A write that an item or a child left out must show on the run that people look at. */
+export function withSkippedWrites(result: TaskResult, parts: readonly OperatorTask[]): TaskResult {
+  const own = result.warnings ?? []
+  const lifted = parts
+    .flatMap((part) => part.result?.warnings ?? [])
+    .filter((warning) => skippedWriteCodes.has(warning.code) && !own.includes(warning))
+  return lifted.length === 0
+    ? result
+    : { ...result, warnings: [...own, ...lifted.slice(0, maxLiftedWarnings)] }
 }

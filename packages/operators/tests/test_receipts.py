@@ -60,6 +60,11 @@ def test_an_item_keeps_its_receipt_when_the_list_shifts(db):
     assert db.sql("SELECT * FROM t ORDER BY n") == [(1,), (2,)]
 
 
+def test_the_value_of_an_item_stays_out_of_the_database(db):
+    write(db, 1, doing("first", 0, operator="each.0", name=f'each["{"secret" * 20_000}"]'))
+    assert "secret" not in str(db.sql("SELECT * FROM celeriac_writes"))
+
+
 def test_rows_that_came_late_are_appended_after_an_empty_write(db):
     db.sql("CREATE TABLE t (n int)")
     write(db, None, doing("first", 0))

@@ -165,3 +165,15 @@ test('a bulk rerun with the newest versions replaces a run whose grandchild was 
   expect(items).toMatchObject([{ outcome: 'replaced', is_outdated: true }])
   await site.waitFor(items[0].other_run_id, 'succeeded')
 })
+
+test('a rerun of an old run wipes no later ones, and a repeated backfill adds nothing twice', async () => {
+  await register('history', { pull: step, ...(await aCounter(7)), verify: step })
+  failOnce('pull')
+  const { id } = await site.waitFor(await start('history'), 'failed')
+  failOnce('verify')
+  await site.waitFor((await backfill('history', 2024, 2024))[0]!, 'failed')
+  await site.waitFor((await backfill('history', 2024, 2024, { reprocess: 'failed' }))[0]!, 'succeeded')
+  await site.call('POST', `runs/${id}/rerun`, {})
+  expect((await site.waitFor(id, 'failed')).operators[2].error.code).toBe('CONFLICT_DATASET_CHANGED')
+  expect(await totalNow(7)).toBe(1)
+})

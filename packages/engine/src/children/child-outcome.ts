@@ -1,5 +1,6 @@
 import {
   valuesOf,
+  withSkippedWrites,
   type ChildEndedEvent,
   type DagPlan,
   type OperatorTask,
@@ -18,8 +19,14 @@ const maxErrorCharacters = 1_000
 
 /** What a final run means to the operator that started it and takes the result of its operator `output`. */
 export function childOutcome(child: EndedChild, output: string | undefined): ChildEndedEvent['outcome'] {
+  const outcome = readOutcome(child, output)
+  const operators = child.tasks.filter(({ item }) => item === undefined)
+  return 'result' in outcome ? { result: withSkippedWrites(outcome.result, operators) } : outcome
+}
+
+function readOutcome(child: EndedChild, output: string | undefined): ChildEndedEvent['outcome'] {
   const { head, plan, tasks } = child
-  // Somebody who cancels a child does not want a retry to start another.
+  // Somebody who cancels a child does not want a retry to resume it.
   if (head.state !== 'succeeded') return { failure: runFailure(child), retryable: head.state === 'failed' }
   const empty = { outputs: {}, metrics: {}, compat: [], values: { run_id: head.id } }
   if (output === undefined) return { result: empty }

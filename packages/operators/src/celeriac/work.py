@@ -12,6 +12,8 @@ from .context import Context
 # holds the start of the writing run instead, in milliseconds. No head reaches this number.
 FIRST_TIME = 10**12
 
+WRITE_AGAIN = "to write them again, start a separate run, with --due for the same due time"
+
 
 class Work:
     """One operator's write to one target. `inheritOrigin` in packages/core decides which runs share it."""
@@ -23,19 +25,21 @@ class Work:
         own = {"run_id": ctx.run_id, "created_at": created_at}
         work = ctx.work or {**own, "operator": ctx.operator_id}
         self.run_version = int(version)
-        self.operator: str = work["operator"]
+        operator: str = work["operator"]
+        # The name of an item holds its value, which may be long or private.
+        self.label = hashlib.sha256(operator.encode()).hexdigest() if "[" in operator else operator
         self._started_at: int | None = work.get("started_at")
         self._is_inherited: bool = work["run_id"] != ctx.run_id
 
-        def hash_id(run: dict[str, Any], operator: str) -> str:
-            identity = json.dumps([run["run_id"], str(run["created_at"]), operator, target])
+        def hash_id(run: dict[str, Any], name: str) -> str:
+            identity = json.dumps([run["run_id"], str(run["created_at"]), name, target])
             return hashlib.sha256(identity.encode()).hexdigest()
 
-        self.id = hash_id(work, self.operator)
+        self.id = hash_id(work, operator)
         # Release 0.3 keeps each receipt under the run that writes it.
         self.own_id = hash_id(own, ctx.operator_id)
         former = [hash_id(run, ctx.operator_id) for run in work.get("former", ())]
-        if self.operator.startswith(ctx.operator_id.rpartition(".")[0] + "["):
+        if operator.startswith(ctx.operator_id.rpartition(".")[0] + "["):
             former.append(hash_id(work, ctx.operator_id))
         self.ids = list(dict.fromkeys([self.id, self.own_id, *former]))
 

@@ -18,6 +18,7 @@ import { errorTypeOf, type Logger } from '@celeriac/runtime'
 import { isDeepStrictEqual } from 'node:util'
 import type { Admission } from './admission.ts'
 import { announceRun } from './announce-run.ts'
+import { refuseRenamedWriters } from './renamed-writers.ts'
 import { startSubmitSpan } from './run-trace.ts'
 import type { DocumentChecks } from '../dags/document-work.ts'
 import { pinDatasets } from '../inputs/dataset-pins.ts'
@@ -73,6 +74,7 @@ export async function submitRun(
 ): Promise<{ readonly head: RunHead; readonly isNew: boolean }> {
   const { dag, idempotencyKey, submittedBy } = submission
   const id = submission.runId ?? deps.newId()
+  if (submission.redoes) await refuseRenamedWriters(submission.redoes, dag.plan, deps.store)
   const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
   const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)

@@ -49,7 +49,7 @@ class Receipt:
             rows, key=lambda row: work.ids.index(row[0])
         ):
             # After a list has shifted, the id of a position leads to the receipt of another item.
-            if operator in (work.operator, self._ctx.operator_id):
+            if operator in (work.label, self._ctx.operator_id):
                 return Earlier(work.is_before_rerun(receipt_id, int(version)), content, int(count), run_id)
         return None
 
@@ -64,7 +64,7 @@ class Receipt:
             self._delete(work.own_id)
         versions = {work.own_id: work.run_version, self.id: work.choose_version(self._versions.get(self.id, 0))}
         for receipt_id, version in versions.items():
-            values = (receipt_id, self._ctx.run_id, work.operator, version, content, rows)
+            values = (receipt_id, self._ctx.run_id, work.label, version, content, rows)
             marks = ", ".join([self._database.placeholder] * len(values))
             columns = "id, run_id, operator_id, run_version, content, row_count"
             self._database.execute(f"INSERT INTO {self._table} ({columns}) VALUES ({marks})", *values)

@@ -16,6 +16,7 @@ from ..artifacts.tables import TableArtifact
 from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
+from ..work import WRITE_AGAIN
 from .database import Database
 from .fitting import fit_column, plain_type
 from .json_cells import read_exact_cells, spell_nested
@@ -73,11 +74,10 @@ class TableWrite:
         done = f"{earlier.name_run(self._ctx)} has already appended {earlier.rows} rows to {target}"
         if earlier.content != self._content:
             raise InvalidInput(
-                f"{done}, and the rerun has other rows. Start a new run to append them too; "
-                "to correct rows by a rerun, use mode upsert, or replace with where. "
-                "To go on without them, use celeriac skip"
+                f"{done}, and the rerun has other rows. A new run would append all of its rows, also those that are "
+                "there. To correct rows, use mode upsert, or replace with where; to go on, use celeriac skip"
             )
-        self._ctx.warn("sql_already_written", f"{done}, so the rerun writes nothing; a new run appends again")
+        self._ctx.warn("sql_already_written", f"{done}, so the rerun writes nothing; {WRITE_AGAIN}")
         return True
 
     def _define_columns(self) -> str:

@@ -8,7 +8,7 @@ from typing import NamedTuple, Protocol
 
 from ...context import Context
 from ...errors import InvalidInput
-from ...work import Work
+from ...work import WRITE_AGAIN, Work
 
 
 class Receipt(NamedTuple):
@@ -84,10 +84,10 @@ def _explain_rerun(ctx: Context, target: str, earlier: Receipt, own: Receipt) ->
     done = f"{writer} has already written {earlier.rows} rows to {target}"
     if earlier.content != own.content:
         raise InvalidInput(
-            f"{done}, and the rerun has other rows. Start a new run to append them too; "
-            "to correct rows by a rerun, use mode replace or replace_partitions"
+            f"{done}, and the rerun has other rows. A new run would append all of its rows, also those that are there. "
+            "To correct rows, use mode replace or replace_partitions"
         )
-    ctx.warn("already_written", f"{done}, so the rerun writes nothing")
+    ctx.warn("already_written", f"{done}, so the rerun writes nothing; {WRITE_AGAIN}")
 
 
 def refuse_existing(ctx: Context, target: str) -> Exception:
