@@ -1,4 +1,6 @@
+import type { Client } from '@celeriac/client'
 import type { RunView } from '@celeriac/contracts/http'
+import { AppError, type ErrorCode } from '@celeriac/core'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
@@ -19,10 +21,18 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       'cancel a run: stop its running operators and start no new ones; repeat it to end finally operators too',
     )
     .argument(...runArgument)
-    .action(async (given: string, flags: RemoteFlags) => {
+    .option('--keep-cleanup', 'never end finally operators, so that the command is safe to repeat')
+    .action(async (given: string, flags: RemoteFlags & { readonly keepCleanup?: boolean }) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const run = await client.cancelRun(runId)
+      const run = await (flags.keepCleanup === true ? cancelSafely(client, runId) : client.cancelRun(runId))
+      const ended = run.operators.filter((each) => each.is_finally && each.state === 'cancelled')
+      if (ended.length > 0 && run.started_at !== null && flags.keepCleanup !== true)
+        io.err(
+          oneLine(
+            `warning: the run was being stopped already, so this also ended its cleanup: ${ended.map(({ id }) => id).join(', ')}; --keep-cleanup prevents that`,
+          ),
+        )
       printResult(io, flags, run, () => [runHeadline(run, Date.now(), io), ...finallyLines(run)])
     })
 
@@ -40,6 +50,7 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
       const run = await client.rerunRun(runId, { from: flags.from, only: flags.only === true })
+      for (const warning of run.rerun_warnings ?? []) io.err(oneLine(`warning: ${warning}`))
       if (flags.watch === true) await follow(client, runId, cli, flags)
       else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
@@ -58,6 +69,14 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       if (flags.watch === true) await follow(client, runId, cli, flags)
       else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
+}
+
+/** A bulk change leaves a run alone that is being stopped or has finished. */
+async function cancelSafely(client: Client, runId: string): Promise<RunView> {
+  const { items } = await client.changeRuns({ action: 'cancel', runs: [runId] })
+  const error = items[0]?.error
+  if (error !== undefined) throw new AppError(error.code as ErrorCode, error.message)
+  return client.getRun(runId)
 }
 
 function finallyLines({ id, state, operators }: RunView): string[] {

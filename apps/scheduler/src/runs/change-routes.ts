@@ -33,7 +33,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     tag: 'runs',
     summary: 'Cancels a run: stops its running operators and starts no new ones.',
     description:
-      '`finally` operators still run. Cancelling a run that is `cancelling` ends them too; otherwise a repeat changes nothing.',
+      '`finally` operators still run. Cancelling a run that is `cancelling` ends them too; otherwise a repeat changes nothing. `POST /api/v1/run-changes` never ends them, so it is safe to retry.',
     access: 'editor',
     audit: { action: 'run.cancel', target: ({ id }) => id },
     params: runParams,
@@ -70,8 +70,20 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     async handle({ params, body, headers, caller }, deps) {
       requireRunId(params.id)
       await refuseImportRerun(params.id, caller, deps)
-      await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
-      return changed(params.id, runFor(headers, await readRun(params.id, deps)))
+      const warnings = await requestRerun({ runId: params.id, from: body.from, only: body.only }, deps)
+      const run = await readRun(params.id, deps)
+      const isReplaceable = run.is_draft !== true && run.parent === undefined
+      const advice = isReplaceable
+        ? `run celeriac dags run ${run.dag_name} --replaces ${run.id}`
+        : 'start a new run'
+      for (const { id, name } of run.replaced_datasets ?? [])
+        warnings.push(
+          `data set ${id} (${name}) has been replaced, but the rerun reads the older version; to read the current one, ${advice}`,
+        )
+      return changed(params.id, {
+        ...runFor(headers, run),
+        ...(warnings.length > 0 && { rerun_warnings: warnings }),
+      })
     },
   }),
   defineRoute({

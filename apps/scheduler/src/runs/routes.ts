@@ -17,6 +17,7 @@ import {
   chooseDueTime,
   registerDocument,
   requirePool,
+  listReplacedDatasets,
   runNotFound,
   submitSelection,
   selectionOf,
@@ -196,7 +197,12 @@ export async function readRun(runId: string, { store }: Pick<RunDeps, 'store'>) 
   const mayHaveDeployed =
     run.itemCounts.size > 0 || run.tasks.some(({ result }) => result?.deployment !== undefined)
   const held = mayHaveDeployed ? await store.listHeldVersions(runId) : []
-  return { ...runView(run, attempts), ...(held.length > 0 && { held_versions: held.map(heldVersionView) }) }
+  const replaced = await listReplacedDatasets(run.head, store)
+  return {
+    ...runView(run, attempts),
+    ...(held.length > 0 && { held_versions: held.map(heldVersionView) }),
+    ...(replaced.length > 0 && { replaced_datasets: replaced }),
+  }
 }
 
 const heldVersionView = ({ operatorId, ...version }: HeldVersion) => ({ operator_id: operatorId, ...version })

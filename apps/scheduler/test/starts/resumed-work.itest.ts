@@ -134,3 +134,69 @@ test('the child of a replacement also looks for the receipts of a child of relea
   const { createdAt } = (await site.store.findRunHead(old.id))!
   expect(site.attempts(child, 'store')[0]!.work?.former).toEqual([{ run_id: old.id, created_at: createdAt }])
 })
+
+test('a rerun behind a rejected approval is refused with its name', async () => {
+  await register('pays', { ask: { wait: { approval: { message: 'Pay?' } } }, pay: step })
+  const id = await start('pays')
+  await expect.poll(() => statesOf(id), patience).toEqual(['waiting', 'pending'])
+  await site.call('POST', `runs/${id}/operators/ask/reject`, {})
+  await site.waitFor(id, 'failed')
+  await expect(site.call('POST', `runs/${id}/rerun`, { from: 'pay', only: true })).rejects.toThrow(
+    /409.*pay cannot run, because the approval ask was rejected/,
+  )
+})
+
+test.each([
+  ['repeats the setup that its cleanup names', { cleans_up: ['setup'] }, 2, undefined],
+  ['warns of a setup that it does not repeat', {}, 1, [expect.stringContaining('setup will not run again')]],
+])('a rerun %s', async (_what, key, setups, warnings) => {
+  await register('rents', { setup: step, use: step, release: { ...cleanup, ...key } })
+  failOnce('use')
+  const { id } = await site.waitFor(await start('rents'), 'failed')
+  expect((await site.call('POST', `runs/${id}/rerun`, {})).rerun_warnings).toEqual(warnings)
+  await site.waitFor(id, 'succeeded')
+  expect(countAttempts(id, 'setup', 'use', 'release')).toEqual([setups, 2, 2])
+})
+
+test.each([
+  [{ ...step, cleans_up: ['setup'] }, 'needs trigger_rule: finally'],
+  [{ ...cleanup, cleans_up: ['stup'] }, 'is not one'],
+])('a wrong cleans_up is refused', async (release, message) => {
+  await expect(register('wrong', { setup: step, release })).rejects.toThrow(message)
+})
+
+test('a run and its rerun say that they read an older version of a data set', async () => {
+  const upload = (text: string) =>
+    site.call('POST', 'datasets?id=9&name=loans&replace=true', text, 'text/csv')
+  await upload('wrong\n1\n')
+  await register('reads', { read: { algo_name: 'algo_local_read_file', params: { data_id: 9 } } })
+  failOnce('read')
+  const { id, replaced_datasets: none } = await site.waitFor(await start('reads'), 'failed')
+  await upload('right\n1\n')
+  expect([none, await site.call('POST', `runs/${id}/rerun`, {})]).toMatchObject([
+    undefined,
+    {
+      replaced_datasets: [{ id: 9, name: 'loans' }],
+      rerun_warnings: [expect.stringContaining(`--replaces ${id}`)],
+    },
+  ])
+})
+
+test('a parent shows that the child of one of its items wrote nothing', async () => {
+  const warnings = [{ code: 'sql_already_written', message: 'it writes nothing' }]
+  site.scripts.set('skips', () => ({
+    status: 'succeeded',
+    result: { outputs: {}, metrics: {}, compat: [], warnings },
+  }))
+  await register('quiet', { skips: step })
+  await register('quiets', { each: { run: 'quiet', for_each: [1] } })
+  expect((await site.waitFor(await start('quiets'), 'succeeded')).operators[0].warnings).toEqual(warnings)
+})
+
+test('a replacement is refused if an operator that may have written has another id', async () => {
+  await register('appends', { first: step })
+  await register('renamed', { load: { run: 'appends' } })
+  const { id } = await site.waitFor(await start('renamed'), 'succeeded')
+  await register('renamed', { save: { run: 'appends' } })
+  await expect(start('renamed', { replaces: id })).rejects.toThrow('load, which is now called save')
+})

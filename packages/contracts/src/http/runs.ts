@@ -190,6 +190,16 @@ export const runSchema = named(
     is_partial: partialField,
     ignores_cache: z.literal(true).optional().describe('Present when it was submitted with `cache: false`.'),
     trace_id: z.string().optional().describe('Present when the run has a sampled OpenTelemetry trace.'),
+    replaced_datasets: z
+      .array(z.object({ id: z.int(), name: z.string() }))
+      .optional()
+      .describe(
+        'Data sets of which the run and its reruns read an older version. A replacement reads the current one.',
+      ),
+    rerun_warnings: z
+      .array(z.string())
+      .optional()
+      .describe('Only in the answer to a rerun: what that rerun may be missing.'),
     held_versions: z
       .array(
         z.object({

@@ -22,6 +22,7 @@ import { runMessage, type RunEvent } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
 import { refuseAbsorbedRun } from './absorbed-runs.ts'
 import type { Admission } from './admission.ts'
+import { checkRerun } from './check-rerun.ts'
 
 export interface ChangeRunDeps {
   readonly store: Store
@@ -64,7 +65,11 @@ async function hasOpenFinally(runId: string, { store }: ChangeRunDeps): Promise<
   const run = await store.findRunOutline(runId)
   if (run === null) return false
   const { plan, tasks } = run
-  return plan.operators.some((each) => isFinally(each, plan) && tasks[each.ordinal]?.finishedAt === null)
+  // A child that is being stopped may have a cleanup of its own.
+  return plan.operators.some(
+    (each) =>
+      (isFinally(each, plan) || each.wait?.kind === 'run') && tasks[each.ordinal]?.finishedAt === null,
+  )
 }
 
 const isHead =
@@ -74,11 +79,11 @@ const isHead =
     return head === null || holds(head)
   }
 
-/** Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
+/** Returns warnings. Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
 export async function requestRerun(
   request: { readonly runId: string; readonly from: string; readonly only: boolean },
   deps: ChangeRunDeps & { readonly admission: Pick<Admission, 'gate' | 'kick'> },
-): Promise<void> {
+): Promise<string[]> {
   const { runId, from, only } = request
   const run = await deps.store.findRun(runId)
   if (run === null) throw runNotFound(runId)
@@ -89,6 +94,7 @@ export async function requestRerun(
   requireSomethingToRerun(run, from)
   if (run.head.context !== undefined) await refuseAbsorbedRun(runId, deps.store)
   if (only && from !== 'failed') refuseStaleApproval(run, from)
+  const warnings = checkRerun(run, from, only)
   const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head
   const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })
@@ -101,6 +107,7 @@ export async function requestRerun(
     deps,
   )
   if (queued) deps.admission.kick()
+  return warnings
 }
 
 function requireSomethingToRerun(run: RunRecord, from: string): void {

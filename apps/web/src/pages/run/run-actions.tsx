@@ -83,8 +83,10 @@ function EndedRunActions({ run }: { readonly run: RunView }) {
     { label: ofVersion(t('act.anew')), icon: Play, act: () => anew.start(same) },
   ]
   const hasFailed = run.state !== 'succeeded'
-  const buttons = !hasFailed ? restarts : [newer === null ? retrying : continuing]
-  const others = !hasFailed ? [] : [...(newer === null ? [] : [retrying]), ...restarts]
+  const refreshing = { label: t('act.currentData'), icon: Play, act: () => setScope({ kind: 'all' }) }
+  const main = run.replaced_datasets !== undefined ? refreshing : newer === null ? retrying : continuing
+  const buttons = !hasFailed ? restarts : [main]
+  const others = !hasFailed ? [] : [...(main === retrying ? [] : [retrying]), ...restarts]
   const isBusy = rerun.isPending || anew.isPending
   return (
     <>

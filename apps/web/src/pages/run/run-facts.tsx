@@ -88,6 +88,9 @@ export function RunFacts({ run, choose }: RunFactsProps) {
         </Link>
       )}
       {run.trigger === 'backfill' && <span>{t('origin.backfill')}</span>}
+      {run.replaced_datasets?.map(({ id, name }) => (
+        <strong key={id}>{t('origin.olderData', { name })}</strong>
+      ))}
       {run.held_versions?.map(({ model, version, reason }) => (
         <span key={`${model}/${version}`}>
           {t('origin.held', { model, version, reason: t(`origin.reasons.${reason}`) })}

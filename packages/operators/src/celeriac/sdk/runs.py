@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 import time
+import warnings
 from collections.abc import Generator
 from contextlib import closing
 from typing import Any, Self
@@ -206,14 +207,24 @@ class Run(Displayed):
                 return legible(self._relocate(operator, "\n".join(lines)))
             offset, attempt = page["next_offset"], page["attempt"]
 
-    def cancel(self) -> Self:
-        """Also cancels child runs. Steps with the rule `finally` still run, unless you cancel a second time."""
-        self._view = self._transport.send("POST", route("runs", self.id, "cancel"))
-        return self
+    def cancel(self, *, keep_cleanup: bool = False) -> Self:
+        """Also cancels child runs. Steps with the rule `finally` still run.
+
+        Cancelling a run that is being stopped already ends those too, unless `keep_cleanup` is set.
+        """
+        if not keep_cleanup:
+            self._view = self._transport.send("POST", route("runs", self.id, "cancel"))
+            return self
+        (item,) = self._transport.send("POST", route("run-changes"), {"action": "cancel", "runs": [self.id]})["items"]
+        if "error" in item:
+            raise CeleriacError(item["error"]["message"])
+        return self.refresh()
 
     def rerun(self, start: str = "failed", *, only: bool = False) -> Self:
         """Runs again what did not succeed, or the operator `start` and, unless `only` is set, all that follows it."""
         self._view = self._transport.send("POST", route("runs", self.id, "rerun"), {"from": start, "only": only})
+        for message in self._view.get("rerun_warnings", []):
+            warnings.warn(message, stacklevel=2)
         return self
 
     def skip(self, operator: str) -> Self:
