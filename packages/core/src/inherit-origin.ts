@@ -43,9 +43,10 @@ export function inheritOrigin(descent: Descent): RunOrigin {
   const source: RunOrigin = descent.source
   const { trigger, isDraft, isDryRun, movesAliases } = source
   // Release 0.3 marks the follower of a backfill only by holding its aliases.
-  const isBackfill = source.isBackfill === true || trigger === 'backfill' || movesAliases === false
+  const isBackfill =
+    source.isBackfill === true || trigger === 'backfill' || (trigger === 'event' && movesAliases === false)
   const backfill = isBackfill ? ({ isBackfill } as const) : {}
-  const held = isBackfill && movesAliases !== true ? { movesAliases: false } : {}
+  const held = (isBackfill && movesAliases !== true) || movesAliases === false ? { movesAliases: false } : {}
   const all = {
     ...backfill,
     ...(trigger && { trigger }),

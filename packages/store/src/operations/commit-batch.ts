@@ -77,7 +77,7 @@ function explainDatasetChange(detail: string | undefined): AppError {
   const { id, run_id: runId } = JSON.parse(detail ?? '{}') as { id: number; run_id: string | null }
   const cause = `data set ${id} was replaced by ${runId === null ? 'an upload' : `run ${runId}`} after this run read it`
   const advice =
-    'Replace this run to start from the current version, or skip this operator if its rows are in there already. With max_active_runs: 1, runs take turns'
+    'If an earlier attempt or the original of this run has written it, that write is not lost: rerun only what follows it in that run. Otherwise replace this run. With max_active_runs: 1, runs take turns'
   return new AppError('CONFLICT_DATASET_CHANGED', `${cause}, so it was not overwritten. ${advice}`, {
     details: { dataset_id: id, replaced_by: runId },
   })
