@@ -88,9 +88,11 @@ export async function fillHistory(sql: RunSql, size: HistorySize = largeHistory)
      select n, 'dataset-' || n, 'csv', 'file:///data/' || n, 1, 1, md5(n::text), '{}', '[]',
             timestamptz '2020-01-01' + n * interval '1 minute'
      from generate_series(1, $1::int) n`,
+    [size.datasets],
+  )
+  await sql(
     `insert into dataset_writers (dataset_id, sha256, dag_id, root_id, root_dag_id, work_id, work_path, trigger)
      select id, sha256, u, u, u, u, '[]', 'hand' from datasets, gen_random_uuid() u`,
-    [size.datasets],
   )
   await sql(`select setval('datasets_id_seq', $1::int)`, [size.datasets])
   await sql(
