@@ -197,6 +197,11 @@ decimal commas:
 commas in a column that is declared as text:
   text: &mixed "a;b\n1,5;1.234\n2,5;52.520\n"
   options: { types: { a: string, b: float } }
+  table: { a: [string, '1,5', '2,5'], b: [float, 1234, 52520] }
+  doubts: [decimal_or_thousands]
+the same with the point named:
+  text: *mixed
+  options: { types: { a: string, b: float }, decimal: '.' }
   table: { a: [string, '1,5', '2,5'], b: [float, 1.234, 52.52] }
 points in a declared column beside decimal commas:
   text: *mixed

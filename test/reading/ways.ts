@@ -102,6 +102,9 @@ function parseCell(cell: string | null, type: string): unknown {
   return Number(fraction) === 0 ? seconds : `${seconds}.${fraction.padEnd(6, '0')}`
 }
 
+/** These are no doubts. A read of a data set gives the first too, and the second is about what version 0.3 read by path. */
+const otherWarnings = new Set(['numbers_read_as_text', 'converted_text'])
+
 /** Every way has the upload's table or refuses its line. A read by path warns of its doubts, at the same cells. */
 export function expectSameResults({ upload: { table, refused, doubts = [], message }, worker }: Ways): void {
   for (const [way, outcome] of Object.entries(worker)) {
@@ -109,8 +112,7 @@ export function expectSameResults({ upload: { table, refused, doubts = [], messa
     const expected = way === 'folder' ? table?.map((column) => [...column, ...column.slice(2)]) : table
     expect({ table: outcome.table, refused: outcome.refused }, reason).toEqual({ table: expected, refused })
     if (table === undefined || way === 'dataset' || way === 'batch') continue
-    // Every read step gives this warning, also for a data set.
-    const warnings = outcome.warnings?.filter(({ code }) => code !== 'numbers_read_as_text') ?? []
+    const warnings = outcome.warnings?.filter(({ code }) => !otherWarnings.has(code)) ?? []
     expect(warnings.map(codeOf), way).toEqual(doubts.map(codeOf))
     for (const [at, { column, line, value }] of doubts.entries())
       if (column !== null && /^[ -~]*$/.test(value))

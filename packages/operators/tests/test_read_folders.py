@@ -146,7 +146,7 @@ def test_one_message_names_the_file_that_does_not_fit(read, first, second, messa
 @pytest.mark.parametrize(
     ("content", "codes"),
     [
-        ("id;price\n1;2,5\n2;3\n", []),
+        ("id;price\n1;2,5\n2;3\n", ["converted_text"]),
         ("id,day\n1,31.01.2024\n", ["written_dates"]),
         ("Report,\nid,n\n1,2\n", ["title_rows"]),
         ("id,n\nx,2\nTotal,2\n", ["total_row"]),
@@ -191,6 +191,30 @@ def test_rows_without_values_survive_a_write_and_a_read(workspace, monkeypatch, 
 def test_a_late_value_in_a_column_without_a_name_is_named(read):
     with pytest.raises(InvalidInput, match='line 1202: "x" is in column 3, which has no name'):
         read({"a.csv": "a,b,\n" + "1,2,\n" * 1200 + "1,2,x\n"})
+
+
+@pytest.mark.parametrize(
+    ("content", "text", "confirming", "keeping"),
+    [
+        ("n;v\n1;1,10\n", "1,10", {"decimal": ","}, {"decimal": "."}),
+        (
+            "n,v\n1,2025-06-01 09:30+00\n",
+            "2025-06-01 09:30+00",
+            {"types": {"v": "datetime"}},
+            {"types": {"v": "string"}},
+        ),
+        ('{"v": "None"}\n{"v": 1}\n', "None", {"types": {"v": "int"}}, {"types": {"v": "string"}}),
+    ],
+)
+def test_a_column_that_used_to_stay_text_gets_a_warning_with_both_choices(read, content, text, confirming, keeping):
+    (warning,) = read({"a": content}).raw["warnings"]
+    assert (warning["code"], " or " in warning["message"].partition("; try ")[2]) == ("converted_text", True)
+    assert "warnings" not in read({}, **confirming).raw
+    assert read({}, **keeping).columns()["v"][0] == text
+
+
+def test_a_line_is_no_title_if_it_fits_the_given_delimiter(read):
+    assert read({"a.csv": "name,,\nann,x,y\nbob,1,2\n"}, delimiter=",").columns()["name"] == ["ann", "bob"]
 
 
 def test_rows_beyond_infer_rows_still_raise_doubts(read):

@@ -51,8 +51,7 @@ export async function checkCsv(
 ): Promise<CheckedCsv> {
   const { dialect, doubts } = findDialect(await headOf(file, headBytes), options)
   const declared = declaredTypes(options)
-  const isDeclaredText = (name: string) => declared.get(applyRename([name], rename)[0] ?? name) === 'string'
-  const layout = await findLayout(textPieces(file.chunks()), dialect, options, isDeclaredText)
+  const layout = await findLayout(textPieces(file.chunks()), dialect, options)
   const { notation } = layout
   const surveys = applyRename(layout.names, rename).map(
     (name) => new ColumnSurvey(name, notation, declared.get(name)),

@@ -39,7 +39,6 @@ export async function findLayout(
   pieces: AsyncIterable<string>,
   dialect: Dialect,
   options: ReadingOptions,
-  isDeclaredText: (name: string) => boolean = () => false,
 ): Promise<Layout> {
   const records = await firstRecords(pieces, dialect)
   const [first] = records
@@ -80,11 +79,7 @@ export async function findLayout(
     width: Math.max(header.length, rows.length > 0 ? Math.min(...lengths) : 0),
     headerWidth: header.length,
     notation: {
-      ...numberNotation(
-        columns.filter((_, at) => !isDeclaredText(names[at] ?? '')),
-        dialect,
-        options,
-      ),
+      ...numberNotation(columns, dialect, options),
       dateFormat: options.date_format ?? null,
       nullTokens,
     },

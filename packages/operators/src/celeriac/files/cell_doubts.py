@@ -16,6 +16,7 @@ _CURRENCY = "[$¢-¥֏؋৳฿៛\u20a0-\u20c0﷼]"
 _AMOUNT_SIGNS = re.compile(
     rf"^\(|\)$|-$|\u2212|%|(?:US|HK|NT|[ACRS])?{_CURRENCY}|\b(?:USD|EUR|GBP|CNY|RMB|JPY|CHF|INR|CAD|AUD)\b|元", re.ASCII
 )
+_CHOICES = " (the first setting confirms that, and the second keeps the text)"
 _NULL_WORDS = ("?", "n/a", "#N/A", "<NA>", "(null)")
 
 
@@ -54,6 +55,23 @@ def find_column_doubts(surveys: dict[str, ColumnSurvey], options: CsvOptions, de
             line = next(seen[found.value] for seen in lines if found.value in seen)
             message = f"column {show(name)}, line {line}: {show(found.value)} {found.message}"
             doubts.append(Doubt(found.code, message, found.choices, name))
+    return doubts
+
+
+def list_conversions(surveys: dict[str, ColumnSurvey], options: CsvOptions) -> list[Doubt]:
+    """Columns that version 0.3 read as text by path, so that a document may rely on their text."""
+    doubts = []
+    for name, survey in surveys.items():
+        if survey.declared or not survey.is_respelled:
+            continue
+        if survey.kind == "datetime" and options.date_format is None:
+            message = f"column {show(name)} was read as times{_CHOICES}"
+            doubts.append(
+                Doubt("converted_text", message, [{"types": {name: k}} for k in ("datetime", "string")], name)
+            )
+        elif survey.kind in ("int", "float") and not (options.decimal or options.thousands):
+            message = f"column {show(name)} was read with a decimal comma{_CHOICES}"
+            doubts.append(Doubt("converted_text", message, [{"decimal": ","}, {"decimal": "."}], name))
     return doubts
 
 

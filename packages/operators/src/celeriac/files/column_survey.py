@@ -36,6 +36,7 @@ class ColumnSurvey:
         self._takes_nan = tuple(null_tokens) != NULL_TOKENS
         self._is_code = True
         self.tallies: dict[str, Tally] = {}  # By form, in the order of their first cells.
+        self.is_respelled = False  # Some cell has a type only in another spelling, such as 1,5 for 1.5.
         self.has_strings = False  # JSON says that some cells are text, so only a time can be more than that.
         self.words: dict[str, int] = {}  # The lines of the first NA and None that were read as missing.
 
@@ -86,6 +87,7 @@ class ColumnSurvey:
         if len(texts) == 0:
             return
         plain = self.notation.respell(texts, self.declared)
+        self.is_respelled = self.is_respelled or (plain is not texts and not plain.equals(texts))
         if self._takes_nan:
             plain = pc.if_else(match_whole(plain, "(?i:[+-]?nan)"), "0.0", plain)
         rest, words = pa.table({"text": texts, "plain": plain}), None

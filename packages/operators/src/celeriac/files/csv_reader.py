@@ -16,7 +16,7 @@ from ..errors import InvalidInput, OperatorError
 from ..permissions import PRIVATE_SUFFIX
 from ..reading import check_names
 from . import file_system
-from .cell_doubts import find_column_doubts
+from .cell_doubts import find_column_doubts, list_conversions
 from .cell_forms import find_form
 from .column_survey import LONGEST_EXAMPLE, ColumnSurvey
 from .csv_rows import Block, TableRows
@@ -62,6 +62,7 @@ class CsvReader(Reader):
             if name in padded and survey.kind == "string"
         ][:1]
         self._column_doubts = find_column_doubts(surveys, options, self._dialect.delimiter)
+        self._column_doubts += list_conversions(surveys, options)
         return rows
 
     @property
@@ -96,7 +97,7 @@ class CsvReader(Reader):
         """Finds the dialect and the layout. Returns all blocks, so that the file is opened only once for the survey."""
         head, pieces = peek(self._read_text(), HEAD_BYTES)
         self._dialect, self._dialect_doubts = find_dialect(head, self.options)
-        if any(doubt.code == "title_rows" for doubt in self._dialect_doubts) and self._is_title_named(head):
+        if any(doubt.code == "title_rows" for doubt in self._dialect_doubts) and self._is_title_header(head):
             self._dialect, self._dialect_doubts = find_dialect(head, self.options._replace(skip_rows=0))
         blocks, seen = self._cut(pieces), []
         escapes = map_escapes(self._dialect) if self.options.escape == "backslash" else {}
@@ -121,13 +122,15 @@ class CsvReader(Reader):
         self._notation = self._assumed or self._layout.notation
         return itertools.chain(seen, blocks)
 
-    def _is_title_named(self, head: bytes) -> bool:
-        """Whether a parameter names a column that only the supposed title has."""
+    def _is_title_header(self, head: bytes) -> bool:
+        """Whether a parameter names a column that only the supposed title has, or a delimiter that it fits."""
         options, (delimiter, quote, skipped) = self.options, self._dialect
         lines = LINE_BREAK.split(head.decode("utf-8", "ignore"))
+        first = next(filter(None, lines))
+        if options.delimiter is not None and first.count(delimiter) == lines[skipped].count(delimiter):
+            return True
         title, header = (
-            {cell.strip().strip(quote or "") for cell in line.split(delimiter)}
-            for line in (next(filter(None, lines)), lines[skipped])
+            {cell.strip().strip(quote or "") for cell in line.split(delimiter)} for line in (first, lines[skipped])
         )
         return not (title - header).isdisjoint([*(options.types or {}), *(options.rename or {}), *options.columns])
 

@@ -16,9 +16,9 @@ import pyarrow as pa
 from ..compat import zip
 from ..errors import InvalidInput
 from ..reading import check_names
-from .cell_doubts import find_column_doubts
+from .cell_doubts import find_column_doubts, list_conversions
 from .column_survey import ColumnSurvey
-from .doubts import Doubt
+from .doubts import Doubt, show
 from .json_array import split_array
 from .notation import Notation, find_decimal_sign
 from .readers import Reader
@@ -37,6 +37,7 @@ class JsonLinesReader(Reader):
         decimal = find_decimal_sign(options.decimal, options.thousands)
         self._notation = Notation(decimal, options.thousands or ("." if decimal == "," else None), options.date_format)
         surveys: dict[str, ColumnSurvey] = {}
+        with_strings: set[str] = set()
         for lines, rows in self._read_rows(most_rows):
             count += len(rows)
             for name in dict.fromkeys(itertools.chain.from_iterable(rows)):
@@ -44,8 +45,14 @@ class JsonLinesReader(Reader):
                 survey = surveys[name] = surveys.get(name) or self._start_survey(name)
                 survey.add(_as_cells(values, decimal), lines.__getitem__)
                 if not survey.has_strings and str in set(map(type, values)):
+                    with_strings.add(name)
                     survey.has_strings = any(type(v) is str and v.strip() not in options.null_tokens for v in values)
-        self._doubts = find_column_doubts(surveys, options, None)
+        self._doubts = find_column_doubts(surveys, options, None) + list_conversions(surveys, options)
+        for name, survey in surveys.items():
+            if name in with_strings and not survey.declared and survey.kind in ("int", "float", "bool"):
+                message = f'column {show(name)} has strings such as "" or "None", which were read as missing'
+                choices = [{"types": {name: kind}} for kind in (survey.kind, "string")]
+                self._doubts.append(Doubt("converted_text", message, choices, name))
         self._settle(surveys)
         return count
 

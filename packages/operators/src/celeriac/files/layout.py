@@ -62,9 +62,7 @@ def find_layout(records: Iterable[Record], dialect: Dialect, options: CsvOptions
         listed = ", ".join(map(show, renamed[:20]))
         doubts.append(Doubt("renamed_columns", f"columns with an empty or repeated name were named {listed}"))
     width = max(len(header), min(map(len, rows), default=0))
-    types, rename = options.types or {}, options.rename or {}
-    undeclared = [texts[at] for at, name in enumerate(names) if types.get(rename.get(name, name)) != "string"]
-    signs = _find_signs(undeclared, dialect, options)
+    signs = _find_signs(texts, dialect, options)
     notation = Notation(*signs or (".", None), options.date_format)
     last_line = header_rows[-1].line if header_rows else 0
     return Layout(last_line, given, names, positions, width, len(header), notation, signs is None, doubts)
