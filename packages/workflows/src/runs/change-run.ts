@@ -121,7 +121,16 @@ function requireSomethingToRerun(run: RunRecord, from: string): void {
     })
   }
   if (run.tasks.some(({ state, item }) => !item && state !== 'succeeded' && state !== 'skipped')) return
-  throw new AppError('CONFLICT_RUN_FINISHED', 'nothing in the run failed; name an operator to rerun from', {
+  const allowed = run.tasks.flatMap(({ ordinal, state, item }) =>
+    state === 'failed' && item && item.index < (run.tasks[item.of]?.wait?.items ?? 0)
+      ? (run.plan.operators[ordinal]?.id ?? [])
+      : [],
+  )
+  const message =
+    allowed.length === 0
+      ? 'nothing in the run failed; name an operator to rerun from'
+      : `only items failed that are allowed to: ${allowed.slice(0, 10).join(', ')}${allowed.length > 10 ? ', …' : ''}; rerun one with --from ${allowed[0]}, which also repeats the operators downstream for all items`
+  throw new AppError('CONFLICT_RUN_FINISHED', message, {
     details: { run_id: run.id, state: run.state },
   })
 }
