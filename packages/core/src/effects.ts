@@ -19,6 +19,9 @@ export type EffectKind = (typeof effectKinds)[number]
 /** `task` is a plain task, and `undeclared` an algorithm whose manifest does not say what it changes. */
 export type SkippedEffect = Exclude<EffectKind, 'code'> | 'task' | 'undeclared'
 
+/** The code of the warning by which a `run` operator reports an effect that its dry child has skipped. */
+export const skippedInChild = 'skipped_in_child'
+
 /** Why a dry run has skipped an operator. */
 export interface DryOutcome {
   /** Present if it has effects. */

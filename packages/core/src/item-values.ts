@@ -1,8 +1,9 @@
 /** What a `for_each` passes on of the values of its items. */
+import { skippedInChild } from './effects.ts'
 import { itemId } from './items.ts'
 import type { JsonObject, JsonValue } from './json.ts'
-import type { OperatorTask, TaskResult } from './run.ts'
-import type { RunDraft } from './run-draft.ts'
+import type { DagPlan, PlanOperator } from './plan.ts'
+import type { FanOut, OperatorTask, RunHead, TaskResult } from './run.ts'
 import type { FinalOperatorTaskState } from './states.ts'
 import { placeholdersIn, placeholdersOf } from './template.ts'
 import { countedAs } from './trigger-rules.ts'
@@ -10,14 +11,23 @@ import { listForm, partOf, type ValueForm } from './value-form.ts'
 import { gapRuleOf, maxValuesBytes, showJson, valuesOf } from './values.ts'
 import { withSkippedWrites } from './work-identity.ts'
 
-export const currentItems = (draft: RunDraft, { ordinal, wait }: OperatorTask): OperatorTask[] =>
+/** The part of a `RunDraft` that is read here. That class calls `keepGoodItems`, so it cannot be imported. */
+interface ItemSource {
+  readonly head: RunHead
+  readonly plan: DagPlan
+  operator(ordinal: number): PlanOperator
+  task(ordinal: number): OperatorTask
+  fanOut(ordinal: number): FanOut
+}
+
+export const currentItems = (draft: ItemSource, { ordinal, wait }: OperatorTask): OperatorTask[] =>
   draft
     .fanOut(ordinal)
     .ordinals.slice(0, wait?.items ?? 0)
     .map((item) => draft.task(item))
 
 export function describeFailedItems(
-  draft: RunDraft,
+  draft: ItemSource,
   task: OperatorTask,
   failed: readonly OperatorTask[],
 ): string {
@@ -26,10 +36,10 @@ export function describeFailedItems(
   return `${failed.length} of ${task.wait?.items ?? 0} items failed, first ${first}: ${error?.message ?? 'it was cancelled'}`
 }
 
-/** Completes the result of a `for_each` that succeeds. `own` is that of the attempt that appended its tables. */
-export function collectItems(draft: RunDraft, task: OperatorTask, result: TaskResult): TaskResult {
+/** Completes the result of a `for_each` that succeeds. `result` is that of the attempt that appended its tables. */
+export function collectItems(draft: ItemSource, task: OperatorTask, result: TaskResult): TaskResult {
   const items = currentItems(draft, task)
-  const own = withSkippedWrites(result, items)
+  const own = withSkippedWrites(draft.head.isDryRun ? withChildReport(result, items) : result, items)
   const lists = listValues(draft, task, items)
   if (draft.operator(task.ordinal).forEach?.allowsItemFailure !== true)
     return withWarning({ ...own, ...lists }, 'null_for_item', describeNulls(draft, task, lists))
@@ -41,7 +51,7 @@ export function collectItems(draft: RunDraft, task: OperatorTask, result: TaskRe
 
 /** A `for_each` that fails or is cancelled keeps the values of its good items, so that a cleanup can undo their work. */
 export function keepGoodItems(
-  draft: RunDraft,
+  draft: ItemSource,
   task: OperatorTask,
   state: FinalOperatorTaskState,
 ): TaskResult | null {
@@ -49,11 +59,23 @@ export function keepGoodItems(
   return { outputs: {}, compat: [], ...listValues(draft, task, currentItems(draft, task)), hidesGaps: true }
 }
 
+/** Of the children of a dry `for_each`, the first that has skipped effects stands for all. */
+function withChildReport(result: TaskResult, items: readonly OperatorTask[]): TaskResult {
+  const reports = items
+    .map((item) => item.result?.warnings?.filter(({ code }) => code === skippedInChild) ?? [])
+    .filter(({ length }) => length > 0)
+  const first = (reports[0] ?? []).map(({ code, message }) => ({
+    code,
+    message: `first of ${reports.length} child runs: ${message}`,
+  }))
+  return first.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...first] }
+}
+
 const withWarning = (result: TaskResult, code: string, message: string | null): TaskResult =>
   message === null ? result : { ...result, warnings: [...(result.warnings ?? []), { code, message }] }
 
 /** Names the first operator whose code gets null in place of an item, if there is one. */
-function describeNulls(draft: RunDraft, task: OperatorTask, { gaps }: Lists): string | null {
+function describeNulls(draft: ItemSource, task: OperatorTask, { gaps }: Lists): string | null {
   if (gaps === undefined) return null
   const { id, downstream } = draft.operator(task.ordinal)
   for (const reader of downstream.map((ordinal) => draft.operator(ordinal)))
@@ -71,7 +93,7 @@ type Lists = Pick<TaskResult, 'metrics' | 'values' | 'values_form' | 'gaps'>
  * Turns each value of the items into a list in their order, with a gap for an item that lacks it. Lists that other
  * operators refer to come first, because those that exceed the size limit are left out.
  */
-function listValues(draft: RunDraft, task: OperatorTask, items: readonly OperatorTask[]): Lists {
+function listValues(draft: ItemSource, task: OperatorTask, items: readonly OperatorTask[]): Lists {
   const rows = items.map(({ state, result }): JsonObject =>
     state === 'succeeded' && result !== null ? valuesOf(result) : {},
   )

@@ -1,4 +1,5 @@
 import {
+  skippedInChild,
   valuesOf,
   withSkippedWrites,
   type ChildEndedEvent,
@@ -6,6 +7,7 @@ import {
   type OperatorTask,
   type RunHead,
   type TaskFailure,
+  type TaskResult,
 } from '@celeriac/core'
 
 export interface EndedChild {
@@ -16,12 +18,38 @@ export interface EndedChild {
 
 /** An error passes through up to eight runs, and each adds its own words. */
 const maxErrorCharacters = 1_000
+const mostSkippedEffects = 5
 
 /** What a final run means to the operator that started it and takes the result of its operator `output`. */
 export function childOutcome(child: EndedChild, output: string | undefined): ChildEndedEvent['outcome'] {
   const outcome = readOutcome(child, output)
+  if (!('result' in outcome)) return outcome
   const operators = child.tasks.filter(({ item }) => item === undefined)
-  return 'result' in outcome ? { result: withSkippedWrites(outcome.result, operators) } : outcome
+  const result = withSkippedWrites(outcome.result, operators)
+  const skipped = child.head.isDryRun ? listSkippedEffects(child) : []
+  if (skipped.length === 0) return { result }
+  const others = (result.warnings ?? []).filter(({ code }) => code !== skippedInChild)
+  return { result: { ...result, warnings: [...others, ...skipped] } }
+}
+
+/** The report of a dry run includes the first effects that its children, and theirs, have skipped. */
+function listSkippedEffects({ head, plan, tasks }: EndedChild): NonNullable<TaskResult['warnings']> {
+  const lines = tasks.flatMap(({ ordinal, item, result }) => {
+    if (item !== undefined || result === null) return []
+    const own = result.dryRun?.effects === undefined ? [] : [result.skipped]
+    const inner = (result.warnings ?? []).flatMap(({ code, message }) =>
+      code === skippedInChild ? message : [],
+    )
+    return [...own, ...inner].map((line) => `${plan.operators[ordinal]?.id}: ${line}`)
+  })
+  const more =
+    lines.length > mostSkippedEffects
+      ? [`and ${lines.length - mostSkippedEffects} more in run ${head.id}`]
+      : []
+  return [...lines.slice(0, mostSkippedEffects), ...more].map((message) => ({
+    code: skippedInChild,
+    message,
+  }))
 }
 
 function readOutcome(child: EndedChild, output: string | undefined): ChildEndedEvent['outcome'] {
