@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from celeriac.errors import InvalidInput
+from celeriac.errors import InvalidInput, describe
 from sql_servers import only, refusal
 
 
@@ -24,7 +24,7 @@ def test_a_check_fails_with_the_rows_that_its_query_finds(db, check, capsys):
     assert check("SELECT * FROM t WHERE id < :least", parameters={"least": 0}).metrics == {"rows": 0}
     with pytest.raises(InvalidInput, match=r'25 rows fail the check: \{"id": 5, "name": "n5"\}') as raised:
         check("SELECT * FROM t WHERE id >= 5 ORDER BY id")
-    assert raised.value.details["rows"] == 25
+    assert (raised.value.details["rows"], describe(raised.value)["traceback"]) == (25, "")
     assert '"n24"' in capsys.readouterr().out
 
 

@@ -195,6 +195,7 @@ def test_sqlite_reaches_no_file_but_that_of_its_connection(db, run, tmp_path, sq
 
 
 @only("mysql")
-def test_mysql_keeps_the_row_count_between_statements(db, run):
+def test_mysql_keeps_the_row_count_between_statements_and_says_what_a_procedure_may_leave(db, run):
     run("INSERT INTO t VALUES (0), (0); INSERT INTO t VALUES (ROW_COUNT())", transaction=False)
     assert numbers(db) == [0, 0, 2]
+    assert refusal(run, "CALL nope()", NEW_RUN, transaction=False).endswith("may have committed some of its work")

@@ -7,11 +7,12 @@ attempt can help. A full disk is `STORE_FULL`: another attempt may find space. O
 
 from __future__ import annotations
 
+import contextlib
 import difflib
 import errno
 import json
 import traceback
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 TRACEBACK_LIMIT = 32_768
@@ -24,7 +25,7 @@ class OperatorError(Exception):
 
     code = "TASK_FAILED"
     retryable = True
-    # Reported in place of the real traceback, for an error in code that the user wrote.
+    # Reported in place of the real traceback, for an error in code that the user wrote. Empty: none is reported.
     user_traceback: str | None = None
 
     def __init__(self, message: str, details: Any = None, **facts: Any) -> None:
@@ -136,6 +137,16 @@ class Cancelled(BaseException):
 _OTHER_CODES = ("STORE_FULL", StoreUnavailable.code, PlatformUnavailable.code)
 
 
+@contextlib.contextmanager
+def hiding_traceback() -> Iterator[None]:
+    """For errors that are about the user's SQL or data, where our own stack would only bury the message."""
+    try:
+        yield
+    except (InvalidParams, InvalidInput) as error:
+        error.user_traceback = ""
+        raise
+
+
 def nearest(name: str, known: Iterable[str]) -> str | None:
     """The known name most like `name`, ignoring case, or None when none is similar."""
     by_folded = {candidate.casefold(): candidate for candidate in known}
@@ -219,7 +230,9 @@ def _one_line(text: str) -> str:
 
 def _traceback(error: BaseException) -> str:
     try:
-        text = getattr(error, "user_traceback", None) or "".join(traceback.format_exception(error))
+        text: str | None = getattr(error, "user_traceback", None)
+        if text is None:
+            text = "".join(traceback.format_exception(error))
     except Exception:
         text = "".join(traceback.format_tb(error.__traceback__)) + type(error).__name__
     if len(text) <= TRACEBACK_LIMIT:

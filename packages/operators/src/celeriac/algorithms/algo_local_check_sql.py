@@ -9,7 +9,7 @@ from ..context import Context
 from ..databases import open_operator_database
 from ..databases.reading import stream_tables
 from ..databases.statement import Statement
-from ..errors import InvalidInput
+from ..errors import InvalidInput, hiding_traceback
 from .algo_local_wait_sql import read_truth
 
 ROWS_IN_MESSAGE, ROWS_IN_LOG = 3, 20
@@ -18,6 +18,7 @@ SHOWN_ROW_LIMIT = 500
 Row = dict[str, Any]
 
 
+@hiding_traceback()
 def run(ctx: Context) -> None:
     params, rows, failing = ctx.params, 0, 0
     expects_true = params["expect"] == "all_true"

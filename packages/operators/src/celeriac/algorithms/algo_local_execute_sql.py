@@ -6,8 +6,10 @@ from ..context import Context
 from ..databases import open_operator_database
 from ..databases.executing import ScriptRun
 from ..databases.script import read_script
+from ..errors import hiding_traceback
 
 
+@hiding_traceback()
 def run(ctx: Context) -> None:
     params = ctx.params
     with open_operator_database(ctx, is_writing=True) as database:

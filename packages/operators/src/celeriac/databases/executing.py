@@ -131,6 +131,8 @@ class ScriptRun:
                     if has_committed:
                         remains = "The statements before it stay committed"
                         remains += ", but the open transaction is rolled back" if is_open else ""
+                        if statement is self._statements[0]:
+                            remains = "The code that it calls may have committed some of its work"
                         raise self._note_remains(error, remains) from None
                     self._withdraw_receipt(error, is_open)
                     raise
