@@ -224,7 +224,16 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       ...groups.flatMap(({ connections }) => connections),
     ]),
   ]
-  const submitting = { ...changing, algorithms, documents, connectionNames, admission, hasTaskBroker }
+  const hasLiveWorkers = (): boolean => workers.live().length > 0
+  const submitting = {
+    ...changing,
+    algorithms,
+    documents,
+    connectionNames,
+    hasLiveWorkers,
+    admission,
+    hasTaskBroker,
+  }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
   const readiness = (): Promise<Readiness> =>

@@ -25,6 +25,11 @@ export function explainNoConnection(connections: readonly string[], { operator, 
       `no worker with ${connectionsInWords(connections)} is accepting operators: ${listed(paused)}`,
       'such a worker accepts operators again; `celeriac workers` shows why it does not',
     )
+  if (facts.consumersOf(facts.queueOf(operator)).length === 0)
+    return tell(
+      `no worker of the executor ${operator.executor} is running yet; it needs one with ${connectionsInWords(connections)}`,
+      `a worker with ${listed(variables)} has started, or you cancel the run`,
+    )
   const lack =
     missing.length > 0 ? connectionsInWords(missing) : `${connectionsInWords(connections)} together`
   const hint = suggestion === null ? '' : ` (did you mean ${suggestion}?)`

@@ -6,6 +6,7 @@ import { fieldProblem } from '@celeriac/runtime/http'
 export interface ConnectionDeps {
   /** The connections of the live workers. */
   readonly connectionNames?: () => readonly string[]
+  readonly hasLiveWorkers?: () => boolean
 }
 
 /** The first place at which a document names a connection. */
@@ -38,7 +39,10 @@ export function checkConnectionUses(uses: readonly ConnectionUse[], deps: Connec
     const nearest = nearestName(name, known)
     const advice =
       nearest === undefined ? `set ${connectionVariable(name)} on a worker` : `did you mean ${nearest}?`
-    const message = `no worker has the connection ${name}, so ${operatorId} will wait; ${advice}`
+    const message =
+      nearest === undefined && deps.hasLiveWorkers?.() === false
+        ? `no worker is running yet, so ${operatorId} will wait for one with the connection ${name}`
+        : `no worker has the connection ${name}, so ${operatorId} will wait; ${advice}`
     return {
       ...fieldProblem(`dag.operator_details.${operatorId}.params.${param}`, message),
       code: 'unknown_connection',
