@@ -83,6 +83,15 @@ test.each(['12%', '$15', '"(1,250.00)"', '3.25-', '15 €', '１２'])(
   },
 )
 
+test.each(['Sales\n\na,b\n1,2\n', 'a;b\n1,5;1.250\n', 'a;b\n1.250;1\n'])(
+  'the second choice of the doubt about %j confirms how it was read',
+  async (content) => {
+    const { doubts, stored } = await uploaded(content)
+    const query = doubts[0]!.choices[1]!.map(({ name, value }) => `${name}=${value}`).join('&')
+    expect(await uploaded(content, optionsOf(query))).toMatchObject({ stored, doubts: [] })
+  },
+)
+
 test('a point far below decimal commas is not read as either sign', async () => {
   expect(await uploaded(`a;b\n${'1,5;1\n'.repeat(2_000)}2.5;1\n`)).toMatchObject({
     types: 'string integer',

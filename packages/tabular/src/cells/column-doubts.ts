@@ -71,7 +71,10 @@ function otherNumber(survey: ColumnSurvey, { notation, isPointDoubtful }: Table)
     code: 'decimal_or_thousands',
     value,
     message: `was read as ${Number(survey.plain(value))}; its point may be a decimal or a thousands separator`,
-    choices: [[option('decimal', notation.decimal === '.' ? ',' : '.')]],
+    choices: [
+      [option('decimal', notation.decimal === '.' ? ',' : '.')],
+      [option('decimal', notation.decimal)],
+    ],
   }
 }
 

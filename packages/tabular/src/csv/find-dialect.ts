@@ -52,6 +52,7 @@ export function findDialect(
         String(skipRows + 1),
         `line ${skipRows + 1} was taken as the header, and the lines above it were skipped`,
         { skip_rows: '0' },
+        { skip_rows: String(skipRows) },
       ),
     )
   const spaced =
