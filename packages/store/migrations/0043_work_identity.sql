@@ -299,3 +299,72 @@ CREATE TRIGGER runs_pin_datasets BEFORE UPDATE OF admitted_at ON "runs" FOR EACH
 		AND NOT coalesce(NEW.selection ?| ARRAY['from', 'only', 'reuse'], false)
 	)
 	EXECUTE FUNCTION pin_datasets_again();
+
+-- As in 0029, except that children which their parent has resumed share a notification, as new ones do.
+CREATE OR REPLACE FUNCTION queue_notifications(p_run runs, p_event text) RETURNS void
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_targets jsonb;
+	v_run jsonb;
+	v_allowed int[];
+	v_now timestamptz := date_trunc('milliseconds', now());
+	-- Runs with the same key share one notification per target.
+	v_shared_key text;
+BEGIN
+	IF p_run.is_draft THEN
+		RETURN;
+	END IF;
+	-- The installation hears of a child through its parent.
+	SELECT coalesce(v.notify -> p_event, '[]') || coalesce(n.rules -> p_event, '[]') INTO v_targets
+	FROM dag_versions v LEFT JOIN notification_defaults n ON n.id = 1 AND p_run.parent_id IS NULL
+	WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version;
+	IF v_targets = '[]' THEN
+		RETURN;
+	END IF;
+	-- The end of a rerun is never shared, because somebody is waiting for it. A run ends for the first time with version 3,
+	-- unless it times out; a rerun then shows in attempts from before its start.
+	IF p_run.version <= 3 OR (p_run.stop ? 'isTimeout' AND NOT EXISTS (
+		SELECT 1 FROM attempts a WHERE a.run_id = p_run.id AND a.finished_at < p_run.started_at
+	)) OR EXISTS (
+		SELECT 1 FROM operator_tasks t
+		WHERE t.run_id = p_run.parent_id AND t.ordinal = (p_run.parent ->> 'ordinal')::int
+			AND t.state = 'waiting' AND t.attempt_id = p_run.id::text
+	) THEN
+		-- A rerun of the parent changes its start, so its children are notified again.
+		IF p_run.parent_id IS NOT NULL THEN
+			v_shared_key := concat_ws('/', p_run.parent_id, p_run.dag_id, p_event, (
+				SELECT extract(epoch FROM p.started_at) FROM runs p WHERE p.id = p_run.parent_id
+			), '');
+		ELSIF p_event = 'failure' THEN
+			v_shared_key := p_run.backfill_id::text;
+		END IF;
+	END IF;
+	SELECT ARRAY(
+		SELECT jsonb_path_query(v.plan, '$.operators[*] ? (@.allowFailure == true).ordinal')::int
+		FROM dag_versions v WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version AND v.plan_format > 1
+	) INTO v_allowed;
+	SELECT notified_run(p_run) || jsonb_build_object('operators', to_jsonb(ARRAY(
+		SELECT jsonb_build_object(
+			'id', operator_id(v.plan, t.ordinal, t.item), 'state', t.state, 'attempt', t.attempt,
+			'code', t.error ->> 'code', 'message', left(t.error ->> 'message', 1000)
+		)
+		FROM (
+			SELECT o.ordinal, o.item, o.state, o.attempt, o.error FROM operator_tasks o
+			WHERE o.run_id = p_run.id AND CASE o.state
+				WHEN 'failed' THEN coalesce((o.item ->> 'of')::int, o.ordinal) <> ALL(v_allowed)
+				WHEN 'cancelled' THEN p_run.stop ? 'isTimeout' AND o.ready_at IS NOT NULL
+				ELSE o.state <> 'pending' AND o.finished_at IS NULL
+			END
+			ORDER BY o.ordinal LIMIT 10
+		) t
+	))) INTO v_run
+	FROM dag_versions v WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version;
+	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
+	SELECT coalesce(md5(v_shared_key || t.name)::uuid, gen_random_uuid()),
+		p_run.id, p_event, t.name, v_run, 'pending', 0, v_now, v_now
+	FROM (SELECT DISTINCT jsonb_array_elements_text(v_targets) AS name) t
+	ON CONFLICT (id) DO NOTHING;
+END
+$$;
