@@ -257,14 +257,14 @@ export const mutations = [
   {
     name: 'no-recount-of-children',
     what: 'a parent that is loaded misses the children that ended meanwhile',
-    seed: 1034,
+    seed: 1052,
     points: { 'no-recount-of-children': skip },
   },
   {
     name: 'orphan-keeps-running',
     what: 'a child whose cancel was lost in a crash goes on',
-    seed: 876,
-    points: { 'orphan-keeps-running': skip },
+    seed: 900,
+    points: { 'orphan-keeps-running': skip, 'stopped-child-not-cancelled-again': skip },
   },
   {
     name: 'children-wait-for-memory',

@@ -93,6 +93,7 @@ export class Children {
     // mutation point: no-recount-of-children
     for (const child of ended) this.#reportIfEnded(child)
     for (const ordinal of missing) this.#starter.start(id, ordinal)
+    // mutation point: stopped-child-not-cancelled-again
     for (const childId of abandoned) this.#cancel(childId, partition)
   }
 
