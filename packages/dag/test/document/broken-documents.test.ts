@@ -55,6 +55,9 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'fixed_time_zone',
   'malformed_canvas',
   'plain_braces',
+  // See skip-warnings.test.ts and http-bodies.test.ts.
+  'surprising_skip',
+  'unencoded_reference',
   // These need the server, and are tested in apps/scheduler/test/starts.
   'unknown_pool',
   'unknown_connection',

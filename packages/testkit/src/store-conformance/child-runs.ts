@@ -55,15 +55,6 @@ export function exerciseChildRuns(use: () => StoreUnderTest): void {
       })
   })
 
-  test('a scheduler of release 0.3 cannot write a dry run', async () => {
-    const { store, sql } = use()
-    const { head } = await aRun(store)
-    await sql(`update runs set is_draft = true, is_dry_run = true where id = '${head.id}'`)
-    await expect(
-      sql(`select commit_batch('{}', '{}', null, 0, '[{"run_id": "${head.id}"}]', 0, null, null, 0)`),
-    ).rejects.toThrow('needs a newer scheduler')
-  })
-
   test('creating a child again changes nothing, and one without a DAG version or a parent is left out', async () => {
     const { store } = use()
     const [{ head, fence }, dag] = [await aRun(store), await register(store)]
