@@ -24,6 +24,7 @@ import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './sche
 import { runWithScheduling } from './scheduling.ts'
 import { leaveHeldModel } from './held-models.ts'
 import { takeOverLimitedCalls } from './limited-calls.ts'
+import { leaveAppendedRows } from './receipts.ts'
 import { command, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
@@ -123,6 +124,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   const checkTaskCall = hasWorkflows(old) ? await leaveTaskCall(old, apiOf(oldScheduler), start) : null
   const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler)) : null
   const checkHeldModel = hasWorkflows(old) ? await leaveHeldModel(apiOf(oldScheduler)) : null
+  const checkReceipts = hasWorkflows(old) ? await leaveAppendedRows(apiOf(oldScheduler), sql) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -173,6 +175,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await checkTaskCall?.(apiOf(secondScheduler))
   if (finishWaitingRun) submitted.push(...(await finishWaitingRun(apiOf(secondScheduler))))
   if (checkHeldModel) submitted.push(...(await checkHeldModel(apiOf(secondScheduler))))
+  if (checkReceipts) submitted.push(...(await checkReceipts(apiOf(secondScheduler))))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 
@@ -255,6 +258,7 @@ try {
     // The example tasks take any result backend from this variable.
     CELERIAC_REDIS_URL: 'rpc://',
     CELERIAC_QUEUE_PREFIX: `${name}.`,
+    ...(hasWorkflows(old) && { CELERIAC_CONNECTION_WH: databaseUrl.href }),
   })
   log('passed')
 } catch (error) {
