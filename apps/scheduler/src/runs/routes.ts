@@ -14,6 +14,7 @@ import type { DocumentSchedule } from '@celeriac/dag'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
   checkHandTimes,
+  checkPriority,
   chooseDueTime,
   registerDocument,
   requirePool,
@@ -241,7 +242,11 @@ async function submit(
       ...(head.isDryRun && { is_dry_run: true }),
       ...(sourceId !== undefined && { reuse: { run_id: sourceId, due_at: head.context?.due_at ?? null } }),
       ...told,
-      warnings: [...told.warnings, ...doubts],
+      warnings: [
+        ...told.warnings,
+        ...doubts,
+        ...(await checkPriority({ head, plan: asked.dag.plan }, deps.store)),
+      ],
     },
   }
 }

@@ -60,6 +60,7 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unencoded_reference',
   // These need the server, and are tested in apps/scheduler/test/starts.
   'unknown_pool',
+  'priority_too_late',
   'unknown_connection',
   'failing_schedule',
   // See apps/scheduler/test/schedules/due-times.itest.ts.

@@ -51,6 +51,9 @@ export const problemCodes = {
   unusable_notification: warning('A part of notify cannot be read, or names a target that does not exist.'),
   surprising_skip: warning('A setting can skip an operator that is probably meant to run.'),
   fixed_time_zone: warning('The time zone of the schedule, such as EST, has no daylight saving time.'),
+  priority_too_late: warning(
+    'The run has a priority, but no pool is defined and other operators are queued already.',
+  ),
   unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),
   unknown_connection: warning('No live worker has the connection, so the operator will wait for one.'),
   failing_schedule: warning(
