@@ -5,10 +5,11 @@ import { createTestDatabase } from '@celeriac/testkit'
 import { RunHarness } from '../../core/test/builders.ts'
 
 test('a scheduler of release 0.3 can write a draft, but not a dry run', async () => {
-  const { sql, url, drop } = await createTestDatabase()
+  const database = await createTestDatabase()
+  const { sql, url } = database
   const store = createPgStore({ url })
   await store.start()
-  onTestFinished(() => store.stop().then(drop))
+  onTestFinished(() => store.stop().then(() => database.drop()))
   const { plan } = new RunHarness([{ id: 'a' }]).run
   const { version } = await store.registerDag({ name: 'a', source: '', document: {}, plan, contentHash: 'a' })
   const commitAsBefore = async (origin: object) => {

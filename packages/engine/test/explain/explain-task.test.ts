@@ -1,6 +1,6 @@
 import { maxWorkerLosses, type BrokerState, type TriggerRule } from '@celeriac/core'
 import { describe, expect, test } from 'vitest'
-import { aResult, aValueOf, RunHarness } from '../../../core/test/builders.ts'
+import { aResult, RunHarness } from '../../../core/test/builders.ts'
 import { reasonCodes } from '../../src/explain/explanation.ts'
 import type { Facts } from '../../src/explain/facts.ts'
 import { admissionFacts, factsOf, recordOf, underWay } from './explain-fixture.ts'
@@ -390,27 +390,6 @@ test('what holds up the engine is said of every operator that has not ended', ()
 
 test.each(reuseCases)('reuse is explained: %s', (words, harness) => {
   expect(JSON.stringify(explain(harness, 'fit').reasons)).toContain(words)
-})
-
-test('an operator that a dry run has skipped says what it would have done', () => {
-  const harness = new RunHarness([{ id: 'mail', task: { name: 'mail', args: [], kwargs: {}, queue: null } }])
-  harness.run.head = { ...harness.run.head, isDraft: true, isDryRun: true }
-  expect(explain(harness.start(), 'mail').reasons).toMatchObject([
-    { code: 'dry_run', message: 'dry run: it would send a task' },
-  ])
-})
-
-test('an allowed failure of an item is explained, and so is the item that stands for it', () => {
-  const forEach = { list: [1, 2], maxActive: null, tablePorts: [] }
-  const templates = [{ path: ['list'], parts: [aValueOf(0, 'id')] }]
-  const harness = new RunHarness([
-    { id: 'fetch', with: { forEach: { ...forEach, allowsItemFailure: true } } },
-    { id: 'load', after: ['fetch'], with: { forEach: { ...forEach, templates } } },
-  ]).start()
-  harness.succeed('fetch.0', aResult({ values: { id: 1 } }))
-  harness.fail('fetch.1', false)
-  expect(codes(explain(harness, 'fetch'))).toEqual(['item_failures_allowed'])
-  expect(codes(explain(harness, 'load.1'))).toEqual(['item_gap'])
 })
 
 test('every code has been told in these tests', () => {

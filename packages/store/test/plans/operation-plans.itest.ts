@@ -16,6 +16,7 @@ import {
 import { encodeCursor } from '../../src/cursor.ts'
 import { bindStore } from '../../src/store.ts'
 import { accountCases, fillAccounts } from './account-plan-cases.ts'
+import { childRunCases } from './child-run-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
 import { poolCases } from './pool-plan-cases.ts'
@@ -128,22 +129,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
       sorts: 'two rows: the one with the id, the one with the key',
     },
   ],
-  createChildRuns: [
-    {
-      what: 'one child',
-      run: (store) =>
-        store.createChildRuns([
-          { ...newRun, parent: { runId: runningRun, ordinal: 0, attempt: 1, operatorId: 'op-0', depth: 1 } },
-        ]),
-      sorts: 'the children that are created together',
-    },
-  ],
-  listChildRuns: [
-    { what: 'of one run', run: (store) => store.listChildRuns(runningRun), index: 'runs_children' },
-  ],
-  listUnlinkedChildren: [
-    { what: 'of one run', run: (store) => store.listUnlinkedChildren([runningRun]), index: 'runs_children' },
-  ],
+  ...childRunCases(newRun, runningRun),
   findRun: [{ what: 'a finished run', run: (store) => store.findRun(finishedRun) }],
   findSmallRuns: [
     {
