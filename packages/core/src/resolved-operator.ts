@@ -41,7 +41,11 @@ export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
 export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
   operator.templates === undefined
     ? operator
-    : withTemplates(operator, operator.templates, exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)))
+    : withTemplates(
+        operator,
+        operator.templates,
+        exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)),
+      )
 
 export const exactValuesIn =
   (source: ValueSource, item?: TaskItem, gaps?: GapRule) =>

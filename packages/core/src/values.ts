@@ -59,7 +59,11 @@ export function lateExact(
   const found =
     placeholder.scope === 'item'
       ? itemValue(placeholder, item)
-      : upstreamValue(placeholder, source.task(placeholder.from ?? -1), placeholder.place === 'sql_value' ? 'dropped' : gaps)
+      : upstreamValue(
+          placeholder,
+          source.task(placeholder.from ?? -1),
+          placeholder.place === 'sql_value' ? 'dropped' : gaps,
+        )
   const fault = placementFault(placeholder, found.value)
   if (fault === null) return found
   throw unfit(placeholder, `${fault}; got ${showJson(found.value)}`)

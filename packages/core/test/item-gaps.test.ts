@@ -1,15 +1,32 @@
 import { expect, test } from 'vitest'
-import { decideTrigger, listItems, resolvedOperator, type PlanForEach, type PlanOperator, type TriggerRule } from '../src/index.ts'
+import {
+  decideTrigger,
+  listItems,
+  resolvedOperator,
+  type PlanForEach,
+  type PlanOperator,
+  type TriggerRule,
+} from '../src/index.ts'
 import { aResult, aValueOf, RunHarness } from './builders.ts'
 
 const overList = (from: number, key: string, change: Partial<PlanForEach> = {}): Partial<PlanOperator> => ({
-  forEach: { list: '', templates: [{ path: ['list'], parts: [aValueOf(from, key)] }], maxActive: null, tablePorts: [], ...change },
+  forEach: {
+    list: '',
+    templates: [{ path: ['list'], parts: [aValueOf(from, key)] }],
+    maxActive: null,
+    tablePorts: [],
+    ...change,
+  },
   templates: [{ path: ['params', 'shop'], parts: [{ scope: 'item', name: '', place: 'whole' }] }],
 })
 const wholeList = { templates: [{ path: ['params', 'shops'], parts: [aValueOf(1, 'shop')] }] }
 
 /** list → export for each of three shops → next */
-function aChain(next: Partial<PlanOperator>, change: Partial<PlanForEach> = {}, rule?: TriggerRule): RunHarness {
+function aChain(
+  next: Partial<PlanOperator>,
+  change: Partial<PlanForEach> = {},
+  rule?: TriggerRule,
+): RunHarness {
   const harness = new RunHarness([
     { id: 'list' },
     { id: 'export', after: ['list'], with: overList(0, 'shops', change) },
@@ -19,7 +36,8 @@ function aChain(next: Partial<PlanOperator>, change: Partial<PlanForEach> = {}, 
   return harness
 }
 
-const paramsOf = (harness: RunHarness, id: string) => resolvedOperator(harness.run, harness.task(id).ordinal).params
+const paramsOf = (harness: RunHarness, id: string) =>
+  resolvedOperator(harness.run, harness.task(id).ordinal).params
 const exportShop = (harness: RunHarness, index: number) =>
   harness.succeed(`export.${index}`, aResult({ values: paramsOf(harness, `export.${index}`) }))
 const itemsOf = ({ run }: RunHarness, ordinal: number) =>
@@ -33,33 +51,56 @@ function endSecond(harness: RunHarness, end: (harness: RunHarness) => unknown): 
 }
 const skip = (harness: RunHarness) => harness.succeed('export.1', aResult({ skipped: 'closed' }))
 const fail = (harness: RunHarness) => harness.fail('export.1', false)
-const withGap = [['a', 'ready'], [null, 'skipped'], ['c', 'ready']]
+const withGap = [
+  ['a', 'ready'],
+  [null, 'skipped'],
+  ['c', 'ready'],
+]
 
 test.each([
   ['skipped itself', skip],
-  ['was skipped by hand', (harness: RunHarness) => [fail(harness), harness.tell('export.1', { type: 'skip_requested', by: 'admin' })]],
+  [
+    'was skipped by hand',
+    (harness: RunHarness) => [
+      fail(harness),
+      harness.tell('export.1', { type: 'skip_requested', by: 'admin' }),
+    ],
+  ],
   ['gave no value', (harness: RunHarness) => harness.succeed('export.1')],
 ])('an item is skipped if the item that it stands for %s', (_, end) => {
   expect(itemsOf(endSecond(aChain(overList(1, 'shop')), end), 2)).toEqual(withGap)
 })
 
 test('an item runs for a null that the item before it gave on purpose', () => {
-  const harness = endSecond(aChain(overList(1, 'shop')), (run) => run.succeed('export.1', aResult({ values: { shop: null } })))
+  const harness = endSecond(aChain(overList(1, 'shop')), (run) =>
+    run.succeed('export.1', aResult({ values: { shop: null } })),
+  )
   expect(harness.task('next.1').state).toBe('ready')
 })
 
 test('a list that goes to another system leaves a skipped item out, and code that gets null is warned of', () => {
   const command = endSecond(aChain({ ...wholeList, connectionParams: ['connection'] }), skip)
-  expect([paramsOf(command, 'next'), command.task('export').result?.warnings]).toEqual([{ shops: ['a', 'c'] }, undefined])
+  expect([paramsOf(command, 'next'), command.task('export').result?.warnings]).toEqual([
+    { shops: ['a', 'c'] },
+    undefined,
+  ])
   const code = endSecond(aChain({ ...wholeList, algoName: 'algo_local_python' }), skip)
   expect(paramsOf(code, 'next')).toEqual({ shops: ['a', null, 'c'] })
-  expect(code.task('export').result?.warnings?.[0]?.message).toContain('export.1 gave no shop, so next gets null')
+  expect(code.task('export').result?.warnings?.[0]?.message).toContain(
+    'export.1 gave no shop, so next gets null',
+  )
 })
 
 test('if items may fail, what follows gets the good ones and the run succeeds', () => {
-  const harness = endSecond(aChain({ ...wholeList, algoName: 'algo_local_python' }, { allowsItemFailure: true }), fail)
+  const harness = endSecond(
+    aChain({ ...wholeList, algoName: 'algo_local_python' }, { allowsItemFailure: true }),
+    fail,
+  )
   expect(paramsOf(harness, 'next')).toEqual({ shops: ['a', 'c'] })
-  expect(harness.task('export').result).toMatchObject({ metrics: { items: 3, failed_items: 1 }, warnings: [{ code: 'items_failed' }] })
+  expect(harness.task('export').result).toMatchObject({
+    metrics: { items: 3, failed_items: 1 },
+    warnings: [{ code: 'items_failed' }],
+  })
   harness.succeed('next')
   expect(harness.run.head.state).toBe('succeeded')
 })
@@ -84,9 +125,15 @@ test('a cleanup is skipped if no item was good', () => {
 })
 
 test.each([
-  [['x', 'a', 'b', 'c'], ['x', 'b']],
+  [
+    ['x', 'a', 'b', 'c'],
+    ['x', 'b'],
+  ],
   [['c', 'b'], ['b']],
-  [['b', 'a', 'a', 'c'], ['b', 'a']],
+  [
+    ['b', 'a', 'a', 'c'],
+    ['b', 'a'],
+  ],
 ])('after the list has become %j, a rerun of the item b runs only %j', (shops, repeated) => {
   const harness = endSecond(aChain(wholeList), fail)
   harness.rerun('list', true)

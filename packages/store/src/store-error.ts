@@ -51,7 +51,10 @@ export function toStoreError(thrown: unknown): AppError {
   if (sql !== null) {
     const [code, message] = sqlStates[sql.sqlState] ??
       sqlStates[sql.sqlState.slice(0, 2)] ?? ['INTERNAL_ERROR', 'the database refused a statement']
-    return new AppError(code, message + adviseOn(sql.message), { details: { sqlState: sql.sqlState }, cause: thrown })
+    return new AppError(code, message + adviseOn(sql.message), {
+      details: { sqlState: sql.sqlState },
+      cause: thrown,
+    })
   }
   if (isUnreachable(thrown))
     return new AppError('STORE_UNAVAILABLE', 'the database cannot be reached', { cause: thrown })

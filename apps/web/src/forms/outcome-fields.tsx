@@ -95,7 +95,8 @@ export function SwitchField({
   onChange,
 }: SettingsFormProps & { readonly setting: 'allow_failure' | 'allow_item_failure' | 'materialize' }) {
   const { t } = useTranslation('editor')
-  const [key, onValue] = setting === 'allow_item_failure' ? (['allow_failure', 'items'] as const) : [setting, true]
+  const [key, onValue] =
+    setting === 'allow_item_failure' ? (['allow_failure', 'items'] as const) : [setting, true]
   const isOn = details[key] === onValue
   return (
     <FieldFrame
@@ -146,7 +147,9 @@ export function FailureFields(props: SettingsFormProps) {
         </FieldFrame>
       )}
       {(flow !== 'approval' || isAllowed) && <SwitchField {...props} setting="allow_failure" />}
-      {('for_each' in details || details['allow_failure'] === 'items') && <SwitchField {...props} setting="allow_item_failure" />}
+      {('for_each' in details || details['allow_failure'] === 'items') && (
+        <SwitchField {...props} setting="allow_item_failure" />
+      )}
     </>
   )
 }

@@ -2,16 +2,21 @@ import { planFormatOf } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { parse, parsed } from './documents.ts'
 
-const documentOf = (details: object): string => JSON.stringify({ parameters: {}, dag: { operator_details: details } })
+const documentOf = (details: object): string =>
+  JSON.stringify({ parameters: {}, dag: { operator_details: details } })
 const warningsOf = (details: object): string[] =>
-  parsed(documentOf(details)).warnings.flatMap(({ code, message }) => (code === 'surprising_skip' ? message : []))
+  parsed(documentOf(details)).warnings.flatMap(({ code, message }) =>
+    code === 'surprising_skip' ? message : [],
+  )
 
 const rare = { task: 'add_partition', when: 'run.is_backfill' }
 const load = (rule: string, ...after: string[]) => ({ task: 'load', depends_on: after, trigger_rule: rule })
 
 test('none_failed is warned of only if everything upstream can be skipped', () => {
   const next = { task: 'index', depends_on: 'rare' }
-  expect(warningsOf({ rare, next, load: load('none_failed', 'next') })).toEqual([expect.stringContaining('write unless_failed')])
+  expect(warningsOf({ rare, next, load: load('none_failed', 'next') })).toEqual([
+    expect.stringContaining('write unless_failed'),
+  ])
   expect(warningsOf({ rare, sure: { task: 'check' }, load: load('none_failed', 'rare', 'sure') })).toEqual([])
   for (const rule of ['unless_failed', 'none_failed_min_one_success'])
     expect(warningsOf({ rare, load: load(rule, 'rare') })).toEqual([])

@@ -34,7 +34,8 @@ export const ruleInWords: Readonly<Record<TriggerRule, string>> = {
   all_success: 'when all upstream operators have succeeded',
   all_done: 'when all upstream operators have finished, whatever their outcome',
   one_success: 'as soon as one upstream operator has succeeded',
-  none_failed: 'when no upstream operator has failed and at least one has succeeded; unless_failed needs no success',
+  none_failed:
+    'when no upstream operator has failed and at least one has succeeded; unless_failed needs no success',
   unless_failed: 'when all upstream operators have finished and none has failed',
   one_failed: 'as soon as one upstream operator has failed',
   finally: 'when all upstream operators have finished, even if the run is cancelled or times out',

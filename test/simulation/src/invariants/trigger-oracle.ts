@@ -82,7 +82,8 @@ export function allowedByTrigger(
     case 'skipped':
       // A verdict falls as early as it is certain: what fails later does not change it.
       if (rule === 'all_success') return skipped > 0
-      if (rule === 'all_done' || rule === 'finally' || rule === 'always' || rule === 'unless_failed') return false
+      if (rule === 'all_done' || rule === 'finally' || rule === 'always' || rule === 'unless_failed')
+        return false
       if (rule === 'one_failed') return total > 0 && isOver && failed === 0
       return total > 0 && skipped === total
     case 'upstream_failed':

@@ -27,17 +27,28 @@ function warnOfLostItems(reads: readonly CheckedEdge[], problems: ProblemList): 
     if (from.forEach === null || !from.allowsFailure || getsGoodItems || warned.has(from)) continue
     warned.add(from)
     const message = `if one item of ${show(from.id)} fails, ${show(to.id)} gets none of the others; to go on with the good items, write allow_failure: items`
-    problems.add({ code: 'surprising_skip', message, path: [...from.path, 'allow_failure'], suggestion: 'items' })
+    problems.add({
+      code: 'surprising_skip',
+      message,
+      path: [...from.path, 'allow_failure'],
+      suggestion: 'items',
+    })
   }
 }
 
 /** An operator that reads from upstream has nothing to do if all of that was skipped, so it is left alone. */
-function warnOfNoneFailed({ shape, conditions, edges }: Parts, readers: ReadonlySet<CheckedOperator>, problems: ProblemList): void {
+function warnOfNoneFailed(
+  { shape, conditions, edges }: Parts,
+  readers: ReadonlySet<CheckedOperator>,
+  problems: ProblemList,
+): void {
   const isWritten = ({ id }: CheckedOperator): boolean => {
     const details = shape.details.get(id)?.node
     return details?.kind === 'mapping' && present(details, 'trigger_rule')?.value === 'none_failed'
   }
-  const doubtful = new Set(edges.flatMap(({ to }) => (to.triggerRule === 'none_failed' && !readers.has(to) ? to : [])))
+  const doubtful = new Set(
+    edges.flatMap(({ to }) => (to.triggerRule === 'none_failed' && !readers.has(to) ? to : [])),
+  )
   if (doubtful.size === 0) return
   const skippable = findSkippable(edges, conditions)
   for (const { from, to } of edges) if (!skippable.has(from)) doubtful.delete(to)
@@ -52,7 +63,10 @@ function findSkippable(edges: readonly CheckedEdge[], conditions: Conditions): S
   const next = new Map<CheckedOperator, CheckedOperator[]>()
   const unskippedEdges = new Map<CheckedOperator, number>()
   for (const { from, to } of edges) {
-    next.set(from, next.get(from) ?? []).get(from)?.push(to)
+    next
+      .set(from, next.get(from) ?? [])
+      .get(from)
+      ?.push(to)
     unskippedEdges.set(to, (unskippedEdges.get(to) ?? 0) + 1)
   }
   const skipsItself = (operator: CheckedOperator): boolean =>

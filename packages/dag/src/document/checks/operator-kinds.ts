@@ -115,7 +115,11 @@ export function readOutcomeSettings(
     reportSetting('on_timeout', 'needs a timeout on the same operator, such as timeout: 6h', site)
   const allowed = yaml11Value(present(details, 'allow_failure')?.value ?? false, ['boolean'])
   if (allowed === 'items' && present(details, 'for_each') === undefined)
-    reportSetting('allow_failure', 'can be items only with a for_each; write true to allow this operator to fail', site)
+    reportSetting(
+      'allow_failure',
+      'can be items only with a for_each; write true to allow this operator to fail',
+      site,
+    )
   else if (allowed !== 'items' && typeof allowed !== 'boolean')
     reportSetting('allow_failure', `must be true, false or items; got ${show(allowed)}`, site)
   return { skipsOnTimeout: onTimeout === 'skip', allowsFailure: allowed === true }

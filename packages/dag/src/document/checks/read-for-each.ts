@@ -56,8 +56,13 @@ export function readForEach(
   if (fault !== null) problems.add({ code: 'invalid_value', message: `for_each ${fault}`, path })
   else if (Array.isArray(list)) checkItems(list, itemUses, templates ?? [], path, problems)
   const form = formOf(present(details, 'for_each'), readPythonTypes('for_each', site))
-  return { list, ...(form !== null && { form }), ...(templates !== null && { templates }), maxActive,
- ...(present(details, 'allow_failure')?.value === 'items' && { allowsItemFailure: true }) }
+  return {
+    list,
+    ...(form !== null && { form }),
+    ...(templates !== null && { templates }),
+    maxActive,
+    ...(present(details, 'allow_failure')?.value === 'items' && { allowsItemFailure: true }),
+  }
 }
 
 const lengthFault = ({ length }: readonly JsonValue[]): string | null =>

@@ -68,7 +68,7 @@ class Run(Displayed):
         return Run(self._transport, parent["run_id"]) if parent else None
 
     def children(self, *, state: str | None = None) -> list[Run]:
-        """The runs that this one started, newest first. A retry starts a new one, and the earlier one stays listed."""
+        """The runs that this one started, newest first. A retry resumes its child, which keeps its place."""
         listed = self._transport.paginate("runs", parent=self.id, state=state)
         return [Run(self._transport, each["id"]) for each in listed]
 

@@ -30,7 +30,13 @@ class RunValues:
         self.context = _write_times(content, *(interval or [dt.datetime.now(dt.UTC)] * 2))
         for name, time in self.context.items():
             self._add(f"run.{name}", "date" if name.endswith("date") else "datetime", time)
-        for name, fact in {"id": RUN_ID, "trigger": "hand", "is_backfill": False, "is_draft": False, "is_dry_run": False}.items():
+        for name, fact in {
+            "id": RUN_ID,
+            "trigger": "hand",
+            "is_backfill": False,
+            "is_draft": False,
+            "is_dry_run": False,
+        }.items():
             self._add(f"run.{name}", "string" if isinstance(fact, str) else "boolean", fact)
         declared = content.get("parameters", {})
         for name in given.keys() - declared.keys():

@@ -90,7 +90,12 @@ class Walk:
             outcome = self._outcomes[source.id]
             if (output := outcome.result.get("outputs", {}).get(str(index))) or outcome.state == "skipped":
                 wired[str(port)] = [{"uri": output["uri"], "type": output["type"]}] if output else []
-        return _settle(name, partial(self._attempts.run, name, node, wired, partial(self._look_up, scope=scope, drops_gaps=_drops_gaps(node))))
+        return _settle(
+            name,
+            partial(
+                self._attempts.run, name, node, wired, partial(self._look_up, scope=scope, drops_gaps=_drops_gaps(node))
+            ),
+        )
 
     def _evaluate_condition(self, name: str, node: Node) -> Json:
         expression, names = read_condition(node.details["when"])
