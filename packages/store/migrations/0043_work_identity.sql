@@ -30,7 +30,7 @@ CREATE TABLE "dataset_writers" (
 );
 
 ALTER TABLE "runs" ADD COLUMN "inherited" jsonb;
-ALTER TABLE "dataset_writers" ADD CONSTRAINT "dataset_writers_dataset_id_datasets_id_fk" FOREIGN KEY ("dataset_id") REFERENCES "public"."datasets"("id") ON DELETE cascade ON UPDATE no action;
+ALTER TABLE "dataset_writers" ADD CONSTRAINT "dataset_writers_dataset_id_datasets_id_fk" FOREIGN KEY ("dataset_id") REFERENCES "datasets"("id") ON DELETE cascade ON UPDATE no action;
 
 -- The run, followed by its ancestors.
 CREATE FUNCTION list_ancestry(p_run runs) RETURNS runs[]
