@@ -126,6 +126,8 @@ export async function exerciseFleet(kind: FleetKind, { rounds }: { readonly roun
       ...times(90, (n) => paired.si(`key${n % 3}`, 100)),
       ...times(80, () => paced.si('api', 0)),
     ])
+    // A worker that is killed with a lease of every key could leave one place for each until the calls have ended.
+    await expect.poll(() => fleet.measureOverlap('paired'), { interval: 10, timeout: 60_000 }).toBe(2)
     await fleet.killDuring('paired')
 
     expect(await getAll(others)).toEqual(others.map(({ id }) => id))
