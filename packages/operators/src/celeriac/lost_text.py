@@ -5,7 +5,6 @@ A column of versions is text while it holds `beta`. Without that cell, a read st
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from typing import Any
 
 import pyarrow as pa
@@ -39,9 +38,13 @@ def restore_text(ctx: Context, table: TableArtifact, model: ModelArtifact, plan:
     known = [*map(encoded_categories, steps), feature_categories(model)] if lost else []
     restored = {}
     for name in lost:
+        categories = [str(category) for category in next((each[name] for each in known if name in each), [])]
+        # No category would have been read as such a value, so the column holds something else, such as codes for words.
+        if categories and all(_parse(category.strip(), _KINDS[types[name]]) is None for category in categories):
+            continue
         values = table.read([name]).column(0)
         if (texts := _read_again(ctx, table, name, values)) is None:
-            texts = _spell_as_trained(ctx, name, values, next((each[name] for each in known if name in each), []))
+            texts = _spell_as_trained(ctx, name, values, categories)
         restored[name] = texts
     return restored
 
@@ -61,11 +64,11 @@ def _read_again(ctx: Context, table: TableArtifact, name: str, values: pa.Chunke
     return texts if parsed is not None and parsed.equals(values) else None
 
 
-def _spell_as_trained(ctx: Context, name: str, values: pa.ChunkedArray, categories: Iterable[Any]) -> pa.ChunkedArray:
+def _spell_as_trained(ctx: Context, name: str, values: pa.ChunkedArray, categories: list[str]) -> pa.ChunkedArray:
     """Each value becomes the category that would have been read as it."""
     kind, distinct = _KINDS[values.type], pc.unique(values).drop_null()
     spellings: dict[Any, list[str]] = {}
-    for category in map(str, categories):
+    for category in categories:
         spellings.setdefault(_parse(category.strip(), kind), []).append(category)
     problem = f'column "{name}" was text in training, but holds {_NOUNS[kind]} here'
     advice = f"set types: {{{name}: string}} on the read step"
