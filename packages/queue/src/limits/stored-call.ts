@@ -92,7 +92,8 @@ export class StoredCall {
     this.delivery = Object.assign(message, {
       headers: Object.assign(message.headers ?? {}, { [noteHeader]: JSON.stringify(travelling) }),
       queue: host.queue,
-      redelivered: message.redelivered || returns > 0,
+      // A call that only holds the place of its retry would be taken for a repeat of the ended attempt, and be dropped.
+      redelivered: this.note.awayUntil === undefined && (message.redelivered || returns > 0),
       deliveryCount: message.deliveryCount + returns,
       ack: () => this.#acknowledge(),
       requeue: () => this.#settle({ outcome: this.hasStarted ? 'interrupted' : 'returned' }),
