@@ -68,7 +68,7 @@ function joinTrails(run: RunSoFar, tasks: readonly OperatorTask[]): DatasetTrail
 /** Tasks are never changed in place, and a finished `for_each` is replaced before any of its items is. */
 const trails = new WeakMap<OperatorTask, DatasetTrail>()
 
-/** What a finished task has done to data sets, itself or through its items and children. */
+/** The data sets that a finished task has read or written, itself or through its items and children. */
 export function trailOfTask(run: RunSoFar, task: OperatorTask): DatasetTrail {
   if (task.finishedAt === null) return noTrail
   const trail = trails.get(task) ?? task.result?.datasets ?? task.wait?.datasets ?? findTrail(run, task)
@@ -100,7 +100,7 @@ const listWholeTasks = ({ tasks }: RunSoFar): readonly OperatorTask[] => {
   return firstItem < 0 ? tasks : tasks.slice(0, firstItem)
 }
 
-/** What a child hands to its parent. A list may have thousands of children, so their reads are only named. */
+/** The trail that a child passes to its parent. A list may have thousands of children, so their reads are only named. */
 export function trailOfRun(run: RunSoFar): DatasetTrail {
   const trail = joinTrails(run, listWholeTasks(run))
   return { ...trail, read: mapValues(trail.read, ({ uri = null }) => ({ uri })) }
@@ -141,7 +141,7 @@ export function pinsFor(run: RunSoFar, { ordinal, params }: PlanOperator): Pins 
   )
 }
 
-/** What a partial run notes of a task that it takes. Only a replacement also stands for the writes of its source. */
+/** The trail that a partial run keeps of a reused task. Only a replacement also stands for the writes of its source. */
 export function takeTrail(source: RunSoFar, task: OperatorTask, isReplacement: boolean): DatasetTrail {
   const trail = trailOfTask(source, task)
   return isReplacement ? trail : { read: trail.read, written: {} }

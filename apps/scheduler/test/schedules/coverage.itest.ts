@@ -1,4 +1,4 @@
-/** What a schedule has covered, across changes of its times, outages, backfills and retention. */
+/** The intervals that a schedule has covered, across changes of its times, outages, backfills and retention. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { instant, Timeline } from './timeline.ts'
 

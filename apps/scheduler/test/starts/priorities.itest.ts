@@ -18,7 +18,7 @@ async function submit(query: string, items = 1): Promise<string[]> {
   return warnings.map(({ code }) => code)
 }
 
-test('an urgent run is told that it cannot overtake a backlog that no pool has held back', async () => {
+test('an urgent run gets a warning that it cannot overtake a backlog that no pool has held back', async () => {
   await site.stopWorkers()
   expect(await submit('', 30)).toEqual([])
   await expect.poll(async () => (await site.store.countOpenWork()).operatorTasks.queued, patience).toBe(30)

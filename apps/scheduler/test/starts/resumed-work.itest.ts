@@ -1,4 +1,4 @@
-/** What a retry, a rerun and a replacement take over from the work that went before, on a whole scheduler. */
+/** Retries, reruns and replacements continue earlier work. Tested on a whole scheduler. */
 import { failed, succeeded } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, expect, test } from 'vitest'
