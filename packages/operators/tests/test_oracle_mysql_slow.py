@@ -104,3 +104,15 @@ def test_the_hour_that_a_time_zone_repeats_is_never_guessed(db):
     assert "occurs twice" in refusal(db.write, {"at": [at]}, url=url)
     assert "occurs twice" in refusal(db.read, "SELECT at FROM t", url=url)
     assert "occurs twice" in warnings_of(db.read("SELECT 1 FROM t WHERE at < :at", {"at": at}, url=url))[0]
+
+
+def test_a_first_login_needs_tls_or_names_the_missing_package(db, monkeypatch):
+    # The lock has no cryptography, but a developer's environment may.
+    monkeypatch.setattr("pymysql._auth._have_cryptography", False)
+    db.sql("CREATE USER ann IDENTIFIED WITH caching_sha2_password BY 'open-sesame'", "GRANT SELECT ON *.* TO ann")
+    with_tls = db.url.replace("root@", "ann:open-sesame@")
+    without_tls = f"{with_tls}?ssl_mode=disabled"
+    assert re.search("'cryptography' package.*or connect with TLS", refusal(db.read, "SELECT 1", url=without_tls))
+    # The server caches a successful login, and then needs no encryption.
+    for url in with_tls, without_tls:
+        assert db.read("SELECT 1 AS n", url=url).columns() == {"n": [1]}
