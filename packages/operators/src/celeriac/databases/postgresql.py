@@ -29,6 +29,8 @@ SIGNAL_CHECK_S = 0.2
 TRANSIENT_STATES = ("08", "40", "53", "57", "58", "55P03", "25P03", "25P04")
 READ_ONLY, NO_PRIVILEGE = "25006", "42501"
 NEEDS_NO_TRANSACTION = ("25001", "2D000")
+# Other products that speak the protocol, by a parameter that only they report at login.
+UNSUPPORTED_PRODUCTS = {b"padb_version": "Redshift", b"crdb_version": "CockroachDB"}
 # libpq reports no SQLSTATE for a failed login.
 REFUSED_LOGIN = re.compile(
     r"authentication failed|no password supplied|does not exist|pg_hba\.conf|permission denied|not permitted to log in"
@@ -70,13 +72,20 @@ class Postgresql(Database):
     insert_options = " OVERRIDING SYSTEM VALUE"
 
     _receipts = RECEIPTS_TABLE
+    _unsupported_product: str | None = None
     _line_ends: tuple[tuple[int, int], ...] = ()
 
     def connect(self, timeout_s: float, *, is_writing: bool) -> None:
         settings = read_settings(self.connection.url, timeout_s)
         self._session = psycopg.connect(**settings, autocommit=True, prepare_threshold=None)
+        reported = self._session.pgconn.parameter_status
+        self._unsupported_product = next((name for key, name in UNSUPPORTED_PRODUCTS.items() if reported(key)), None)
         if not is_writing:
-            self._begin("READ ONLY")
+            try:
+                self._begin("READ ONLY")
+            except psycopg.Error:
+                self.close()
+                raise
 
     def _begin(self, mode: str) -> None:
         self.execute(f"BEGIN {mode}; {SETTINGS}; SAVEPOINT optional")
@@ -116,7 +125,11 @@ class Postgresql(Database):
             message += "; set transaction: false"
         # After a failover, the server's name can briefly lead to the demoted one.
         is_demoted = error.sqlstate == READ_ONLY and self.is_writing
-        return Fault(message, is_demoted or error.sqlstate.startswith(TRANSIENT_STATES), line)
+        is_transient = is_demoted or error.sqlstate.startswith(TRANSIENT_STATES)
+        if self._unsupported_product and not is_transient:
+            message += f"; the server is {self._unsupported_product}, which is not supported"
+            message += "; use its driver in a Python operator"
+        return Fault(message, is_transient, line)
 
     def execute(self, sql: str, *values: Any) -> list[tuple[Any, ...]]:
         self._cursor = self._session.execute(sql.encode(), values or None)
