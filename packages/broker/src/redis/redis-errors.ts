@@ -7,6 +7,21 @@ export type RedisUnavailableCode = 'STORE_UNAVAILABLE' | 'BROKER_UNAVAILABLE'
 const transient =
   /^(?:BUSY|CLUSTERDOWN|LOADING|MASTERDOWN|MISCONF|NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|TRYAGAIN|UNBLOCKED|WRONGPASS|ERR max number of clients|ERR Client sent AUTH|ERR invalid password|ERR AUTH|ERR The user executing the script|ERR ACL failure)/
 
+export const clusterAdvice =
+  'Redis Cluster is not supported; use a single primary or Sentinel (ElastiCache Serverless is always a cluster)'
+
+/** Products that refuse the broker's scripts because they declare no keys, by the text of the refusal. */
+const unsupportedProducts: readonly (readonly [RegExp, string])[] = [
+  [
+    /script tried accessing undeclared key/,
+    'Dragonfly is not supported, because it refuses scripts with undeclared keys by default; use Redis or Valkey',
+  ],
+  [
+    /Lua scripts without any input keys/,
+    'ElastiCache Serverless is not supported; use a node-based cache with cluster mode disabled',
+  ],
+]
+
 /** Next steps for faults of the setup, by the driver's error code and message. */
 const advice: readonly (readonly [RegExp, string])[] = [
   [
@@ -36,10 +51,7 @@ const advice: readonly (readonly [RegExp, string])[] = [
     'no sentinel named a primary; check their addresses and master_name in the URL',
   ],
   [/DB index is out of range/, 'the database in the URL does not exist'],
-  [
-    / (MOVED|CROSSSLOT) |not allowed in cluster mode/,
-    'Redis Cluster is not supported; use a single primary or Sentinel',
-  ],
+  [/ (MOVED|CROSSSLOT) |not allowed in cluster mode/, clusterAdvice],
 ]
 
 /** Redis names a refused command only outside of scripts, and a refused key or channel only in its log. */
@@ -71,6 +83,8 @@ export function toRedisError(
   if (!isReplyError(thrown))
     return new AppError(unavailable, explain('redis cannot be reached'), { cause: thrown })
   const context = { details: { refusal: thrown.message.split(' ', 1)[0] ?? '' }, cause: thrown }
+  const unsupported = unsupportedProducts.find(([pattern]) => pattern.test(text))?.[1]
+  if (unsupported !== undefined) return new AppError('CONFIG_INVALID', unsupported, context)
   if (/DB index is out of range/.test(thrown.message))
     return new AppError('CONFIG_INVALID', explain('redis refused the connection'), context)
   return transient.test(thrown.message)

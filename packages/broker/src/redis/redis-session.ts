@@ -4,7 +4,7 @@ import { pause } from '../amqp/pause.ts'
 import { stoppedError, type StateCell } from '../state-cell.ts'
 import { publishScript, transferScript } from './message-scripts.ts'
 import { countConsumersScript, declareScript, deleteQueueScript } from './queue-scripts.ts'
-import { isReplyError } from './redis-errors.ts'
+import { clusterAdvice, isReplyError } from './redis-errors.ts'
 import { RedisLink, type LinkOptions } from './redis-link.ts'
 import { openSessionScript } from './session-scripts.ts'
 
@@ -130,8 +130,7 @@ const isPermanent = (error: unknown): boolean =>
 async function checkServer(link: RedisLink, logger: Logger): Promise<void> {
   const info = String(await link.send<Buffer>('info', []).catch(() => ''))
   const read = (name: string): string | undefined => new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1]
-  if (read('cluster_enabled') === '1')
-    throw new AppError('CONFIG_INVALID', 'Redis Cluster is not supported; use a single primary or Sentinel')
+  if (read('cluster_enabled') === '1') throw new AppError('CONFIG_INVALID', clusterAdvice)
   const version = read('redis_version') ?? ''
   if (/^(?:[1-5]|6\.0)\./.test(version))
     throw new AppError('CONFIG_INVALID', 'the broker needs Redis 6.2 or newer', { details: { version } })
