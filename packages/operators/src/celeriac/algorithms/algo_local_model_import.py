@@ -47,6 +47,8 @@ def run(ctx: Context) -> None:
     if settings := ", ".join(predictor.ignored_settings):
         ctx.warn("ignored_settings", f"{settings} is not applied, so answers may differ from MLflow's{PYFUNC_HINT}")
     imported = {"file": f"imported.{ending}", "may_run_code": may_run_code}
+    if predictor.iteration_range:
+        imported["iteration_range"] = predictor.iteration_range
     if (pyfunc := predictor.pyfunc) is not None:
         predictor, environment = registration.install_and_load(ctx, predictor, pyfunc)
         imported |= environment

@@ -54,13 +54,13 @@ def _saved_with(predictor: Predictor, saved: tuple[int, ...]) -> Predictor:
     return replace(predictor, other_version=".".join(map(str, saved))) if saved > installed else predictor
 
 
-def xgboost_predictor(booster: Any) -> Predictor:
+def xgboost_predictor(booster: Any, categories: dict[int, list[Any]] | None = None) -> Predictor:
     xgboost = import_extra("xgboost")
     learner = json.loads(booster.save_config())["learner"]
     objective = learner["objective"]["name"]
     count = 2 if objective == "binary:logistic" else int(learner["learner_model_param"]["num_class"])
     names = booster.feature_names or numbered(booster.num_features())
-    categories = _xgboost_categories(booster)
+    categories = categories or _xgboost_categories(booster)
     columns = [column_of(name, categories.get(index)) for index, name in enumerate(names)]
     # After early stopping, XGBClassifier and XGBRegressor stop at the best round; a plain Booster uses all of them.
     best = booster.attr("best_iteration") if booster.attr("scikit_learn") else None
@@ -77,6 +77,20 @@ def xgboost_predictor(booster: Any) -> Predictor:
     is_named = bool(booster.feature_names)
     facts = {"columns": columns, "is_named": is_named, "predict": predict, "booster": booster}
     return _predictor(xgboost, f"XGBoost {objective}", count, booster, **facts)
+
+
+def limit_rounds(predictor: Predictor, iteration_range: object) -> Predictor:
+    """Drops XGBoost's trees outside the range, so that explanations follow it too. Ignores an unusable range."""
+    booster = predictor.booster
+    if booster is None or not isinstance(iteration_range, list) or list(map(type, iteration_range)) != [int, int]:
+        return predictor
+    start, end = iteration_range
+    is_linear = json.loads(booster.save_config())["learner"]["gradient_booster"]["name"] == "gblinear"
+    if is_linear or not 0 <= start < end <= booster.num_boosted_rounds():
+        return predictor
+    # A slice loses the categories.
+    limited = xgboost_predictor(booster[start:end], _xgboost_categories(booster))
+    return replace(limited, other_version=predictor.other_version, iteration_range=iteration_range)
 
 
 def _xgboost_categories(booster: Any) -> dict[int, list[Any]]:

@@ -16,7 +16,7 @@ from ..artifacts import storage
 from ..errors import AlgorithmNotFound, InvalidInput, OperatorError
 from ..extras import missing_module
 from .archives import unpack
-from .boosters import read_lightgbm, read_xgboost
+from .boosters import limit_rounds, read_lightgbm, read_xgboost
 from .estimators import read_joblib, read_skops
 from .mlflow_directory import PYFUNC, PYFUNC_HINT, MlflowDirectory
 from .onnx_graphs import read_onnx
@@ -49,7 +49,9 @@ _BEGINNINGS = {
 }
 
 
-def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tuple[Predictor, str]:
+def read_model(
+    uri: str, *, may_run_code: bool, flavor: str | None = None, may_limit_rounds: bool = True
+) -> tuple[Predictor, str]:
     """The model and the ending that suits its file. Raises InvalidInput, or AlgorithmNotFound for a missing library."""
     # An ONNX graph may name files beside it, so the model is read in a directory that holds nothing else.
     with tempfile.TemporaryDirectory(prefix="celeriac-model-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as scratch:
@@ -66,12 +68,12 @@ def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tu
                 if flavor == PYFUNC or directory.is_only_pyfunc:
                     return _read_pyfunc(directory, links, may_run_code), ending
                 path, packed = directory.model_file(), {"declared": directory.columns(), "example": directory.example()}
-                packed["ignored_settings"] = directory.list_predict_settings()
                 inner = _ending_of(path)
             elif flavor is not None:
                 raise InvalidInput("a flavor was given, but the file is not an MLflow model directory")
             title, read, _ = _allowed_format(inner, may_run_code)
-            return replace(read(path), **packed), ending
+            predictor = _apply_settings(read(path), directory, may_limit_rounds) if packed else read(path)
+            return replace(predictor, **packed), ending
         except ModuleNotFoundError as problem:
             missing = missing_module(problem.name or "")
             raise (AlgorithmNotFound(missing.message + PYFUNC_HINT) if packed else missing) from None
@@ -80,6 +82,15 @@ def read_model(uri: str, *, may_run_code: bool, flavor: str | None = None) -> tu
                 raise
             reason = reason_of(problem).replace(f"{scratch}/", "")
             raise InvalidInput(f"the file cannot be read as {title} ({reason}); save the model again") from problem
+
+
+def _apply_settings(predictor: Predictor, directory: MlflowDirectory, may_limit_rounds: bool) -> Predictor:
+    settings = directory.read_predict_settings()
+    if may_limit_rounds and "xgboost" in directory.facts["flavors"]:
+        predictor = limit_rounds(predictor, settings.get("iteration_range"))
+    if predictor.iteration_range:
+        del settings["iteration_range"]
+    return replace(predictor, ignored_settings=[f"{name}={value}" for name, value in settings.items()])
 
 
 def _read_pyfunc(directory: MlflowDirectory, links: list[str], may_run_code: bool) -> Predictor:

@@ -45,11 +45,11 @@ class MlflowDirectory:
         """`part` is inputs, outputs or params."""
         return json.loads((self.facts.get("signature") or {}).get(part) or "[]")
 
-    def list_predict_settings(self) -> list[str]:
-        """The method and the default params with which MLflow would call the model, as `name=value`."""
+    def read_predict_settings(self) -> dict[str, Any]:
+        """The method and the default params with which MLflow would call the model."""
         method = (self.facts["flavors"].get(PYFUNC) or {}).get("predict_fn") or "predict"
-        settings = [] if method == "predict" else [f"predict_fn={method}"]
-        return settings + [f"{each['name']}={each.get('default')}" for each in self.signature("params")]
+        settings = {} if method == "predict" else {"predict_fn": method}
+        return settings | {each["name"]: each.get("default") for each in self.signature("params")}
 
     def model_file(self) -> Path:
         flavors = self.facts["flavors"]

@@ -50,7 +50,13 @@ class ImportedModel(ModelArtifact):
         if self._estimator is None:
             uri, imported = uris.join(self.uri, self.file), self.sidecar["imported"]
             try:
-                predictor, _ = read_model(uri, may_run_code=imported["may_run_code"], flavor=imported.get("flavor"))
+                predictor, _ = read_model(
+                    uri,
+                    may_run_code=imported["may_run_code"],
+                    flavor=imported.get("flavor"),
+                    # A version that was registered with all rounds must keep its answers.
+                    may_limit_rounds="iteration_range" in imported,
+                )
                 if predictor.pyfunc is not None:
                     predictor.pyfunc.start(imported["requirements"], imported["versions"])
                 self._estimator = predictor.with_types([feature["dtype"] for feature in self.sidecar["features"]])

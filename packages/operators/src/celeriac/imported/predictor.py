@@ -42,6 +42,7 @@ class Predictor:
     declared: list[Column] = field(default_factory=list)  # The signature that was packed beside the model.
     example: pd.DataFrame | None = None
     ignored_settings: Sequence[str] = ()  # Settings beside the model that only MLflow itself applies.
+    iteration_range: Sequence[int] = ()  # The rounds to which an MLflow signature has limited the booster.
     booster: Any = None  # The XGBoost booster, if it reads the inputs directly.
     fitted: Any = None  # The estimator, pipeline or booster, for explanations. It takes the result of `prepare`.
     prepare: Callable[[pd.DataFrame], Any] = lambda frame: frame
