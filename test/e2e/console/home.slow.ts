@@ -223,7 +223,7 @@ test('an admin resets a password and makes a read-only token, and a viewer canno
   const { token } = await call('POST', 'auth/login', { username: 'analyst', password: 'the-second-password' })
   await page.getByRole('tab', { name: 'API tokens' }).click()
   await page.getByRole('button', { name: 'New token' }).click()
-  await page.getByRole('dialog').getByLabel('Name').fill('dashboard')
+  await page.getByRole('dialog').getByLabel('Name', { exact: true }).fill('dashboard')
   await page.getByText(/^run: /).click()
   await page.getByText('Never expires').click()
   await page.getByRole('button', { name: 'Create token' }).click()
