@@ -77,7 +77,8 @@ export class ChildOracle {
 
   #countStray({ head, name }: StoredRun): void {
     const { database, requests, fail } = this.#deps
-    const key = `${head.id} ${database.partitions.get(head.partition)?.epoch}`
+    // A resumed child can be stopped again, and each stop has its own cancel.
+    const key = `${head.id} ${this.#resumed.get(head.id)} ${database.partitions.get(head.partition)?.epoch}`
     const commits = (this.#strayCommits.get(key) ?? 0) + 1
     this.#strayCommits.set(key, commits)
     if (commits > commitsBeforeCancel && !requests.reruns.has(head.id))
