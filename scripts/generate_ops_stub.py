@@ -47,7 +47,7 @@ def write_type(name: str, spec: dict[str, Any]) -> str:
 
 
 def write_stub() -> str:
-    from celeriac import registry
+    from celeriac.manifests import registry
     from celeriac.sdk.algorithms import describe_signature, list_params, load_manifests
 
     methods = []

@@ -9,7 +9,7 @@ const systemSpecific =
 
 const allowed = [
   'packages/runtime/src/system.ts',
-  'packages/operators/src/celeriac/system.py',
+  'packages/operators/src/celeriac/runtime/system.py',
   // Linux's namespaces are its whole subject.
   'packages/operators/src/celeriac/confined.py',
   // These run on a cluster before the package is there.

@@ -8,11 +8,11 @@ from unittest.mock import patch
 import pyarrow as pa
 
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.dataset_chunks import DatasetChunks, TypeInference
+from celeriac.data.dataset_chunks import DatasetChunks, TypeInference
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.files import text_blocks
-from celeriac.operator_task import execute
-from celeriac.reading import ARROW_TYPES
+from celeriac.data.files import text_blocks
+from celeriac.runner.operator_task import execute
+from celeriac.tabular.reading import ARROW_TYPES
 
 ROOT = Path(sys.argv[1])
 TYPE_NAMES = {kind: name for name, kind in ARROW_TYPES.items()}

@@ -7,7 +7,7 @@ import { configFault } from './config-fault.ts'
 const timeoutMs = 120_000
 const probeStore = `
 import sys, uuid
-from celeriac.artifacts import storage
+from celeriac.storage import storage
 root, access = sys.argv[1:]
 try:
     storage.exists(root + "/.store-id")

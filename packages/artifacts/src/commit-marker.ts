@@ -1,7 +1,7 @@
 /**
  * On a disk, the artifacts of an attempt are `<attempt>/<port>`. On an object store, each execution writes to
  * `<attempt>/<token>/<port>`, and the attempt's marker names the token that won. The folder's name shows the layout, not
- * the scheme, because a store may have been copied either way. `celeriac/artifacts/commit.py` writes both.
+ * the scheme, because a store may have been copied either way. `celeriac/storage/commit.py` writes both.
  */
 import { commitMarker, isObjectStore } from './artifact-layout.ts'
 import { exists, objectAt, parentOf } from './references.ts'

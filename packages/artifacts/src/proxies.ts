@@ -1,6 +1,6 @@
 /**
  * Chooses the HTTP proxy for a URL, which Node.js does not do by itself. Python has the same rules in
- * `celeriac/artifacts/proxies.py`, and both are tested against `test/data/proxy-rules.json`.
+ * `celeriac/storage/proxies.py`, and both are tested against `test/data/proxy-rules.json`.
  */
 import type { Agent } from 'node:http'
 import { BlockList, isIP } from 'node:net'

@@ -1,4 +1,4 @@
-/** The names under which operators keep their write receipts. `celeriac/work.py` turns them into ids. */
+/** The names under which operators keep their write receipts. `celeriac/data/work.py` turns them into ids. */
 import { workOf } from './inherit-origin.ts'
 import type { JsonValue } from './json.ts'
 import type { AttemptWork } from './ports/executor.ts'

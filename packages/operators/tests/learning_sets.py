@@ -11,7 +11,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
 from model_tables import close_to
 from workspace import Reference, Result, Workspace
 

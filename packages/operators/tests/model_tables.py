@@ -10,7 +10,7 @@ import pyarrow as pa
 import pyarrow.csv
 import pytest
 
-from celeriac.compat import zip
+from celeriac.runtime.compat import zip
 
 # Names that Spark would parse, and names that spark.ml uses itself.
 FEATURES = ["a.b", "年 `龄", "features"]

@@ -20,7 +20,7 @@ from sklearn.neighbors import KNeighborsClassifier
 from sklearn.svm import SVC
 
 import library_steps as steps
-from celeriac.extras import import_extra
+from celeriac.runtime.extras import import_extra
 from credit_rows import credit
 
 Port = tuple[str, int]

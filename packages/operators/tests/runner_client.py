@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import celeriac
-from celeriac.runner.frames import Connection, ProtocolError
+from celeriac.runtime.frames import Connection, ProtocolError
 
 WAIT_S = 30.0
 SOURCES = Path(celeriac.__file__).parents[1]

@@ -12,7 +12,7 @@ from urllib.parse import unquote, urlsplit
 
 import pytest
 
-from celeriac.connection_urls import read_definition
+from celeriac.connections.connection_urls import read_definition
 from celeriac.errors import OperatorError
 from machine import needs
 
@@ -85,7 +85,7 @@ class Server:
         return self.workspace.task("algo_local_write_sql", params, source, **more)
 
     def write(self, rows, **options):
-        from celeriac.operator_task import execute
+        from celeriac.runner.operator_task import execute
 
         return execute(self.write_task(rows, **options))
 

@@ -9,14 +9,14 @@ import os
 import fsspec
 import pytest
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.commit import stored_result
-from celeriac.artifacts.disk_store import DiskStore
-from celeriac.artifacts.fsspec_store import FsspecStore
-from celeriac.artifacts.store import ArtifactStore
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.job.folder import JobFolder
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import storage, uris
+from celeriac.storage.commit import stored_result
+from celeriac.storage.disk_store import DiskStore
+from celeriac.storage.fsspec_store import FsspecStore
+from celeriac.storage.store import ArtifactStore
 from store_conformance import StoreConformance
 
 

@@ -18,10 +18,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from celeriac.artifacts import commit, statistics, strict_json, uris
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import ArtifactNotFound, Cancelled, OperatorError
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import commit, strict_json, uris
+from celeriac.tabular import statistics
 from workspace import Result, Workspace
 
 
@@ -72,7 +73,7 @@ class TestTableSidecar:
         assert len(hashes) == 2
 
     def test_a_pandas_frame_round_trips(self, workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
-        from celeriac import registry
+        from celeriac.manifests import registry
 
         def run(ctx: Any) -> None:
             frame = ctx.frame(0)
@@ -186,7 +187,7 @@ class TestCommit:
     def test_an_unwritten_output_is_a_bug_of_the_algorithm(
         self, workspace: Workspace, monkeypatch: pytest.MonkeyPatch
     ) -> None:
-        from celeriac import registry
+        from celeriac.manifests import registry
 
         manifest = registry.find("algo_local_split_data").manifest
         lazy = registry.Algorithm(

@@ -11,9 +11,9 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
+from celeriac.storage import uris
 from test_deploy import GRADE, INCOME, RAW, N, deploy, pipeline
 from workspace import Result, Workspace
 

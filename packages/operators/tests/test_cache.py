@@ -14,9 +14,9 @@ from typing import Any
 
 import pytest
 
-from celeriac import registry
-from celeriac.artifacts import uris
-from celeriac.cache import code
+from celeriac.execution.cache import code
+from celeriac.manifests import registry
+from celeriac.storage import uris
 from workspace import Reference, Result, Workspace
 
 ROWS = "x,z,y\n" + "".join(f"{n % 17},{n % 5},{int(n % 17 + n % 3 > 9)}\n" for n in range(60))

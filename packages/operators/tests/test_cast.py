@@ -10,8 +10,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
 from workspace import Workspace
 
 

@@ -14,14 +14,15 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac import columnar_copy, dataset_reading
 from celeriac.algorithms import algo_local_read_file as read_file
-from celeriac.artifacts import port_statistics, row_groups, storage, uris
-from celeriac.cache import code
-from celeriac.cache.contents import Contents
+from celeriac.data import columnar_copy, dataset_reading
 from celeriac.errors import ArtifactNotFound, InvalidInput
-from celeriac.learning.processors import share_cores
-from celeriac.reading import NULL_TOKENS
+from celeriac.execution.cache import code
+from celeriac.execution.cache.contents import Contents
+from celeriac.runtime.processors import share_cores
+from celeriac.storage import storage, uris
+from celeriac.tabular import port_statistics, row_groups
+from celeriac.tabular.reading import NULL_TOKENS
 from workspace import Result, Workspace
 
 PLAIN = "".join(f"{n},{n}.5,w{n % 3},2020-01-{n % 28 + 1:02}\n" for n in range(60))
@@ -87,8 +88,8 @@ def test_streamed_and_reused_equal_whole(workspace, monkeypatch, name, params):
     with monkeypatch.context() as patch:
         patch.setattr(read_file, "stream_csv", refuse_stream)
         patch.setattr(read_file, "locate_copy", lambda *_: None)
-        patch.setattr("celeriac.dataset_output.regroup", iter)
-        patch.setattr("celeriac.dataset_output._hold_small_table", lambda _, groups: (list(groups), True))
+        patch.setattr("celeriac.data.dataset_output.regroup", iter)
+        patch.setattr("celeriac.data.dataset_output._hold_small_table", lambda _, groups: (list(groups), True))
         whole = outcome(read(workspace, **params))
     assert (whole[3] is not None) == (name == "placeholders")
     if name not in ("a row longer than a block", "late quotes"):

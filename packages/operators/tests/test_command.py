@@ -11,7 +11,7 @@ import pytest
 from celeriac.connection_check import check_all
 from celeriac.connections import Connection, read_from_environment
 from celeriac.errors import Cancelled, InvalidParams, OperatorError
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 
 CASES = json.loads((Path(__file__).parents[3] / "test/data/command-connections.json").read_text(encoding="utf-8"))
 SECRET = "hunter2-hunter2"

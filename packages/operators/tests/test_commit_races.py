@@ -14,11 +14,11 @@ from typing import Any
 import fsspec
 import pytest
 
-from celeriac.artifacts import commit, storage, uris
-from celeriac.artifacts.commit import Outputs, require_committed, stored_result
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import ArtifactNotFound, OperatorError, describe
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import commit, storage, uris
+from celeriac.storage.commit import Outputs, require_committed, stored_result
 from workspace import Workspace
 
 numbers = itertools.count(1)

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from celeriac import registry
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.manifests import registry
 from workspace import Workspace
 
 VALUES = {

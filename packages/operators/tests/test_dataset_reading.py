@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
-from celeriac.dataset_chunks import DatasetChunks, TypeInference
+from celeriac.data.dataset_chunks import DatasetChunks, TypeInference
 from celeriac.errors import InvalidInput
-from celeriac.reading import NULL_TOKENS
+from celeriac.serving.deployments import Deployment
+from celeriac.tabular.reading import NULL_TOKENS
 from workspace import Result, Workspace
 
 CELL_TYPES = json.loads((Path(__file__).parents[3] / "test/data/cell-types.json").read_text(encoding="utf-8"))

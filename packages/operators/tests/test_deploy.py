@@ -10,7 +10,7 @@ import pytest
 
 from celeriac.algorithms import algo_local_model_deploy
 from celeriac.errors import ArtifactNotFound, InvalidParams
-from celeriac.serving import LoadedDeployments
+from celeriac.serving.loaded_deployments import LoadedDeployments
 from workspace import Result, Workspace
 
 RANDOM = np.random.default_rng(5)

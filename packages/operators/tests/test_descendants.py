@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from celeriac import registry
+from celeriac.manifests import registry
 from runner_client import WAIT_S, RunnerClient
 from workspace import Workspace
 

@@ -8,7 +8,7 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
 from workspace import Result, Workspace
 
 FOREST = {"y_col": "y", "n_estimators": 30}

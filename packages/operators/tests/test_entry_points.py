@@ -12,9 +12,10 @@ from pathlib import Path
 
 import pytest
 
-from celeriac import errors, registry
+from celeriac import errors
 from celeriac.__main__ import main
 from celeriac.errors import AlgorithmNotFound
+from celeriac.manifests import registry
 from workspace import Workspace
 
 MANIFEST = {

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from celeriac.errors import OperatorError
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from sql_servers import only, refusal, warnings_of
 
 FIRST, RETRY, RERUN, NEW_RUN = "1.0.500", "1.1.500", "4.0.500", "1.0.600"

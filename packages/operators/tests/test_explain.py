@@ -19,9 +19,9 @@ from sklearn.impute import SimpleImputer
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder, StandardScaler
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, NotExplainable
-from celeriac.explaining.methods import find_method
+from celeriac.serving.deployments import Deployment
+from celeriac.serving.explaining.methods import find_method
 from uploads import IS_WIDE, MODELS, PetalArea, X, imported
 
 _random = np.random.default_rng(0)

@@ -1,7 +1,7 @@
 import pytest
 
 from celeriac.errors import AlgorithmNotFound
-from celeriac.extras import import_extra
+from celeriac.runtime.extras import import_extra
 
 
 @pytest.mark.parametrize(

@@ -15,10 +15,10 @@ from sklearn.metrics import roc_auc_score
 from sklearn.preprocessing import TargetEncoder
 
 import library_steps
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.transforms import read_transform
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.serving.deployments import Deployment
 from credit_rows import assert_table, credit, parts, stored
 from model_tables import iris
 from workspace import Workspace

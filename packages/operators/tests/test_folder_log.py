@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from celeriac.artifacts.disk_store import DiskStore
 from celeriac.errors import Cancelled, InvalidInput, OperatorError
 from celeriac.spark.writing.folder_log import FolderLog, plan_change
 from celeriac.spark.writing.once import Receipt
+from celeriac.storage.disk_store import DiskStore
 
 OLD, NEW = {"k=a/1": "old a", "k=b/2": "old b"}, {"k=b/3": "new b", "k=c/4": "new c"}
 RESULTS = {
@@ -137,7 +137,7 @@ def test_a_folder_that_was_moved_aside_on_nfs_is_replaced_by_the_next_attempt(tm
         raise Killed
 
     write(tmp_path, "first", "create", OLD, is_disk=True)
-    monkeypatch.setattr("celeriac.system.exchange_paths", die_between_renames)
+    monkeypatch.setattr("celeriac.runtime.system.exchange_paths", die_between_renames)
     with pytest.raises(Killed):
         write(tmp_path, "second", "replace", NEW, is_disk=True)
     write(tmp_path, "second", "replace", NEW, is_disk=True)

@@ -11,7 +11,7 @@ from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
 from celeriac.algorithms import algo_local_model_forest as forest
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.training import TrainingSet
+from celeriac.learning.training import TrainingSet
 from workspace import Result, Workspace
 
 RANDOM = np.random.default_rng(5)

@@ -11,9 +11,10 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts import frame_notes, storage, uris
+from celeriac.dataframes import frame_notes
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.serving import LoadedDeployments
+from celeriac.serving.loaded_deployments import LoadedDeployments
+from celeriac.storage import storage, uris
 from sql_servers import only
 
 STEP = "algo_local_python"

@@ -10,7 +10,7 @@ pytestmark = pytest.mark.skipif(platform.libc_ver()[0] != "glibc", reason="needs
 
 PRELUDE = """
 import ctypes, mmap, threading
-from celeriac import heap
+from celeriac.runtime import heap
 
 def held_mib():
     return int(open("/proc/self/statm").read().split()[1]) * mmap.PAGESIZE >> 20

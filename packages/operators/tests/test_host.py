@@ -8,14 +8,14 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts import local_copies, uris
-from celeriac.artifacts.commit import Outputs
-from celeriac.artifacts.hashed_file import HashedFile
 from celeriac.artifacts.tables import TableArtifact, write_table
-from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound
-from celeriac.learning.processors import usable_jobs
+from celeriac.execution.cache import code
 from celeriac.runner.host import Host
+from celeriac.runtime.processors import usable_jobs
+from celeriac.storage import local_copies, uris
+from celeriac.storage.commit import Outputs
+from celeriac.storage.hashed_file import HashedFile
 
 SITE = {"worker": "w1", "host": "a", "zone": None}
 

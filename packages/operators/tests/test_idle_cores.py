@@ -12,17 +12,17 @@ import pytest
 from sklearn.linear_model import LogisticRegression
 from threadpoolctl import threadpool_limits
 
-from celeriac import heap, partial_reads
-from celeriac.artifacts import batches
-from celeriac.artifacts.features import plain_feature
-from celeriac.artifacts.hashed_file import HashedFile
+from celeriac.artifacts import partial_reads
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import InvalidInput
-from celeriac.learning import logistic_loss, processors
-from celeriac.learning.parallel import map_ahead
-from celeriac.learning.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
-from celeriac.runner import limits
+from celeriac.learning import logistic_loss
 from celeriac.runner.host import Host
+from celeriac.runtime import heap, limits, processors
+from celeriac.runtime.parallel import map_ahead
+from celeriac.runtime.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
+from celeriac.storage.hashed_file import HashedFile
+from celeriac.tabular import batches
+from celeriac.tabular.features import plain_feature
 from machine import needs_linux
 
 WEIGHTED = {"class_weight": "balanced", "fit_intercept": False}
@@ -107,7 +107,7 @@ def test_features_read_by_rows_are_those_read_by_columns(workspace, monkeypatch,
     features, x = partial_reads.read_features(source, ["b", "a"], plain_feature)
     monkeypatch.setattr(partial_reads, "GROUP_CELLS", 100)
     monkeypatch.setattr(batches, "MOST_BATCH_ROWS", 64)
-    monkeypatch.setattr("celeriac.artifacts.columns.STRETCH_ROWS", 10)
+    monkeypatch.setattr("celeriac.tabular.columns.STRETCH_ROWS", 10)
     with share_cores(reserved=cores, taken=0):
         found = partial_reads.read_features(source, ["b", "a"], plain_feature)
         with pytest.raises(InvalidInput, match="2 missing or infinite values, the first in row 498"):
@@ -117,7 +117,7 @@ def test_features_read_by_rows_are_those_read_by_columns(workspace, monkeypatch,
 
 
 def test_a_model_and_its_scores_do_not_depend_on_the_cores(workspace, monkeypatch):
-    monkeypatch.setattr("celeriac.regression_metrics.BATCH_ROWS", 64)
+    monkeypatch.setattr("celeriac.evaluation.regression_metrics.BATCH_ROWS", 64)
     monkeypatch.setattr("celeriac.algorithms.algo_local_model_predict.READ_ROWS", 64)
     x = np.random.default_rng(0).normal(size=(2, 500))
     raw = workspace.table(pa.table({"a": x[0], "y": np.where(x[0] > x[1], 7, -3)}))
@@ -167,6 +167,6 @@ def test_a_long_file_gets_its_hash_although_the_writer_reuses_its_buffer(cores):
 @pytest.mark.parametrize(("limit_mib", "is_reusing"), [(3584, True), (128, False)])
 def test_a_large_fit_keeps_freed_memory_unless_its_limit_is_tight(monkeypatch, limit_mib, is_reusing):
     calls = []
-    monkeypatch.setattr("celeriac.system.call_linux", lambda *call: calls.append(call))
+    monkeypatch.setattr("celeriac.runtime.system.call_linux", lambda *call: calls.append(call))
     with limits.memory(limit_mib << 20), heap.reuse_freed_memory(heap.LARGE_ROWS):
         assert bool(calls) == is_reusing

@@ -23,9 +23,9 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import FunctionTransformer, OneHotEncoder, StandardScaler
 from sklearn.svm import SVC
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.extras import import_extra
+from celeriac.runtime.extras import import_extra
+from celeriac.serving.deployments import Deployment
 from uploads import CODES, IS_WIDE, MIXED, MODELS, SPECIES, PetalArea, X, imported
 from workspace import Workspace
 

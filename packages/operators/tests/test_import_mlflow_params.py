@@ -7,8 +7,8 @@ import json
 import pyarrow as pa
 import pytest
 
-from celeriac.extras import import_extra
 from celeriac.imported.model import ImportedModel
+from celeriac.runtime.extras import import_extra
 from uploads import CODES, MIXED, X, imported
 
 ROWS = MIXED.astype({"species": "category"})

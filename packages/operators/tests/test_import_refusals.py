@@ -19,8 +19,8 @@ from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
 
 from celeriac.errors import AlgorithmNotFound, InvalidInput
-from celeriac.extras import import_extra
 from celeriac.imported import archives
+from celeriac.runtime.extras import import_extra
 from uploads import CODES, MODELS, SPECIES, PetalArea, X, imported
 from workspace import Workspace
 

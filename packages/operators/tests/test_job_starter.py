@@ -50,7 +50,7 @@ def pack(folder, work, **order):
             for source in PACKAGE.glob(pattern):
                 archive.write(source, source.relative_to(PACKAGE.parent))
         archive.writestr(
-            "celeriac/operator_task.py", f"import os, signal, time\ndef execute(task, report, shield): {work}"
+            "celeriac/runner/operator_task.py", f"import os, signal, time\ndef execute(task, report, shield): {work}"
         )
         archive.writestr("job.json", json.dumps(defaults | order))
     return str(path)

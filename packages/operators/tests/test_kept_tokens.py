@@ -6,10 +6,10 @@ import json
 
 import pytest
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.kept_tokens import find_kept_tokens
+from celeriac.serving.deployments import Deployment
+from celeriac.serving.kept_tokens import find_kept_tokens
+from celeriac.storage import storage, uris
 from test_dataset_reading import read, uploaded
 from test_served_equals_trained import batch, scores_of
 

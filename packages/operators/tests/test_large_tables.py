@@ -8,9 +8,10 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac import partial_reads, training
-from celeriac.artifacts import tables, uris
+from celeriac.artifacts import partial_reads, tables
 from celeriac.errors import InvalidInput
+from celeriac.learning import training
+from celeriac.storage import uris
 from workspace import Workspace
 
 TABLE = pa.table({"note": list("abcdefghij"), "x": range(10), "y": [0, 1] * 5})

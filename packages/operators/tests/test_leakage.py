@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from celeriac import registry
+from celeriac.manifests import registry
 from workspace import Reference, Result, Workspace
 
 ROWS = 120

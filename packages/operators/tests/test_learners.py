@@ -16,10 +16,11 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.model_selection import train_test_split
 from sklearn.utils.class_weight import compute_sample_weight
 
-from celeriac import context, partial_reads
+from celeriac import context
 from celeriac.algorithms import algo_local_dbscan
+from celeriac.artifacts import partial_reads
 from celeriac.errors import AlgorithmNotFound, InvalidInput, InvalidParams
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from learning_sets import credit, flowers, parts, raw_credit, scored_as_served, served, stored, wine, xy
 from workspace import Result, Workspace
 

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from celeriac import permissions
+from celeriac.data import permissions
 from celeriac.errors import InvalidParams
 
 CONTEXT = SimpleNamespace(artifact_root=None, params={}, invalid=lambda _, message: InvalidParams(message))

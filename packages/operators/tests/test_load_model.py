@@ -6,8 +6,8 @@ import pyarrow as pa
 import pytest
 from sklearn.linear_model import LogisticRegression
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput
+from celeriac.serving.deployments import Deployment
 from test_cache import Run
 from uploads import IS_WIDE, X, imported
 from workspace import Workspace

@@ -14,9 +14,9 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
+from celeriac.storage import storage, uris
 from test_served_equals_trained import batch, scores_of
 from uploads import imported
 

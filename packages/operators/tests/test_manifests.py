@@ -8,7 +8,7 @@ from pathlib import Path
 import jsonschema
 import pytest
 
-from celeriac import registry
+from celeriac.manifests import registry
 
 MANIFESTS = sorted(registry.BUILTIN_DIR.glob("algo_*.json"))
 by_name = pytest.mark.parametrize("path", MANIFESTS, ids=lambda path: path.stem)

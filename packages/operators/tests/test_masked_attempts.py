@@ -7,10 +7,10 @@ import sys
 
 import pytest
 
-from celeriac.artifacts import uris
 from celeriac.celery_app import run_operator
 from celeriac.errors import OperatorError, describe
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import uris
 from runner_client import SOURCES
 
 KEY = "Kq83mZx0vT5nW2pLc7Rd"

@@ -6,10 +6,11 @@ import uuid
 
 import pytest
 
-from celeriac.artifacts import commit, lineage, references, uris
+from celeriac.artifacts import lineage
 from celeriac.artifacts.tables import read_sidecar
-from celeriac.cache import code
 from celeriac.errors import InvalidParams
+from celeriac.execution.cache import code
+from celeriac.storage import commit, references, uris
 from workspace import Workspace
 
 ROWS = "x,z,y\n" + "".join(f"{n % 17},{n % 5},{int(n % 17 + n % 3 > 9)}\n" for n in range(60))

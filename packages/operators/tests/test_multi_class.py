@@ -9,9 +9,9 @@ import pytest
 from sklearn.linear_model import LogisticRegression
 from sklearn.multiclass import OneVsRestClassifier
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
 from workspace import Result, Workspace
 
 RANDOM = np.random.default_rng(3)

@@ -11,9 +11,9 @@ from typing import Any
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts.columns import matrix
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.tabular.columns import matrix
 from workspace import Result, Workspace
 
 Columns = dict[str, Any]

@@ -15,9 +15,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from celeriac import compat
-from celeriac.databases.postgresql import Postgresql
-from celeriac.files.text_blocks import _cell_part
+from celeriac.data.databases.postgresql import Postgresql
+from celeriac.data.files.text_blocks import _cell_part
+from celeriac.runtime import compat
 
 PACKAGE = Path(compat.__file__).parent
 NEVER_ON_CLUSTERS = ("sdk/", "history/", "celery_app.py", "signing.py", "runner/span_recorder.py", "compat.py")

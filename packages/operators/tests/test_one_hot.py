@@ -6,8 +6,8 @@ import datetime
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput
+from celeriac.serving.deployments import Deployment
 from workspace import Workspace
 
 ALGO = "algo_local_one_hot"

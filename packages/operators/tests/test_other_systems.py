@@ -8,9 +8,11 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from celeriac import confined, registry, system
+from celeriac import confined
 from celeriac.environments import prepare
-from celeriac.text_files import read_text_file
+from celeriac.manifests import registry
+from celeriac.runtime import system
+from celeriac.runtime.text_files import read_text_file
 from celeriac.validation.parallel import parallel_map
 from machine import needs
 from process_table import is_running

@@ -9,8 +9,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from celeriac import params, registry
 from celeriac.errors import InvalidParams
+from celeriac.manifests import params, registry
 
 SCHEMAS = {path.stem: registry.read_manifest(path)["params"] for path in registry.BUILTIN_DIR.glob("algo_*.json")}
 scalars = st.none() | st.booleans() | st.integers(-5, 300) | st.floats(-2, 2, allow_nan=False) | st.text(max_size=4)

@@ -12,18 +12,18 @@ import pytest
 from sklearn import metrics
 
 import celeriac
-from celeriac.artifacts.columns import matrix
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.artifacts.plain_model import PlainModel, kmeans_numbers, linear_numbers
 from celeriac.spark.ml import cluster_scores
 from celeriac.spark.ml.conversion import NotConverted, require_same_answers
+from celeriac.tabular.columns import matrix
 from model_tables import FEATURES, training_table
 from workspace import Workspace
 
 WITHOUT_LIBRARIES = """
 import json, sys
 sys.modules.update(dict.fromkeys(["sklearn", "joblib", "scipy", "pyspark"]))
-from celeriac import operator_task, registry
+from celeriac.runner import operator_task; from celeriac.manifests import registry
 for path in registry.BUILTIN_DIR.glob("algo_dc_*.json"):
     registry.find(path.stem)
 operator_task.execute(json.loads(sys.argv[1]))

@@ -8,8 +8,8 @@ from pathlib import Path
 import pyarrow as pa
 import pytest
 
-from celeriac import registry
 from celeriac.errors import InvalidParams
+from celeriac.manifests import registry
 from uploads import IS_WIDE, X
 from workspace import Workspace
 

@@ -5,9 +5,9 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import batches, plain_pages
-from celeriac.artifacts.plain_pages import PlainReadingFile
 from celeriac.artifacts.tables import TableArtifact
+from celeriac.tabular import batches, plain_pages
+from celeriac.tabular.plain_pages import PlainReadingFile
 
 ROWS = 5_000
 RANDOM = np.random.default_rng(0)

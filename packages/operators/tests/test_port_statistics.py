@@ -11,10 +11,12 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import port_statistics, row_groups, statistics, tables, uris
-from celeriac.artifacts.column_summary import _estimate_distinct
-from celeriac.artifacts.port_statistics import PortStatistics, estimate, sample_rows, summarise
+from celeriac.artifacts import tables
 from celeriac.artifacts.table_writer import TableWriter
+from celeriac.storage import uris
+from celeriac.tabular import port_statistics, row_groups, statistics
+from celeriac.tabular.column_summary import _estimate_distinct
+from celeriac.tabular.port_statistics import PortStatistics, estimate, sample_rows, summarise
 
 ROWS = 20_000
 RANDOM = np.random.default_rng(1)

@@ -11,8 +11,8 @@ import pyarrow.parquet as pq
 import pytest
 
 from celeriac.errors import OperatorError
-from celeriac.operator_task import execute
 from celeriac.preview import sample
+from celeriac.runner.operator_task import execute
 from workspace import Reference, Workspace
 
 PEOPLE = {"age": [30, 41, 52, 23] * 5, "town": ["a", "b"] * 10, "y": [0, 1, 1, 0] * 5}

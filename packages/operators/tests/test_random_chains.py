@@ -9,8 +9,8 @@ import os
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput
+from celeriac.serving.deployments import Deployment
 from credit_rows import credit, stored
 from random_chains import DATA_ID, TRAINERS, Chain, raw_rows
 from workspace import Result, Workspace

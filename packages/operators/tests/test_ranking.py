@@ -4,7 +4,7 @@ import numpy as np
 import pytest
 from sklearn.metrics import average_precision_score, precision_recall_curve, roc_curve
 
-from celeriac.ranking import Ranking
+from celeriac.evaluation.ranking import Ranking
 
 
 @pytest.mark.parametrize("rows", [2, 3, 1_000])

@@ -11,11 +11,11 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import uris
-from celeriac.dataset_chunks import DatasetChunks
+from celeriac.data.dataset_chunks import DatasetChunks
+from celeriac.data.files import table_output, text_blocks
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
-from celeriac.files import table_output, text_blocks
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import uris
 
 
 def parquet(**columns):

@@ -10,7 +10,7 @@ import pyarrow as pa
 import pytest
 
 from celeriac.connections import Connection
-from celeriac.databases import check
+from celeriac.data.databases import check
 from sql_servers import only, refusal, warnings_of
 
 TEXTS = ["\ufeffmark", "", None, "NULL", "\\N", "\\.", 'a,"b"\r\nc\\', " 客户 🙂 ", "100%s :x ?"]
@@ -109,7 +109,7 @@ def test_mysql_types_are_kept(db):
 
 @only("sqlite")
 def test_sqlite_columns_get_the_type_that_all_their_values_fit(db, monkeypatch):
-    monkeypatch.setattr("celeriac.databases.database.PART_BYTES", 1)
+    monkeypatch.setattr("celeriac.data.databases.database.PART_BYTES", 1)
     db.sql(
         "CREATE TABLE t (id INTEGER, n, long, mixed, day DATE, odd DATE, at DATETIME, ok BOOLEAN, price DECIMAL(9, 2))",
         "INSERT INTO t VALUES (9007199254740993, 1, 9007199254740993, 1, '2026-03-01', '2026-03-01', NULL, 1, 3)",
@@ -176,9 +176,9 @@ def test_repeated_names_are_numbered(db):
 
 
 def test_a_large_result_is_streamed_and_has_the_same_hash_each_time(db, monkeypatch):
-    monkeypatch.setattr("celeriac.databases.database.PART_BYTES", 2_000)
-    monkeypatch.setattr("celeriac.databases.postgresql.PART_BYTES", 500)
-    monkeypatch.setattr("celeriac.table_parts.HELD_BYTES", 1_000)
+    monkeypatch.setattr("celeriac.data.databases.database.PART_BYTES", 2_000)
+    monkeypatch.setattr("celeriac.data.databases.postgresql.PART_BYTES", 500)
+    monkeypatch.setattr("celeriac.data.table_parts.HELD_BYTES", 1_000)
     monkeypatch.delattr("celeriac.context.Context.write_table")
     db.sql("CREATE TABLE t (id int, price decimal(9, 2))")
     db.sql("INSERT INTO t VALUES " + ", ".join(f"({n}, {n}.25)" for n in range(300)))
@@ -261,7 +261,7 @@ def test_later_operators_are_cached_until_the_rows_change(db, workspace):
 
 @only("postgresql")
 def test_decimal_and_zoned_columns_can_be_trained_on_and_served(db, workspace):
-    from celeriac.serving import LoadedDeployments
+    from celeriac.serving.loaded_deployments import LoadedDeployments
 
     query = """SELECT (n / 7.0)::numeric(12, 2) AS price, n / 3.0 AS share, n % 2 = 0 AS is_even, n > 30 AS y,
         timestamptz '2026-01-01 00:00+08' + n * interval '5 hours' AS at FROM generate_series(1, 60) AS n"""

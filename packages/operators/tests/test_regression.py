@@ -11,9 +11,9 @@ from sklearn import metrics as sk
 from sklearn.ensemble import GradientBoostingRegressor
 from sklearn.linear_model import ElasticNet, Lasso, LinearRegression, Ridge
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
 from workspace import Result, Workspace
 
 RANDOM = np.random.default_rng(11)

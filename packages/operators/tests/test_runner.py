@@ -165,7 +165,7 @@ def test_a_frame_the_child_does_not_know_ends_it(child: ChildHandle) -> None:
 def test_the_memory_limit_holds_for_one_task(child: ChildHandle, workspace: Workspace) -> None:
     child.run(workspace.task("algo_local_pass_through", {}), memory_limit_bytes=200 * 2**20)
     child.until("ready")
-    code = "from celeriac.runner import limits\ndef run(inputs, params): assert limits.memory_left() is None"
+    code = "from celeriac.runtime import limits\ndef run(inputs, params): assert limits.memory_left() is None"
     assert child.run(workspace.task("algo_local_pass_through", {}))["status"] == "SUCCESS"
     assert child.run(workspace.task("algo_local_python", {"code": code, "outputs": []}))["status"] == "SUCCESS"
 
@@ -264,7 +264,7 @@ def test_the_parent_ends_when_its_socket_closes() -> None:
 
 def test_a_fork_that_fails_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from celeriac.runner.__main__ import Parent
-    from celeriac.runner.frames import Connection
+    from celeriac.runtime.frames import Connection
 
     def refuse() -> int:
         raise BlockingIOError(11, "Resource temporarily unavailable")

@@ -13,7 +13,6 @@ import pyarrow.dataset as ds
 import pytest
 from pyarrow.fs import FileSelector, S3FileSystem
 
-from celeriac.artifacts import outages, storage
 from celeriac.errors import (
     EmptyInputFolder,
     InputFileMissing,
@@ -24,7 +23,8 @@ from celeriac.errors import (
     StoreRefused,
     StoreUnavailable,
 )
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import outages, storage
 from s3_servers import DROP, LOSE_ANSWER
 from workspace import Workspace
 
@@ -241,7 +241,7 @@ def test_a_writer_that_is_overtaken_fails_and_can_be_run_again(place, proxy):
     def overtake(method, path):
         if method == "PUT" and "city" in path:
             proxy.fault = lambda *_: None
-            program = f"from celeriac.operator_task import execute; execute({other!r})"
+            program = f"from celeriac.runner.operator_task import execute; execute({other!r})"
             subprocess.run([sys.executable, "-c", program], check=True)
 
     proxy.fault = overtake

@@ -13,13 +13,13 @@ import pyarrow.parquet as pq
 import pytest
 from sklearn.linear_model import LogisticRegression
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.deployments import Deployment
-from celeriac.artifacts.downloads import DamagedObject
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.cache import code
 from celeriac.errors import StoreUnavailable
-from celeriac.serving import LoadedDeployments
+from celeriac.execution.cache import code
+from celeriac.serving.deployments import Deployment
+from celeriac.serving.loaded_deployments import LoadedDeployments
+from celeriac.storage import storage, uris
+from celeriac.storage.downloads import DamagedObject
 from machine import needs_linux
 from s3_servers import CORRUPT, DROP
 from test_host import SITE, a_table, host_with
@@ -223,8 +223,8 @@ def test_a_model_server_reports_an_outage_instead_of_a_missing_model(on_s3, prox
 STREAM = """
 import sys, numpy, pyarrow
 from pathlib import Path
-from celeriac.artifacts import commit, table_writer, tables
-from celeriac.partial_reads import row_batches
+from celeriac.storage import commit; from celeriac.artifacts import table_writer, tables
+from celeriac.artifacts.partial_reads import row_batches
 from celeriac.runner.host import Host
 
 def write():
@@ -257,8 +257,8 @@ def test_a_table_of_one_gibibyte_is_streamed_up_and_down_in_bounded_memory(on_s3
 
 
 def test_a_columnar_copy_is_copied_within_the_store_and_checked(on_s3, monkeypatch, capsys):
-    monkeypatch.setattr("celeriac.columnar_copy.LEAST_BYTES", 1)
-    monkeypatch.setattr("celeriac.cache.code.installed", dict)
+    monkeypatch.setattr("celeriac.data.columnar_copy.LEAST_BYTES", 1)
+    monkeypatch.setattr("celeriac.execution.cache.code.installed", dict)
     data_id = on_s3.dataset("d", "a,b\n1,x\n2,y\n")
     copies = uris.join(uris.parent(on_s3.datasets[data_id]["uri"]), "columnar")
 
@@ -283,7 +283,7 @@ def test_a_frame_keeps_its_index_also_from_the_cache(on_s3):
 
 def test_a_command_that_has_finished_succeeds_although_the_store_has_stopped_answering(on_s3, proxy, monkeypatch):
     released = threading.Event()
-    monkeypatch.setattr("celeriac.finished_work.STORE_WAIT_S", 0.2)
+    monkeypatch.setattr("celeriac.data.finished_work.STORE_WAIT_S", 0.2)
     proxy.fault = lambda method, _: (403, "") if method == "PUT" and released.wait(60) else None
     tool = {"kind": "command", "url": "", "command": ["echo", "done"]}
     try:

@@ -5,9 +5,9 @@ import secrets
 
 import pytest
 
-from celeriac.artifacts import outages, storage
+from celeriac.data.files import buckets
 from celeriac.errors import StoreRefused
-from celeriac.files import buckets
+from celeriac.storage import outages, storage
 from s3_servers import KMS_KEY
 
 LARGE = bytes(9 << 20)

@@ -10,13 +10,13 @@ import certifi
 import fsspec
 import pytest
 
-from celeriac.artifacts import outages, storage
-from celeriac.artifacts.fsspec_store import FsspecStore
-from celeriac.artifacts.proxies import find_proxy
-from celeriac.artifacts.s3_settings import load_options
 from celeriac.errors import OperatorError, StoreRefused, StoreUnavailable
 from celeriac.job.folder import prepare_object_store
 from celeriac.spark import s3a
+from celeriac.storage import outages, storage
+from celeriac.storage.fsspec_store import FsspecStore
+from celeriac.storage.proxies import find_proxy
+from celeriac.storage.s3_settings import load_options
 from machine import needs
 from s3_servers import REPOSITORY, run_proxy
 

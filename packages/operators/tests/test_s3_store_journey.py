@@ -9,10 +9,10 @@ import signal
 import pytest
 
 import test_commit_races as races
-from celeriac.artifacts import commit, outages, storage, uris
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import ArtifactNotFound, Cancelled, OperatorError, StoreRefused, StoreUnavailable, describe
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import commit, outages, storage, uris
 from celeriac.validation.parallel import parallel_map
 from s3_servers import DROP, LOSE_ANSWER
 from store_conformance import StoreConformance

@@ -18,8 +18,8 @@ from sklearn.tree import DecisionTreeRegressor
 
 from celeriac.artifacts import scorer_models
 from celeriac.artifacts.scorer_models import NotNative, describe_estimator
-from celeriac.artifacts.scorer_steps import describe_chain
 from celeriac.errors import InvalidParams
+from celeriac.serving.scorer_steps import describe_chain
 from celeriac.transforms import FillMissing, LabelEncode, Rename, Standardize
 from workspace import Result, Workspace
 

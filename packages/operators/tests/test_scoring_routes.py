@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput
+from celeriac.serving.deployments import Deployment
 
 RELEASES, ANSWERS = {"2.1": 10, "2.10": 500, "3.0": 70, "nightly": 90}, {"TRUE": 4, "FALSE": 0, "maybe": 1}
 TRAINING = "release,opted_in,y\n" + 3 * "".join(

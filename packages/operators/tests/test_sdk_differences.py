@@ -17,7 +17,7 @@ import sklearn
 
 from celeriac import DagError
 from celeriac.sdk.__main__ import compile_script
-from celeriac.sdk.differences.scopes import Project
+from celeriac.sdk.capture.scopes import Project
 from celeriac.sdk.transport import is_offline
 
 HEAD = """\

@@ -22,8 +22,8 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import OneHotEncoder
 
-from celeriac.artifacts.deployments import Deployment
 from celeriac.errors import InvalidInput, InvalidParams
+from celeriac.serving.deployments import Deployment
 from test_dataset_reading import uploaded
 from test_serving_check import install_custom_step
 from uploads import imported

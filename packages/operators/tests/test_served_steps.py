@@ -12,13 +12,13 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.transforms import read_transform
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.sdk.models import Model
-from celeriac.serving import LoadedDeployments
+from celeriac.serving.deployments import Deployment
+from celeriac.serving.loaded_deployments import LoadedDeployments
 from celeriac.steps.probing import probe_step
+from celeriac.storage import uris
 from celeriac.transforms import KINDS
 from celeriac.values.forms import encode
 

@@ -11,13 +11,13 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from celeriac import registry
 from celeriac.algorithms import algo_local_model_deploy
-from celeriac.artifacts.commit import Outputs
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.models import write_model
 from celeriac.errors import InvalidInput
-from celeriac.serving_check import steps
+from celeriac.manifests import registry
+from celeriac.serving.check import steps
+from celeriac.serving.deployments import Deployment
+from celeriac.storage.commit import Outputs
 from celeriac.transforms import FillMissing
 from workspace import Reference, Result, Workspace
 

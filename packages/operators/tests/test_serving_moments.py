@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
 
 CASES = {
     "2024-02-29": True,

@@ -14,8 +14,8 @@ from sklearn.cluster import KMeans
 from sklearn.ensemble import GradientBoostingClassifier
 from sklearn.linear_model import LogisticRegression
 
-from celeriac import registry
-from celeriac.params import prepare
+from celeriac.manifests import registry
+from celeriac.manifests.params import prepare
 from celeriac.sklearn_compat import Mapping, map_gbdt, map_kmeans, map_logistic, parse_version
 
 VERSIONS = ["1.2", "1.4", "1.6", "1.8", "1.9"]

@@ -5,11 +5,12 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from celeriac import spaced_rows
-from celeriac.artifacts import batches, uris
 from celeriac.artifacts.tables import TableArtifact
-from celeriac.learning import processors
-from celeriac.spaced_rows import SpacedRows
+from celeriac.drift import spaced_rows
+from celeriac.drift.spaced_rows import SpacedRows
+from celeriac.runtime import processors
+from celeriac.storage import uris
+from celeriac.tabular import batches
 
 
 @pytest.fixture

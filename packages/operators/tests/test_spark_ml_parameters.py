@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 import yaml
 
-from celeriac import params, registry
 from celeriac.errors import InvalidParams
+from celeriac.manifests import params, registry
 from celeriac.spark.ml.parameters import Mapped, Shape, map_forest, map_gbdt, map_kmeans, map_logistic
 
 

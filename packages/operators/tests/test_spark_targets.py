@@ -8,11 +8,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from celeriac import registry
-from celeriac.cache.key import obstacle
 from celeriac.errors import AlgorithmNotFound, InvalidInput, InvalidParams
+from celeriac.execution.cache.key import obstacle
+from celeriac.manifests import registry
 from celeriac.preview.policy import why_not_run
-from celeriac.spark.writing.places import open_store, to_uri
+from celeriac.spark.places import open_store, to_uri
 
 
 @pytest.fixture(autouse=True)

@@ -11,7 +11,7 @@ from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.random_share import draw_first_rows
+from celeriac.preparing.random_share import draw_first_rows
 from workspace import Workspace
 
 

@@ -13,7 +13,7 @@ import pytest
 
 from celeriac.artifacts.transforms import read_transform
 from celeriac.errors import Cancelled, InvalidInput, InvalidParams
-from celeriac.runner import limits
+from celeriac.runtime import limits
 from celeriac.sql.engine import explained, shared
 from celeriac.sql.evaluation import evaluate, input_types
 from celeriac.sql.expression import FUNCTIONS, parse

@@ -16,7 +16,7 @@ import pymysql
 import pytest
 
 from celeriac.errors import Cancelled, OperatorError, describe
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from sql_servers import connect, only, refusal
 
 ROWS = {"n": list(range(10))}

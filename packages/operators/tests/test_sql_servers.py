@@ -134,7 +134,7 @@ def test_a_write_to_a_read_only_server_can_be_retried(db):
 
 
 def test_the_roots_of_the_system_are_those_that_python_trusts(monkeypatch, tmp_path):
-    from celeriac.databases.postgresql_settings import read_settings
+    from celeriac.data.databases.postgresql_settings import read_settings
 
     roots = tmp_path / "roots.pem"
     roots.touch()

@@ -13,11 +13,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from celeriac import regression_metrics
-from celeriac.artifacts import statistics, storage, table_writer, uris
-from celeriac.artifacts.column_summary import ColumnSummary
-from celeriac.artifacts.columns import normalised
-from celeriac.artifacts.distribution import histogram, moments
+from celeriac.artifacts import table_writer
+from celeriac.evaluation import regression_metrics
+from celeriac.storage import storage, uris
+from celeriac.tabular import statistics
+from celeriac.tabular.column_summary import ColumnSummary
+from celeriac.tabular.columns import normalised
+from celeriac.tabular.distribution import histogram, moments
 
 LARGEST = 1.7976931348623157e308
 any_float = st.floats(allow_nan=False, allow_infinity=False, allow_subnormal=True)

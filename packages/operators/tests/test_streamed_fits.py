@@ -8,13 +8,13 @@ import pyarrow as pa
 import pyarrow.csv as pacsv
 import pytest
 
-from celeriac import column_reader, streamed_numbers
-from celeriac.artifacts import batches
-from celeriac.csv_blocks import parse_blocks
 from celeriac.errors import OperatorError
-from celeriac.learning import processors
-from celeriac.learning.parallel import map_ahead
-from celeriac.streamed_numbers import StreamedNumbers
+from celeriac.preparing import column_reader
+from celeriac.runtime import processors
+from celeriac.runtime.parallel import map_ahead
+from celeriac.tabular import batches, streamed_numbers
+from celeriac.tabular.csv_blocks import parse_blocks
+from celeriac.tabular.streamed_numbers import StreamedNumbers
 
 
 @pytest.fixture(autouse=True, params=[1, 3])

@@ -1,6 +1,6 @@
 import sys
 
-from celeriac.extras import import_extra
+from celeriac.runtime.extras import import_extra
 
 
 def test_the_telemetry_of_onnx_runtime_is_off_before_a_library_loads(tmp_path, monkeypatch):

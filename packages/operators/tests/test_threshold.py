@@ -7,10 +7,10 @@ import pytest
 from sklearn.linear_model import LinearRegression, LogisticRegression
 from sklearn.svm import LinearSVC
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.deployments import Deployment
 from celeriac.artifacts.transforms import parse
 from celeriac.errors import InvalidParams
+from celeriac.serving.deployments import Deployment
+from celeriac.storage import uris
 from test_cache import Run
 from uploads import IS_WIDE, SPECIES, X, imported
 

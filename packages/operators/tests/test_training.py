@@ -14,7 +14,7 @@ from sklearn.linear_model import LogisticRegression
 
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from workspace import Result, Workspace
 
 RANDOM = np.random.default_rng(7)

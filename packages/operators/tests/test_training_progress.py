@@ -12,7 +12,7 @@ from celeriac import context
 from celeriac.algorithms import algo_local_model_forest as forest
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import Cancelled
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from workspace import Result, Workspace
 
 X = np.random.default_rng(2).normal(size=(300, 3))

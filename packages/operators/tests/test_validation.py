@@ -17,10 +17,10 @@ from sklearn.neighbors import KNeighborsClassifier
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
 
-from celeriac import registry
-from celeriac.artifacts import uris
 from celeriac.errors import Cancelled, InvalidInput, InvalidParams, OperatorError
-from celeriac.operator_task import execute
+from celeriac.manifests import registry
+from celeriac.runner.operator_task import execute
+from celeriac.storage import uris
 from celeriac.validation.measures import METRICS
 from celeriac.validation.parallel import parallel_map
 from learning_sets import credit, flowers, parts, served, stored, wine, xy

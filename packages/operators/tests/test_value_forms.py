@@ -11,7 +11,8 @@ import numpy as np
 import pandas as pd
 import pytest
 
-from celeriac import DagError, params, registry
+from celeriac import DagError
+from celeriac.manifests import params, registry
 from celeriac.sdk.arguments import ArgumentWriter, write_parameters
 from celeriac.values.forms import decode, encode
 from celeriac.values.messages import restore_task

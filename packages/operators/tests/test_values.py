@@ -10,8 +10,8 @@ import pyarrow as pa
 import pytest
 
 from celeriac.errors import InvalidInput, InvalidParams, InvalidValue, NotYet, describe
-from celeriac.operator_task import execute
-from celeriac.polling import create_not_yet
+from celeriac.runner.operator_task import execute
+from celeriac.steps.polling import create_not_yet
 from celeriac.values import MOST_BYTES, Values
 
 STEP = "algo_local_python"

@@ -19,13 +19,15 @@ import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import batches, local_copies, materialize, storage, uris, view_writer
+from celeriac.artifacts import materialize, view_writer
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.artifacts.views import Mask
-from celeriac.cache import code
 from celeriac.errors import ArtifactNotFound, InvalidInput, OperatorError
-from celeriac.learning.processors import share_cores
+from celeriac.execution.cache import code
+from celeriac.runtime.processors import share_cores
+from celeriac.storage import local_copies, storage, uris
+from celeriac.tabular import batches
 from workspace import Reference, Result, Workspace
 
 ROWS = 60

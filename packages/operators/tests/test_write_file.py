@@ -12,10 +12,11 @@ import pyarrow.dataset as ds
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import batches, uris
+from celeriac.data.files import file_system, writers
 from celeriac.errors import InvalidInput, InvalidParams
-from celeriac.files import file_system, writers
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import uris
+from celeriac.tabular import batches
 from workspace import Workspace
 
 VALUES = pa.table(
@@ -155,7 +156,7 @@ def test_the_environments_of_python_steps_are_refused_below_a_root(task, out, mo
 @pytest.mark.parametrize("can_exchange", [True, False])
 def test_a_folder_is_replaced_whole(task, out, monkeypatch, can_exchange):
     if not can_exchange:
-        monkeypatch.setattr("celeriac.system.exchange_paths", lambda *_: False)
+        monkeypatch.setattr("celeriac.runtime.system.exchange_paths", lambda *_: False)
     for keys in ([1, 2], [3]):
         execute(task("p", {"k": keys, "n": keys}, partition_by=["k"]))
     assert visible(out) == ["p/_SUCCESS", "p/_celeriac_schema", "p/k=3/part-00000.parquet"]

@@ -14,8 +14,8 @@ import pyarrow as pa
 from sklearn.base import BaseEstimator
 from sklearn.datasets import load_iris
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
+from celeriac.storage import storage, uris
 from workspace import Workspace
 
 MODELS = Path(__file__).parents[3] / "test" / "data" / "models"

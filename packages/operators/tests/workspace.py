@@ -10,10 +10,10 @@ from typing import Any
 
 import pyarrow as pa
 
-from celeriac.artifacts import storage, uris
-from celeriac.artifacts.commit import Outputs
 from celeriac.artifacts.tables import TableArtifact, write_table
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
+from celeriac.storage import storage, uris
+from celeriac.storage.commit import Outputs
 
 Reference = dict[str, Any]
 

@@ -10,8 +10,8 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from celeriac.artifacts import uris
-from celeriac.compat import pairwise
+from celeriac.runtime.compat import pairwise
+from celeriac.storage import uris
 from workspace import Reference, Result, Workspace
 
 

@@ -9,7 +9,7 @@ import pytest
 from pyspark.sql import SparkSession
 
 from celeriac.errors import OperatorError, PlatformUnavailable, describe
-from celeriac.operator_task import execute
+from celeriac.runner.operator_task import execute
 from celeriac.spark import session
 from spark_workspace import SparkWorkspace
 

@@ -7,8 +7,8 @@ from typing import Any
 import numpy as np
 import pytest
 
-from celeriac.compat import zip
 from celeriac.errors import InvalidInput
+from celeriac.runtime.compat import zip
 from celeriac.spark.ml import ranking
 from model_tables import close_to, iris
 from spark_workspace import SparkWorkspace

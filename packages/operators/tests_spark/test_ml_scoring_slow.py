@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
 from model_tables import FEATURES, close_to, training_table
 from spark_workspace import SparkWorkspace
 

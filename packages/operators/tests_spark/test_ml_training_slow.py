@@ -7,9 +7,9 @@ from typing import Any
 import numpy as np
 import pytest
 
-from celeriac.artifacts.columns import matrix
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import InvalidInput
+from celeriac.tabular.columns import matrix
 from model_tables import FEATURES, close_to, iris, training_table
 from spark_workspace import SparkWorkspace
 from workspace import Result

@@ -10,9 +10,9 @@ import numpy as np
 import pyarrow as pa
 import pytest
 
-from celeriac.artifacts import uris
-from celeriac.compat import zip
+from celeriac.runtime.compat import zip
 from celeriac.spark import data_hash, port_statistics, statistics
+from celeriac.storage import uris
 from spark_workspace import SparkWorkspace
 from workspace import Reference
 

@@ -8,10 +8,10 @@ from typing import Any
 import pyarrow.parquet as pq
 import pytest
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.materialize import materialize
+from celeriac.artifacts.tables import materialize
 from celeriac.errors import InvalidInput
 from celeriac.spark import port_statistics
+from celeriac.storage import uris
 from spark_workspace import SparkWorkspace
 
 ROWS = 600

@@ -9,9 +9,9 @@ import pytest
 
 from celeriac.context import Context
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
+from celeriac.spark.places import open_store
 from celeriac.spark.session import session
 from celeriac.spark.writing.folder_log import FolderLog
-from celeriac.spark.writing.places import open_store
 from writes import DAYS, FIRST, SECOND, killed_after, write
 
 

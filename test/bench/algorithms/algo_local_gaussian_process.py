@@ -6,7 +6,7 @@ take about half a millisecond, however many rows are scored together.
 
 from __future__ import annotations
 
-from celeriac.training import model_facts, training_set
+from celeriac.learning.training import model_facts, training_set
 from sklearn.gaussian_process import GaussianProcessRegressor
 from sklearn.gaussian_process.kernels import Matern
 

@@ -24,9 +24,10 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import Pipeline
 from sklearn.preprocessing import StandardScaler
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.commit import Outputs
-from celeriac.artifacts.deployments import signature, write_deployment
+from celeriac.storage import uris
+from celeriac.storage.commit import Outputs
+from celeriac.artifacts.model_signature import signature
+from celeriac.serving.deployments import write_deployment
 from celeriac.artifacts.models import ModelArtifact, write_model
 from celeriac.artifacts.transforms import write_transform
 from celeriac.transforms import Standardize

@@ -31,7 +31,7 @@ from pyspark.sql import DataFrame, SparkSession, functions
 OPERATORS = Path(__file__).resolve().parents[3] / "packages" / "operators"
 sys.path[:0] = [str(OPERATORS / folder) for folder in ("src", "tests", "tests_spark")]
 
-from celeriac.artifacts import uris  # noqa: E402
+from celeriac.storage import uris  # noqa: E402
 from celeriac.artifacts.tables import TableArtifact  # noqa: E402
 from celeriac.spark import parquet, transforms  # noqa: E402
 from celeriac.transforms import LabelEncode  # noqa: E402

@@ -71,6 +71,6 @@ else:
 # Other libraries must keep seeing the system that they were built for.
 real, sys.platform = sys.platform, SYSTEM
 try:
-    importlib.import_module("celeriac.system")
+    importlib.import_module("celeriac.runtime.system")
 finally:
     sys.platform = real

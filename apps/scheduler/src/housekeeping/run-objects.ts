@@ -7,7 +7,7 @@ export interface RunObject {
   readonly bytes: number
 }
 
-/** Each execution of an attempt writes into `<attempt>/<token>`; see `celeriac/artifacts/commit.py`. */
+/** Each execution of an attempt writes into `<attempt>/<token>`; see `celeriac/storage/commit.py`. */
 const token = /^[0-9a-f]{16}$/
 
 /** Whether an entry in the folder of an operator, whose last attempt was `lastAttempt`, is a log or an artifact. */

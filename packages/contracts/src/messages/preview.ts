@@ -35,7 +35,7 @@ export const previewSkipReasons = {
 export type PreviewSkipReason = keyof typeof previewSkipReasons
 const previewSkipReasonSchema = z.enum(Object.keys(previewSkipReasons) as PreviewSkipReason[])
 
-/** A place in an operator's `params`. `celeriac/error_places.py` describes the fields. */
+/** A place in an operator's `params`. `celeriac/execution/error_places.py` describes the fields. */
 const placeSchema = z.object({
   path: z.array(z.union([z.string(), z.number()])),
   is_key: z.boolean().optional(),

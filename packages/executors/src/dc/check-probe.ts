@@ -87,7 +87,7 @@ def use_store():
 
 
 def use_bucket():
-    from celeriac.artifacts import storage
+    from celeriac.storage import storage
     from celeriac.job.folder import prepare_object_store
 
     prepare_object_store(order["store"])
@@ -96,7 +96,7 @@ def use_bucket():
 
 
 def write_to_bucket(text):
-    from celeriac.artifacts import storage
+    from celeriac.storage import storage
 
     storage.write_bytes(order["folder"] + "/${probeFiles.report}", text.encode())
 

@@ -4,13 +4,16 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from .moved import install_finder
+from .runtime import __version__ as __version__
+
 if TYPE_CHECKING:
     from .connections import Connection
     from .sdk.algorithms import ops
     from .sdk.approvals import Approval
     from .sdk.client import Client
     from .sdk.dags import Dag, Drift, dag
-    from .sdk.errors import ApiError, CeleriacError, DagError, RunFailed
+    from .sdk.errors import ApiError, CeleriacError, DagError
     from .sdk.expressions import Expression, current_run, item
     from .sdk.flow import run_dag, send_task, wait
     from .sdk.frames import Dataset
@@ -19,10 +22,9 @@ if TYPE_CHECKING:
     from .sdk.models import Model
     from .sdk.operators import operator
     from .sdk.outputs import Output
-    from .sdk.runs import Run
+    from .sdk.runs import Run, RunFailed
     from .steps.step_context import StepContext
 
-__version__ = "0.3.0"
 __all__ = [
     "ApiError",
     "Approval",
@@ -57,7 +59,7 @@ _MODULES = {
     "approvals": ["Approval"],
     "client": ["Client"],
     "dags": ["Dag", "Drift", "dag"],
-    "errors": ["ApiError", "CeleriacError", "DagError", "RunFailed"],
+    "errors": ["ApiError", "CeleriacError", "DagError"],
     "expressions": ["Expression", "current_run", "item"],
     "flow": ["run_dag", "send_task", "wait"],
     "frames": ["Dataset"],
@@ -66,8 +68,10 @@ _MODULES = {
     "models": ["Model"],
     "operators": ["operator"],
     "outputs": ["Output"],
-    "runs": ["Run"],
+    "runs": ["Run", "RunFailed"],
 }
+
+install_finder()
 
 # Hidden from type checkers, which would otherwise accept every misspelt name.
 if not TYPE_CHECKING:

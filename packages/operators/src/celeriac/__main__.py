@@ -9,8 +9,9 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from . import registry, system
 from .errors import Cancelled, NotYet, describe
+from .manifests import registry
+from .runtime import system
 
 
 def main(argv: list[str] | None = None) -> int:
@@ -40,8 +41,8 @@ def main(argv: list[str] | None = None) -> int:
 
 def run_operator(file: str, events_fd: int | None = None, soft_time_limit_s: float | None = None) -> int:
     """Runs the task in `file` and tells the result, or the error with its traceback. SIGTERM cancels the operator."""
-    from .operator_task import execute
-    from .runner import limits
+    from .runner.operator_task import execute
+    from .runtime import limits
 
     try:
         task = json.loads(sys.stdin.read() if file == "-" else Path(file).read_bytes())
@@ -110,7 +111,7 @@ class EventStream:
 
 def program() -> int:
     """`main` in a process of its own: what the operator started ends with it."""
-    from .runner import descendants, fork_state, user_code
+    from .runtime import descendants, fork_state, user_code
 
     system.adopt_orphans()
     try:

@@ -16,15 +16,15 @@ from celery import Celery
 from celery.exceptions import Ignore
 from kombu import Exchange, Queue
 
+from .connections.known_secrets import create_process_masker
+from .connections.named_connections import list_connection_names
 from .context import Reporter
 from .errors import NotYet, describe
 from .logs.capture import capture_output
 from .masking.attempts import mask_failure, mask_result
-from .masking.known import create_process_masker
-from .operator_task import execute
-from .runner import user_code
+from .runner.operator_task import execute
 from .runner.own_process import run_in_own_process
-from .steps.named_connections import list_connection_names
+from .runtime import user_code
 
 TASK_NAME = "celeriac.run_operator"
 

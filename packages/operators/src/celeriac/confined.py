@@ -18,7 +18,7 @@ import os
 import sys
 from pathlib import Path
 
-from . import system
+from .runtime import system
 
 DIRECTORY_VARIABLE = "CELERIAC_CONFINED_DATA_DIR"
 # What makes a folder a data directory: that of the demo lies in that of the platform.

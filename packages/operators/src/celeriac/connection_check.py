@@ -13,10 +13,10 @@ from concurrent.futures import ThreadPoolExecutor
 from http import HTTPStatus
 from typing import Any
 
-from .commands import find_program
-from .compat import zip
 from .connections import Connection
+from .connections.commands import find_program
 from .errors import OperatorError
+from .runtime.compat import zip
 
 Check = Callable[[Connection, float], str]
 
@@ -68,7 +68,7 @@ def find_check(connection: Connection) -> Check:
         return check_http
     if connection.kind == "secret":
         return check_secret
-    from .databases import check
+    from .data.databases import check
 
     return check
 

@@ -13,18 +13,19 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from .artifacts import lineage, strict_json, uris
-from .artifacts.columns import normalised
-from .artifacts.row_groups import regroup
+from .artifacts import lineage
+from .artifacts.partial_reads import column_groups
 from .artifacts.table_writer import TableWriter
 from .artifacts.tables import TableArtifact
 from .artifacts.view_writer import describe_view, has_file_hash, suits_view, try_link_base, write_view
 from .artifacts.views import Apply, Mask, Select, Step
 from .context import Context
 from .errors import InvalidInput
-from .learning.parallel import start_beside
-from .learning.processors import read_ahead
-from .partial_reads import column_groups
+from .runtime.parallel import start_beside
+from .runtime.processors import read_ahead
+from .storage import strict_json, uris
+from .tabular.columns import normalised
+from .tabular.row_groups import regroup
 from .transforms import Transform
 
 LARGE_ROWS = 100_000

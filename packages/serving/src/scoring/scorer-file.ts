@@ -1,7 +1,7 @@
 import { z } from 'zod'
 
 /**
- * `scorer.json` of a deployment, as `celeriac.artifacts.scorers` writes it: a model and the transforms in front of it as
+ * `scorer.json` of a deployment, as `celeriac.serving.scorers` writes it: a model and the transforms in front of it as
  * plain numbers. The meaning of steps and models is told there (`scorer_steps.py`, `scorer_models.py`).
  */
 

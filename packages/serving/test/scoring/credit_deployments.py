@@ -15,7 +15,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).parents[3] / "operators" / "tests"))
 
-from celeriac.artifacts.deployments import Deployment
+from celeriac.serving.deployments import Deployment
 from workspace import Workspace
 
 FEATURES = ["LIMIT_BAL", "SEX", "EDUCATION", "MARRIAGE", "AGE", "PAY_0", *(f"PAY_{i}" for i in range(2, 7))]

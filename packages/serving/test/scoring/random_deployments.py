@@ -29,10 +29,11 @@ from sklearn.linear_model import ElasticNet, Lasso, LinearRegression, LogisticRe
 from sklearn.multiclass import OneVsRestClassifier
 from sklearn.tree import DecisionTreeClassifier, DecisionTreeRegressor
 
-from celeriac.artifacts import uris
-from celeriac.artifacts.columns import logical_type, matrix
-from celeriac.artifacts.commit import Outputs
-from celeriac.artifacts.deployments import Deployment, signature, write_deployment
+from celeriac.storage import uris
+from celeriac.tabular.columns import logical_type, matrix
+from celeriac.storage.commit import Outputs
+from celeriac.serving.deployments import Deployment, write_deployment
+from celeriac.artifacts.model_signature import signature
 from celeriac.artifacts.models import ModelArtifact, write_model
 from celeriac.artifacts.transforms import write_transform
 from celeriac.errors import OperatorError

@@ -8,7 +8,7 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from celeriac.artifacts import local_copies, storage
+from celeriac.storage import local_copies, storage
 
 COLUMNS = 25
 

@@ -6,15 +6,15 @@ from typing import TYPE_CHECKING
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, require
 from ..artifacts.views import Apply, Step
 from ..context import Context
-from ..reading import ARROW_TYPES, DATE_PATTERN
 from ..spark.cell_types import bare, parsed
 from ..spark.columns import column, shape, spark_type, try_cast
 from ..spark.lazy import F
 from ..spark.tables import read_table
 from ..spark.view_writer import write_step
+from ..tabular.columns import is_numeric, is_text, logical_type, require
+from ..tabular.reading import ARROW_TYPES, DATE_PATTERN
 from ..transforms.cast import Cast
 
 if TYPE_CHECKING:

@@ -6,10 +6,9 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from ..artifacts.columns import labels
 from ..artifacts.models import ModelArtifact
-from ..cluster_metrics import cross_table
 from ..context import Context
+from ..evaluation.cluster_metrics import cross_table
 from ..spark.arrow import to_arrow
 from ..spark.columns import column, shape
 from ..spark.lazy import F
@@ -18,6 +17,7 @@ from ..spark.ml.cluster_report import cluster_report
 from ..spark.ml.cluster_scores import agreement
 from ..spark.ml.evaluated_rows import read_evaluated, write_report
 from ..spark.ml.scoring import answers
+from ..tabular.columns import labels
 from . import algo_local_cluster_eval as local
 
 if TYPE_CHECKING:

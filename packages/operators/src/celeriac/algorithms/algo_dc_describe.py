@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from ..artifacts.columns import is_numeric, require
 from ..context import Context
 from ..spark.columns import column, select, shape
 from ..spark.lazy import F
 from ..spark.statistics import describe
 from ..spark.tables import read_table
+from ..tabular.columns import is_numeric, require
 from .algo_local_describe import QUARTILES, write_description
 
 if TYPE_CHECKING:

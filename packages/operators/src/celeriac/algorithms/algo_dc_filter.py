@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_text, logical_type, require
 from ..artifacts.views import Filter
 from ..context import Context
 from ..spark.columns import column, literal, shape
@@ -14,6 +13,7 @@ from ..spark.lazy import F
 from ..spark.tables import read_table
 from ..spark.view_writer import write_step
 from ..spark.views import TEXT_TESTS, compare, keep_rows
+from ..tabular.columns import is_text, logical_type, require
 from .algo_local_filter import operand
 
 if TYPE_CHECKING:

@@ -7,11 +7,12 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import numpy as np
 
-from ..artifacts.columns import numeric_names
 from ..artifacts.plain_model import PlainModel, kmeans_numbers
-from ..cluster_metrics import count_charts
 from ..context import Context
 from ..errors import InvalidInput
+from ..evaluation.cluster_metrics import count_charts
+from ..learning.training import SQUARE_MAX, counts_to_try, feature_specs
+from ..serving.table_scoring import CLUSTER_COLUMN
 from ..spark.columns import column, shape, unused_name
 from ..spark.lazy import F, LazyModule
 from ..spark.ml.checked_columns import number, number_ranges
@@ -20,8 +21,7 @@ from ..spark.ml.conversion import verify
 from ..spark.ml.parameters import map_kmeans
 from ..spark.ml.training_rows import model_facts, vector
 from ..spark.tables import read_table, write_table
-from ..training import SQUARE_MAX, counts_to_try, feature_specs
-from .algo_local_model_predict import CLUSTER_COLUMN
+from ..tabular.columns import numeric_names
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame

@@ -12,7 +12,7 @@ from ..spark.lazy import F
 from ..spark.ml.binary_report import binary_report
 from ..spark.ml.checked_columns import distinct_labels, number, require_scores
 from ..spark.ml.evaluated_rows import WHOLE, group_charts, keyed_rows, read_evaluated, write_report
-from ..training import label_text
+from ..tabular.columns import label_text
 from .algo_local_model_2c_eval import (
     GROUP_MEASURES,
     name_sides,

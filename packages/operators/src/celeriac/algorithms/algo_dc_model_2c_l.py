@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from functools import partial
 
-from ..coefficients import binary_coefficients
 from ..context import Context
+from ..learning.coefficients import binary_coefficients
+from ..learning.training import require_two_classes
 from ..spark.ml.logistic import STAGES, train_logistic
 from ..spark.ml.training_rows import training_rows
-from ..training import require_two_classes
 
 
 def run(ctx: Context) -> None:

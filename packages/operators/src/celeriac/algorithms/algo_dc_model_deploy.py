@@ -8,7 +8,7 @@ import pyarrow as pa
 
 from ..artifacts.tables import TableArtifact
 from ..context import Context
-from ..spaced_rows import require_raw_columns
+from ..drift.spaced_rows import require_raw_columns
 from ..spark.columns import column, select
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import sample

@@ -8,7 +8,7 @@ import numpy as np
 
 from ..artifacts.plain_model import PlainModel, Tree, packed_trees
 from ..context import Context
-from ..importances import importance_chart, importances
+from ..learning.importances import importance_chart, importances
 from ..spark.lazy import LazyModule
 from ..spark.ml.conversion import read_trees, verify_and_measure
 from ..spark.ml.parameters import map_forest

@@ -8,7 +8,7 @@ from typing import Any
 from ..artifacts.plain_model import PlainModel, packed_trees
 from ..context import Context
 from ..errors import InvalidInput
-from ..importances import importances, loss_by_tree
+from ..learning.importances import importances, loss_by_tree
 from ..spark.lazy import LazyModule
 from ..spark.ml.conversion import read_trees, verify_and_measure
 from ..spark.ml.parameters import map_gbdt

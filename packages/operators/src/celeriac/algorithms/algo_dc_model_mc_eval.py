@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ..context import Context
-from ..multiclass_metrics import EPSILON, charts, confusion, count_measures, mean_area
+from ..evaluation.multiclass_metrics import EPSILON, charts, confusion, count_measures, mean_area
 from ..spark.arrow import to_arrow
 from ..spark.columns import column
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import distinct_labels, index_in, number, require_scores
 from ..spark.ml.evaluated_rows import WHOLE, group_charts, keyed_rows, read_evaluated, write_report
 from ..spark.ml.ranking import rank_measures
-from ..training import label_text
+from ..tabular.columns import label_text
 from .algo_local_model_mc_eval import GROUP_MEASURES, class_names
 
 if TYPE_CHECKING:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from ..coefficients import class_coefficients
 from ..context import Context
+from ..learning.coefficients import class_coefficients
 from ..spark.ml.logistic import STAGES, train_logistic
 from ..spark.ml.training_rows import training_rows
 

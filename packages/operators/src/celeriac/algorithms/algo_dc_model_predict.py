@@ -6,9 +6,11 @@ import math
 from typing import TYPE_CHECKING, Any
 
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
-from ..compat import zip
 from ..context import Context
-from ..model_preparation import Plan, Preparation
+from ..learning.training import FLOAT32_MAX
+from ..runtime.compat import zip
+from ..serving.model_preparation import Plan, Preparation
+from ..serving.table_scoring import CLUSTER_COLUMN, score, with_answers
 from ..spark import transforms
 from ..spark.columns import column, select, shape, spark_type, unused_name
 from ..spark.lazy import F
@@ -17,8 +19,8 @@ from ..spark.ml.checked_columns import number_ranges
 from ..spark.ml.scoring import answers
 from ..spark.shipping import executor_errors
 from ..spark.tables import read_table, write_table
-from ..training import FLOAT32_MAX, label_text
-from .algo_local_model_predict import CLUSTER_COLUMN, plan_output, prepared_fact, report_dropped, score, with_answers
+from ..tabular.columns import label_text
+from .algo_local_model_predict import plan_output, prepared_fact, report_dropped
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame

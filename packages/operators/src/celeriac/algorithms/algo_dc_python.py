@@ -11,10 +11,9 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any, NamedTuple
 
-from ..artifacts import storage, uris
 from ..context import Context
+from ..data.permissions import require_language, runnable
 from ..errors import OperatorError, did_you_mean
-from ..permissions import require_language, runnable
 from ..spark.failures import failure, is_from_spark
 from ..spark.lazy import LazyModule, sql
 from ..spark.session import session
@@ -25,6 +24,7 @@ from ..steps.imports import forget_imports, read_neighbours
 from ..steps.modules import CODE_NAME, PACKAGE, UserModules
 from ..steps.source import Files, Source, read_bundle
 from ..steps.step_context import PARAMETER, StepContext, takes_context
+from ..storage import storage, uris
 from ..values.forms import decode
 from .algo_local_read_file import read_content
 

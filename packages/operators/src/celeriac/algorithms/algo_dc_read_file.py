@@ -6,19 +6,19 @@ import re
 from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote
 
-from ..artifacts.columns import require
 from ..context import Context
-from ..dataset_reading import reading_fact
+from ..context.output_masking import create_output_mask
+from ..data.dataset_reading import reading_fact
+from ..data.files.plain_check import list_irregularities
 from ..errors import InvalidInput
-from ..files.plain_check import list_irregularities
-from ..masking.outputs import create_output_mask
-from ..reading import HEAD_BYTES, CsvOptions
 from ..spark import parquet
 from ..spark.columns import select, shape
 from ..spark.csv_files import read_csv
 from ..spark.session import session
 from ..spark.sources import data_files, first_bytes, first_rows
 from ..spark.tables import write_table
+from ..tabular.columns import require
+from ..tabular.reading import HEAD_BYTES, CsvOptions
 from . import algo_local_read_file as local
 
 if TYPE_CHECKING:

@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, require
 from ..context import Context
-from ..permissions import require_language
+from ..data.permissions import require_language
 from ..spark import jdbc
 from ..spark.columns import column, select, shape
 from ..spark.lazy import F
 from ..spark.session import session
 from ..spark.tables import write_table
+from ..tabular.columns import is_numeric, require
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame

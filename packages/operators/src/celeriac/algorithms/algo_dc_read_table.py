@@ -8,12 +8,12 @@ from typing import TYPE_CHECKING
 
 import pyarrow as pa
 
-from ..artifacts.columns import require
 from ..context import Context
 from ..spark import catalog
 from ..spark.columns import select, shape
 from ..spark.session import session
 from ..spark.tables import write_table
+from ..tabular.columns import require
 from .algo_dc_filter import is_met
 
 if TYPE_CHECKING:

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from ..artifacts.columns import require
 from ..context import Context
+from ..learning.training import SQUARE_MAX, target_values
 from ..spark.columns import shape
 from ..spark.lazy import F
 from ..spark.ml.checked_columns import number, number_ranges
 from ..spark.ml.evaluated_rows import WHOLE, group_charts, keyed_rows, read_evaluated, write_report
 from ..spark.ml.ranking import weighted_median
 from ..spark.ml.regression_report import error_measures, regression_charts
-from ..training import SQUARE_MAX, target_values
+from ..tabular.columns import require
 from .algo_local_regression_eval import GROUP_MEASURES
 
 

@@ -6,13 +6,13 @@ from typing import TYPE_CHECKING
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, require
-from ..compat import parse_datetime
 from ..context import Context
+from ..runtime.compat import parse_datetime
 from ..spark import draws
 from ..spark.columns import column, literal, select, shape, unused_name
 from ..spark.lazy import F
 from ..spark.tables import read_table, write_table
+from ..tabular.columns import is_numeric, require
 from . import algo_local_split_data as local
 
 if TYPE_CHECKING:

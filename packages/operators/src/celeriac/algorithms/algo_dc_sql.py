@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from ..context import Context
+from ..data.permissions import require_language
 from ..errors import InvalidInput
-from ..permissions import require_language
 from ..spark import catalog
 from ..spark.failures import explained
 from ..spark.session import session

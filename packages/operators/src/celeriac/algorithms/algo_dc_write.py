@@ -6,15 +6,15 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from ..artifacts.columns import require
 from ..context import Context
-from ..permissions import writable_on_cluster
+from ..data.permissions import writable_on_cluster
 from ..spark import catalog, jdbc
 from ..spark.tables import read_table
 from ..spark.writing.catalog_table import CatalogTable
 from ..spark.writing.once import Target, write_once
 from ..spark.writing.parquet_folder import ParquetFolder
 from ..spark.writing.postgresql_table import PostgresqlTable
+from ..tabular.columns import require
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import refuse
 from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
-from ..preparation import in_one_type, write_rows
+from ..preparing.preparation import in_one_type, write_rows
+from ..tabular.columns import refuse
 
 
 def run(ctx: Context) -> None:

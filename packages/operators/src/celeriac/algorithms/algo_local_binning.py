@@ -6,12 +6,12 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import reports
-from ..artifacts.columns import is_numeric, is_text, labels
 from ..context import Context
 from ..errors import did_you_mean
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns, label_column, suffix_of, with_progress
-from ..training import match_label, require_two_classes
+from ..learning.training import match_label, require_two_classes
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns, label_column, suffix_of, with_progress
+from ..tabular.columns import is_numeric, is_text, labels
 from ..transforms.binning import Binning
 
 

@@ -8,9 +8,9 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, require, with_columns
 from ..context import Context
 from ..table_output import can_stream, write_transformed
+from ..tabular.columns import is_numeric, is_text, logical_type, require, with_columns
 from ..transforms.cast import Cast, words
 
 

@@ -6,9 +6,9 @@ import json
 from typing import Any
 
 from ..context import Context
-from ..databases import open_operator_database
-from ..databases.reading import stream_tables
-from ..databases.statement import Statement
+from ..data.databases import open_operator_database
+from ..data.databases.reading import stream_tables
+from ..data.databases.statement import Statement
 from ..errors import InvalidInput, hiding_traceback
 from .algo_local_wait_sql import read_truth
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import labels, logical_type, numeric_names, require
-from ..artifacts.features import plain_feature
 from ..artifacts.models import ModelArtifact
-from ..cluster_metrics import agreement, charts, cross_table, measure, measure_with_noise
+from ..artifacts.partial_reads import READ_ROWS, read_features, row_batches
 from ..context import Context
 from ..errors import InvalidInput
-from ..model_preparation import Preparation
-from ..partial_reads import READ_ROWS, read_features, row_batches
+from ..evaluation.cluster_metrics import agreement, charts, cross_table, measure, measure_with_noise
+from ..serving.model_preparation import Preparation
+from ..tabular.columns import labels, logical_type, numeric_names, require
+from ..tabular.features import plain_feature
 
 
 def run(ctx: Context) -> None:

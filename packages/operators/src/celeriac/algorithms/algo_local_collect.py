@@ -10,14 +10,15 @@ from urllib.parse import unquote
 
 import pyarrow as pa
 
-from ..artifacts import inventory, lineage, references, storage
+from ..artifacts import lineage
+from ..artifacts.gathered_notes import GatheredNotes
 from ..artifacts.tables import COLUMN_FACTS, TableArtifact
-from ..compat import zip
 from ..context import Context
+from ..data.table_parts import store_parts
 from ..errors import ArtifactNotFound, InvalidInput
-from ..preparation import find_common_type, integer_as_decimal
-from ..steps.gathered_notes import GatheredNotes
-from ..table_parts import store_parts
+from ..preparing.preparation import find_common_type, integer_as_decimal
+from ..runtime.compat import zip
+from ..storage import inventory, references, storage
 from ..values import LARGEST_INTEGER
 
 PART_BYTES = 16 << 20

@@ -11,13 +11,13 @@ import signal
 import sys
 from typing import Any
 
-from ..commands import build_environment, find_program, run_program
-from ..compat import scratch_directory
 from ..connections import Connection, find_connection
+from ..connections.commands import build_environment, find_program, run_program
 from ..context import Context
+from ..data.finished_work import record_finished_work
+from ..data.foreign_values import format_value, offer_values, parse_json
 from ..errors import InvalidParams, OperatorError
-from ..finished_work import record_finished_work
-from ..foreign_values import format_value, offer_values, parse_json
+from ..runtime.compat import scratch_directory
 from ..values import UNSTORABLE
 
 TAIL_LINES = 10

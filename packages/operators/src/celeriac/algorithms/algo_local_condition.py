@@ -7,9 +7,9 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..compat import parse_datetime
 from ..context import Context
 from ..errors import InvalidParams, did_you_mean
+from ..runtime.compat import parse_datetime
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
 from ..values import LARGEST_INTEGER

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import logical_type
 from ..context import Context
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns
+from ..tabular.columns import logical_type
 from ..transforms.date_parts import DateParts
 
 

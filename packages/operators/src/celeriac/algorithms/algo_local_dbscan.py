@@ -8,14 +8,14 @@ from sklearn.cluster import DBSCAN
 from sklearn.neighbors import KDTree
 
 from ..artifacts import reports
-from ..artifacts.columns import with_column
-from ..cluster_metrics import charts, measure_with_noise
 from ..context import Context
+from ..evaluation.cluster_metrics import charts, measure_with_noise
 from ..learning.estimators import NOISE, DensityClusters
 from ..learning.supervised import arguments
-from ..training import model_facts, require_squares, unlabelled_set
-from ..watched_fit import watched_fit
-from .algo_local_model_predict import CLUSTER_COLUMN
+from ..learning.training import model_facts, require_squares, unlabelled_set
+from ..learning.watched_fit import watched_fit
+from ..serving.table_scoring import CLUSTER_COLUMN
+from ..tabular.columns import with_column
 
 STAGES = 3
 PROBED_ROWS = 1_000

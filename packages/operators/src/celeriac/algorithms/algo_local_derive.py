@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import with_column
 from ..context import Context
-from ..fitting import fit_or_apply
+from ..preparing.fitting import fit_or_apply
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
+from ..tabular.columns import with_column
 from ..transforms.derive import Derive
 
 

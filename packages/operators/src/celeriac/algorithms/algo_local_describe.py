@@ -8,10 +8,11 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts import reports, statistics
-from ..artifacts.columns import is_numeric, numbers, numeric_names, require
-from ..compat import zip
+from ..artifacts import reports
 from ..context import Context
+from ..runtime.compat import zip
+from ..tabular import statistics
+from ..tabular.columns import is_numeric, numbers, numeric_names, require
 
 QUARTILES = {"25%": 0.25, "50%": 0.5, "75%": 0.75}
 HEADINGS = ["name", "dtype", "count", "nulls", "distinct", "mean", "std", "min", *QUARTILES, "max"]

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..context import Context
-from ..databases import open_operator_database
-from ..databases.executing import ScriptRun
-from ..databases.script import read_script
+from ..data.databases import open_operator_database
+from ..data.databases.executing import ScriptRun
+from ..data.databases.script import read_script
 from ..errors import hiding_traceback
 
 

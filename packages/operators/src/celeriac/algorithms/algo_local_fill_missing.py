@@ -7,10 +7,10 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import require
-from ..column_reader import ColumnReader
 from ..context import Context
-from ..fitting import fit_or_apply
+from ..preparing.column_reader import ColumnReader
+from ..preparing.fitting import fit_or_apply
+from ..tabular.columns import require
 from ..transforms import FillMissing
 from ..transforms.fill_missing import Measure
 

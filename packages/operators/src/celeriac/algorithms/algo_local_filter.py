@@ -10,13 +10,12 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, require
-from ..compat import parse_datetime
 from ..context import Context
-from ..preparation import decoded
+from ..runtime.compat import parse_datetime
 from ..sql.evaluation import evaluate, input_types
 from ..sql.expression import parse
 from ..table_output import is_large, write_masked
+from ..tabular.columns import decoded, is_numeric, is_text, logical_type, require
 
 COMPARISONS = {
     "=": pc.equal,

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, require
 from ..context import Context
-from ..preparation import write_rows
+from ..preparing.preparation import write_rows
 from ..sql.engine import connect, explained, narrowed
 from ..sql.memory import query_memory_bytes
+from ..tabular.columns import is_numeric, require
 from ..transforms.by_column import wrong_type
 
 OF_NUMBERS = {

@@ -15,11 +15,10 @@ from urllib.parse import quote, urlencode
 
 from ..connections import Connection, find_connection
 from ..context import Context
-from ..errors import InvalidInput, OperatorError
-from ..finished_work import record_finished_work
-from ..foreign_values import format_value, offer_values, parse_json
-from ..http_bodies import encode_body, list_pairs
-from ..http_requests import (
+from ..data.finished_work import record_finished_work
+from ..data.foreign_values import format_value, offer_values, parse_json
+from ..data.http_bodies import encode_body, list_pairs
+from ..data.http_requests import (
     MOST_REDIRECTS,
     build_url,
     carry_query,
@@ -30,6 +29,7 @@ from ..http_requests import (
     read_retry_after,
     send,
 )
+from ..errors import InvalidInput, OperatorError
 
 MOST_BODY_BYTES = 1 << 20
 SHOWN_BODY_CHARS = 500

@@ -7,14 +7,14 @@ import pyarrow as pa
 from sklearn.ensemble import IsolationForest
 
 from ..artifacts import reports
-from ..artifacts.columns import with_columns
-from ..artifacts.distribution import histogram
-from ..compat import zip
 from ..context import Context
 from ..learning.estimators import AnomalyDetector
 from ..learning.supervised import arguments
-from ..training import model_facts, require_float32, unlabelled_set
-from ..watched_fit import watched_fit
+from ..learning.training import model_facts, require_float32, unlabelled_set
+from ..learning.watched_fit import watched_fit
+from ..runtime.compat import zip
+from ..tabular.columns import with_columns
+from ..tabular.distribution import histogram
 
 BATCH_ROWS = 65_536
 BINS = 20

@@ -6,11 +6,11 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import require, with_column
-from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
-from ..preparation import family, in_one_type, key_column, write_rows
+from ..preparing.preparation import family, in_one_type, key_column, write_rows
+from ..runtime.compat import zip
+from ..tabular.columns import require, with_column
 
 JOINS = {
     "inner": "inner",

@@ -9,16 +9,16 @@ import pyarrow as pa
 import sklearn
 from sklearn.cluster import KMeans, MiniBatchKMeans
 
-from ..artifacts.columns import numeric_names, with_column
-from ..artifacts.features import plain_feature
-from ..cluster_metrics import charts, count_charts, measure, silhouette
+from ..artifacts.partial_reads import read_features
 from ..context import Context
 from ..errors import InvalidInput
-from ..kmeans_iterations import iterations_heard
-from ..partial_reads import read_features
+from ..evaluation.cluster_metrics import charts, count_charts, measure, silhouette
+from ..learning.kmeans_iterations import iterations_heard
+from ..learning.training import TrainingSet, counts_to_try, model_facts, require_squares
+from ..learning.watched_fit import WatchedFit, watched_fit
 from ..sklearn_compat import map_kmeans, parse_version
-from ..training import TrainingSet, counts_to_try, model_facts, require_squares
-from ..watched_fit import WatchedFit, watched_fit
+from ..tabular.columns import numeric_names, with_column
+from ..tabular.features import plain_feature
 
 OWN = ("x_cols", "n_clusters", "k_max", "mini_batch", "batch_size", "silhouette_sample")
 CLUSTER_COLUMN = "cluster"

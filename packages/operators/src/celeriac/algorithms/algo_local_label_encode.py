@@ -6,11 +6,11 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_text
-from ..column_reader import ColumnReader
 from ..context import Context
 from ..errors import InvalidInput
-from ..fitting import fit_or_apply
+from ..preparing.column_reader import ColumnReader
+from ..preparing.fitting import fit_or_apply
+from ..tabular.columns import is_text
 from ..transforms import LabelEncode
 
 

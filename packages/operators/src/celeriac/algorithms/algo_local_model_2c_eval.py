@@ -9,13 +9,13 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import labels, matrix, require
-from ..binary_metrics import evaluate, measure
 from ..context import Context
 from ..errors import InvalidInput, InvalidParams
-from ..group_metrics import group_table
-from ..partial_reads import evaluated_columns
-from ..training import distinct_labels, label_text, match_label, row_weights
+from ..evaluation.binary_metrics import evaluate, measure
+from ..evaluation.group_metrics import group_table
+from ..learning.training import distinct_labels, match_label, row_weights
+from ..preparing.labelled_rows import evaluated_columns
+from ..tabular.columns import label_text, labels, matrix, require
 
 GROUP_MEASURES = ("auc", "ks", "accuracy", "precision", "recall", "f1")
 

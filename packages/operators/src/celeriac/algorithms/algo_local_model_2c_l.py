@@ -6,13 +6,11 @@ import numpy as np
 import sklearn
 from sklearn.linear_model import LogisticRegression
 
-from ..coefficients import binary_coefficients
 from ..context import Context
-from ..heap import reuse_freed_memory
+from ..evaluation.regression_metrics import training_measures
+from ..learning.coefficients import binary_coefficients
 from ..learning.logistic_loss import share_logistic_loss
-from ..regression_metrics import training_measures
-from ..sklearn_compat import map_logistic, parse_version
-from ..training import (
+from ..learning.training import (
     advise_on_liblinear,
     class_labels,
     distinct_labels,
@@ -24,7 +22,9 @@ from ..training import (
     require_two_classes,
     training_set,
 )
-from ..watched_fit import watched_fit
+from ..learning.watched_fit import watched_fit
+from ..runtime.heap import reuse_freed_memory
+from ..sklearn_compat import map_logistic, parse_version
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 OWN = ("x_cols", "y_col", "pre_value", "weight_col")

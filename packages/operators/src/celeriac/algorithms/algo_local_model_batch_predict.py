@@ -14,20 +14,21 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts import references, uris
-from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
-from ..artifacts.deployments import Deployment
-from ..artifacts.models import ModelArtifact
+from ..artifacts.long_integers import restore_digits
+from ..artifacts.models import ModelArtifact, feature_categories
 from ..artifacts.table_writer import TableWriter
 from ..artifacts.tables import read_sidecar
+from ..artifacts.transforms import encoded_categories
 from ..context import Context
-from ..dataset_chunks import DatasetChunks, TypeInference, first_misfit
+from ..data.dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
-from ..long_integers import restore_digits
-from ..reading import NULL_TOKENS
-from ..unknown_categories import SHOWN, UnknownCategories, encoded_categories, feature_categories
+from ..serving.deployments import Deployment
+from ..serving.table_scoring import CLUSTER_COLUMN, add_probabilities, no_rows
+from ..serving.unknown_categories import SHOWN, UnknownCategories
+from ..storage import references, uris
+from ..tabular.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
+from ..tabular.reading import NULL_TOKENS
 from .algo_local_model_2c_eval import threshold_fact
-from .algo_local_model_predict import CLUSTER_COLUMN, add_probabilities, no_rows
 
 MAX_PROBLEMS = 20
 

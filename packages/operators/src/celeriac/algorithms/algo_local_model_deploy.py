@@ -8,24 +8,25 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..answerable import answerable_rows
-from ..artifacts.deployments import SAMPLE_CELLS, Deployment, signature, write_deployment
+from ..artifacts.model_signature import signature
 from ..artifacts.models import PLAIN_FILE, ModelArtifact
-from ..artifacts.strict_json import dumps
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..artifacts.transforms import apply_chain, read_transform, write_transform
-from ..compat import zip
 from ..context import Context
 from ..drift.reference import build_input_reference, build_score_reference
+from ..drift.score_histogram import Sampler
+from ..drift.spaced_rows import SpacedRows
 from ..errors import OperatorError
-from ..extras import import_extra
-from ..kept_tokens import find_kept_tokens
-from ..model_preparation import read_raw_table, reading_steps
-from ..score_histogram import Sampler
-from ..serving_check.check import check_serving, choose_extremes, runs_user_code
-from ..serving_check.interpreter import start_interpreter
-from ..serving_check.report import announce
-from ..spaced_rows import SpacedRows
+from ..runtime.compat import zip
+from ..runtime.extras import import_extra
+from ..serving.answerable import answerable_rows
+from ..serving.check.check import check_serving, choose_extremes, runs_user_code
+from ..serving.check.interpreter import start_interpreter
+from ..serving.check.report import announce
+from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
+from ..serving.kept_tokens import find_kept_tokens
+from ..serving.model_preparation import read_raw_table, reading_steps
+from ..storage.strict_json import dumps
 from ..transforms import Transform
 from ..transforms.python_step import PythonStep
 

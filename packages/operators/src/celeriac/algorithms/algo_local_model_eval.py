@@ -7,11 +7,11 @@ from collections.abc import Callable
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import labels, require
 from ..context import Context
 from ..errors import InvalidInput
-from ..labelled_rows import leave_out_unlabelled
-from ..training import guessed_task
+from ..learning.training import guessed_task
+from ..preparing.labelled_rows import leave_out_unlabelled
+from ..tabular.columns import labels, require
 from . import algo_local_model_2c_eval, algo_local_model_mc_eval, algo_local_regression_eval
 
 EVALUATIONS = {

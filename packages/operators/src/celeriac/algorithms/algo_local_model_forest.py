@@ -10,18 +10,11 @@ import numpy as np
 from sklearn.ensemble import RandomForestClassifier, RandomForestRegressor
 
 from ..context import Context
-from ..importances import importance_chart, importances
-from ..learning.processors import usable_jobs
-from ..regression_metrics import training_measures
-from ..training import (
-    TrainingSet,
-    label_facts,
-    label_weights,
-    model_facts,
-    require_float32,
-    training_set,
-)
-from ..watched_fit import watched_fit
+from ..evaluation.regression_metrics import training_measures
+from ..learning.importances import importance_chart, importances
+from ..learning.training import TrainingSet, label_facts, label_weights, model_facts, require_float32, training_set
+from ..learning.watched_fit import watched_fit
+from ..runtime.processors import usable_jobs
 
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
 CLASS_CRITERIA = ("gini", "entropy")

@@ -11,18 +11,11 @@ from sklearn.ensemble import GradientBoostingClassifier, GradientBoostingRegress
 
 from ..context import Context
 from ..errors import InvalidInput
-from ..importances import importances, loss_by_tree
-from ..regression_metrics import training_measures
+from ..evaluation.regression_metrics import training_measures
+from ..learning.importances import importances, loss_by_tree
+from ..learning.training import TrainingSet, label_facts, model_facts, require_float32, require_split, training_set
+from ..learning.watched_fit import watched_fit
 from ..sklearn_compat import map_gbdt, parse_version
-from ..training import (
-    TrainingSet,
-    label_facts,
-    model_facts,
-    require_float32,
-    require_split,
-    training_set,
-)
-from ..watched_fit import watched_fit
 
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "task")
 CLASS_LOSSES = (None, "log_loss", "deviance", "exponential")

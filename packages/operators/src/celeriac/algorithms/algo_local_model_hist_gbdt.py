@@ -12,7 +12,7 @@ from ..artifacts import reports
 from ..context import Context
 from ..learning.boosting import categorical, report_round, train_boosted
 from ..learning.supervised import Fitted, arguments
-from ..training import TrainingSet
+from ..learning.training import TrainingSet
 
 
 class RoundLines(io.TextIOBase):

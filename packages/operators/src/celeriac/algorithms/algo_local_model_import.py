@@ -15,23 +15,25 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts import storage, uris
-from ..artifacts.deployments import SAMPLE_CELLS, output_signature, write_deployment
+from ..artifacts.long_integers import is_long, mark_long_inputs
+from ..artifacts.model_signature import output_signature
 from ..context import Context
 from ..drift.input_histograms import build_input_histograms
+from ..drift.score_histogram import ROWS, build_score_histogram, score_rows
 from ..errors import InvalidInput, did_you_mean
 from ..imported.formats import read_model
-from ..imported.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
-from ..imported.integer_inputs import find_integer_inputs
+from ..imported.input_columns import type_of
 from ..imported.mlflow_directory import PYFUNC_HINT
 from ..imported.model import ImportedModel
-from ..imported.predictor import Predictor, type_of
-from ..imported.pyfunc import registration
-from ..imported.sample_check import nullable_inputs, require_expected, sample_scores
-from ..imported.sparse_training import require_dense_training
-from ..long_integers import is_long, mark_long_inputs
-from ..score_histogram import ROWS, build_score_histogram, score_rows
-from ..training import label_text
+from ..imported.predictor import Predictor
+from ..serving.deployments import SAMPLE_CELLS, write_deployment
+from ..serving.importing import registration
+from ..serving.importing.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
+from ..serving.importing.integer_inputs import find_integer_inputs
+from ..serving.importing.sample_check import nullable_inputs, require_expected, sample_scores
+from ..serving.importing.sparse_training import require_dense_training
+from ..storage import storage, uris
+from ..tabular.columns import label_text
 from .algo_local_model_deploy import description, store_threshold, verify
 
 STORED_ROWS = 50

@@ -6,7 +6,7 @@ from sklearn.neighbors import KNeighborsClassifier, KNeighborsRegressor
 
 from ..context import Context
 from ..learning.supervised import Fitted, arguments, train
-from ..training import TrainingSet, require_squares, training_set
+from ..learning.training import TrainingSet, require_squares, training_set
 
 
 def run(ctx: Context) -> None:

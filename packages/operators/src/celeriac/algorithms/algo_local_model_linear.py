@@ -8,12 +8,12 @@ import numpy as np
 from sklearn.linear_model import ElasticNet, Lasso, LinearRegression, Ridge
 
 from ..artifacts import reports
-from ..compat import zip
 from ..context import Context
-from ..least_squares import coefficient_errors
-from ..regression_metrics import charts, measure, training_measures
-from ..training import TrainingSet, model_facts, require_finite, require_squares, training_set
-from ..watched_fit import watched_fit
+from ..evaluation.regression_metrics import charts, measure, training_measures
+from ..learning.least_squares import coefficient_errors
+from ..learning.training import TrainingSet, model_facts, require_finite, require_squares, training_set
+from ..learning.watched_fit import watched_fit
+from ..runtime.compat import zip
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 BINS = 20

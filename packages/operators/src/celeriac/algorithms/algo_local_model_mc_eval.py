@@ -8,13 +8,13 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import labels, matrix
 from ..context import Context
 from ..errors import InvalidInput
-from ..group_metrics import group_table
-from ..multiclass_metrics import against_rest, charts, confusion, measure
-from ..partial_reads import evaluated_columns
-from ..training import MAX_CLASSES, label_text, row_weights
+from ..evaluation.group_metrics import group_table
+from ..evaluation.multiclass_metrics import against_rest, charts, confusion, measure
+from ..learning.training import MAX_CLASSES, row_weights
+from ..preparing.labelled_rows import evaluated_columns
+from ..tabular.columns import label_text, labels, matrix
 
 GROUP_MEASURES = ("accuracy", "precision", "recall", "f1")
 

@@ -9,12 +9,10 @@ import sklearn
 from sklearn.linear_model import LogisticRegression
 from sklearn.multiclass import OneVsRestClassifier
 
-from ..coefficients import class_coefficients
 from ..context import Context
-from ..heap import reuse_freed_memory
-from ..regression_metrics import training_measures
-from ..sklearn_compat import map_logistic, parse_version
-from ..training import (
+from ..evaluation.regression_metrics import training_measures
+from ..learning.coefficients import class_coefficients
+from ..learning.training import (
     TrainingSet,
     advise_on_liblinear,
     class_labels,
@@ -25,7 +23,9 @@ from ..training import (
     require_liblinear,
     training_set,
 )
-from ..watched_fit import watched_fit
+from ..learning.watched_fit import watched_fit
+from ..runtime.heap import reuse_freed_memory
+from ..sklearn_compat import map_logistic, parse_version
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "scheme")

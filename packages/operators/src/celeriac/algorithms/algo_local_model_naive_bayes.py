@@ -7,7 +7,7 @@ import numpy as np
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning.supervised import Fitted, arguments, train
-from ..training import TrainingSet, require_squares, training_set
+from ..learning.training import TrainingSet, require_squares, training_set
 
 
 def run(ctx: Context) -> None:

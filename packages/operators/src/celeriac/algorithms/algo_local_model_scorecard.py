@@ -10,13 +10,13 @@ from sklearn.linear_model import LogisticRegression
 
 from ..artifacts import reports
 from ..artifacts.transforms import read_transform
-from ..coefficients import binary_coefficients
-from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
+from ..learning.coefficients import binary_coefficients
 from ..learning.estimators import Scorecard
 from ..learning.supervised import Fitted, arguments, train
-from ..training import TrainingSet, class_labels, distinct_labels, require_two_classes, training_set
+from ..learning.training import TrainingSet, class_labels, distinct_labels, require_two_classes, training_set
+from ..runtime.compat import zip
 
 Binned = dict[str, dict[str, Any]]
 

@@ -10,7 +10,8 @@ from sklearn.svm import SVC, SVR, LinearSVC, LinearSVR
 from ..context import Context
 from ..errors import InvalidInput
 from ..learning.supervised import Fitted, arguments, train
-from ..training import LIBLINEAR_MAX, TrainingSet, label_text, require_within, training_set
+from ..learning.training import LIBLINEAR_MAX, TrainingSet, require_within, training_set
+from ..tabular.columns import label_text
 
 CALIBRATION_FOLDS = 5
 KERNEL_ITERATIONS = 10_000_000  # This is libsvm's own limit, without which a fit on unscaled features may not end.

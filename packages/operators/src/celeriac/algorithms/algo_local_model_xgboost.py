@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from ..context import Context
-from ..extras import import_extra
 from ..learning.boosting import boosted_model, report_round, set_aside, train_boosted
-from ..learning.processors import usable_jobs
 from ..learning.supervised import Fitted, arguments
-from ..training import TrainingSet
+from ..learning.training import TrainingSet
+from ..runtime.extras import import_extra
+from ..runtime.processors import usable_jobs
 
 
 def run(ctx: Context) -> None:

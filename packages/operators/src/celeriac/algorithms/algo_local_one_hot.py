@@ -9,12 +9,11 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, require
-from ..column_reader import ColumnReader
 from ..context import Context
 from ..errors import InvalidInput
-from ..fitting import fit_or_apply
-from ..training import label_text
+from ..preparing.column_reader import ColumnReader
+from ..preparing.fitting import fit_or_apply
+from ..tabular.columns import is_numeric, is_text, label_text, logical_type, require
 from ..transforms import OneHot
 from ..transforms.label_encode import count_values
 

@@ -9,8 +9,8 @@ from typing import Any
 from ..artifacts import reports
 from ..artifacts.models import ModelArtifact
 from ..context import Context
+from ..execution.scratch import scratch_of
 from ..validation.measures import chosen_metric, merit
-from ..validation.scratch import scratch_of
 from ..validation.search_space import candidates
 from ..validation.trainer import Trainer
 from ..validation.trials import Outcome, Trial, run_trials, total_steps

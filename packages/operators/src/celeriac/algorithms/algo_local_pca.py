@@ -6,12 +6,12 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import reports
-from ..artifacts.columns import is_numeric, matrix
-from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns
+from ..runtime.compat import zip
+from ..tabular.columns import is_numeric, matrix
 from ..transforms.by_column import column_spec
 from ..transforms.pca import Pca
 

@@ -10,12 +10,12 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import reports
-from ..artifacts.columns import with_columns
 from ..artifacts.models import ModelArtifact
+from ..artifacts.partial_reads import column_groups
 from ..context import Context
-from ..importances import BARS
-from ..model_preparation import Preparation
-from ..partial_reads import column_groups
+from ..learning.importances import BARS
+from ..serving.model_preparation import Preparation
+from ..tabular.columns import with_columns
 from ..validation.measures import Truth, chosen_metric, measured, merit, read_truth
 
 

@@ -5,22 +5,24 @@ from __future__ import annotations
 import contextlib
 from typing import Any
 
-from .. import params as schemas
-from ..artifacts import frame_notes, reports, storage
-from ..compat import zip
+from ..artifacts import reports
 from ..connections import Connection
+from ..connections.named_connections import load_named_connections
 from ..context import Context
+from ..dataframes import frame_notes
+from ..dataframes.frame_packing import Packed
 from ..environments import Callback
+from ..environments.placement import AnyProgram, open_program, prepare_step, report_versions
 from ..errors import did_you_mean
-from ..steps.frame_inputs import choose_notes
-from ..steps.frame_packing import Packed
-from ..steps.learnt_columns import describe_learning
-from ..steps.model_input import open_predictor
-from ..steps.named_connections import load_named_connections
-from ..steps.placement import AnyProgram, open_program, prepare_step, report_versions
+from ..manifests import params as schemas
+from ..python_operator.frame_inputs import choose_notes
+from ..python_operator.learnt_columns import describe_learning
+from ..python_operator.model_input import open_predictor
+from ..python_operator.served import apply_wired, fit_and_apply, is_transform_wired
+from ..runtime.compat import zip
 from ..steps.reports import Report, choose_values
-from ..steps.served import apply_wired, fit_and_apply, is_transform_wired
 from ..steps.source import Source, read_bundle
+from ..storage import storage
 
 
 def run(ctx: Context) -> None:

@@ -9,24 +9,23 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts import storage
-from ..artifacts.batches import iterate_parquet
-from ..artifacts.columns import normalised
-from ..artifacts.frame_notes import describe_parquet
-from ..artifacts.tables import open_parquet
-from ..columnar_copy import locate_copy
 from ..connections import find_connection
 from ..context import Context
-from ..dataset_output import Stored, store_dataset
-from ..dataset_reading import Unstreamable, as_uploaded, stream_csv, take_rows
+from ..data.columnar_copy import locate_copy
+from ..data.dataset_output import Stored, store_dataset
+from ..data.dataset_reading import Unstreamable, as_uploaded, stream_csv, take_rows
+from ..data.files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS, FileSet
+from ..data.files.listing import find_files
+from ..data.files.notation import DIRECTIVES, find_decimal_sign, is_date_format
+from ..data.files.table_output import store_files
+from ..data.permissions import readable
+from ..data.stray_text import WARNING_CODE
+from ..dataframes.frame_notes import describe_parquet
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
-from ..files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS, FileSet
-from ..files.listing import find_files
-from ..files.notation import DIRECTIVES, find_decimal_sign, is_date_format
-from ..files.table_output import store_files
-from ..permissions import readable
-from ..reading import CsvOptions, read_csv
-from ..stray_text import WARNING_CODE
+from ..storage import storage
+from ..tabular.batches import iterate_parquet, open_parquet
+from ..tabular.columns import normalised
+from ..tabular.reading import CsvOptions, read_csv
 
 PARQUET_MAGIC = b"PAR1"
 UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
@@ -53,7 +52,7 @@ def read_files(ctx: Context) -> tuple[int, int]:
             ctx.progress(0, 1, "looking for files")
             folder, found = find_files(ctx, source)
         else:
-            from ..files.http_download import download
+            from ..data.files.http_download import download
 
             connection = find_connection(ctx, "connection", ["http"])
             source = f"{connection.name}:{connection.redact(ctx.params['uri'])}"

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from ..context import Context
-from ..databases import open_operator_database
-from ..databases.reading import read_table
-from ..databases.statement import Statement
+from ..data.databases import open_operator_database
+from ..data.databases.reading import read_table
+from ..data.databases.statement import Statement
 
 
 def run(ctx: Context) -> None:

@@ -8,13 +8,13 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import matrix, require
 from ..context import Context
 from ..errors import InvalidInput
-from ..group_metrics import group_table
-from ..partial_reads import evaluated_columns
-from ..regression_metrics import charts, measure
-from ..training import row_weights, target_values
+from ..evaluation.group_metrics import group_table
+from ..evaluation.regression_metrics import charts, measure
+from ..learning.training import row_weights, target_values
+from ..preparing.labelled_rows import evaluated_columns
+from ..tabular.columns import matrix, require
 
 GROUP_MEASURES = ("mae", "rmse", "r2", "bias")
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
-from ..compat import zip
 from ..context import Context
 from ..errors import InvalidInput
-from ..preparation import key_column, write_rows
+from ..preparing.preparation import key_column, write_rows
+from ..runtime.compat import zip
 
 
 def run(ctx: Context) -> None:

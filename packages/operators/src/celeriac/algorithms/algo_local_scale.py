@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, refuse
 from ..context import Context
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns, suffix_of, with_progress
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns, suffix_of, with_progress
+from ..tabular.columns import is_numeric, refuse
 from ..transforms import Standardize, Transform
 from ..transforms.by_column import Spec, column_spec, finite_numbers
 from ..transforms.log_scale import LogScale

@@ -6,10 +6,10 @@ import re
 
 import pyarrow as pa
 
-from ..artifacts.columns import require
 from ..context import Context
 from ..errors import InvalidInput
 from ..table_output import write_selected
+from ..tabular.columns import require
 from ..transforms import Rename
 
 

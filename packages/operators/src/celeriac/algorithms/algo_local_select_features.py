@@ -6,12 +6,12 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts import reports
-from ..artifacts.columns import is_numeric, numbers
 from ..context import Context
 from ..errors import InvalidInput
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns, label_column, with_progress
-from ..training import class_values, guessed_task, target_values
+from ..learning.training import class_values, guessed_task, target_values
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns, label_column, with_progress
+from ..tabular.columns import is_numeric, numbers
 from ..transforms.by_column import finite_numbers
 from ..transforms.select_features import SelectFeatures
 

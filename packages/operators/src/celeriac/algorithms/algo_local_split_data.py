@@ -12,16 +12,16 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, logical_type, numbers, require
 from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact
-from ..compat import parse_datetime
 from ..context import Context
 from ..errors import InvalidInput
-from ..held_out import earliest_rows, whole_groups
-from ..random_share import draw_first_rows
-from ..strata import find_strata, number_rows
+from ..preparing.held_out import earliest_rows, whole_groups
+from ..preparing.random_share import draw_first_rows
+from ..preparing.strata import find_strata, number_rows
+from ..runtime.compat import parse_datetime
 from ..table_output import write_halves
+from ..tabular.columns import is_numeric, logical_type, numbers, require
 
 RATIO, THRESHOLD, MODULO = 1, 2, 3
 SHARE_COLUMNS = {"stratify": "stratify column", "group_col": "group column", "time_col": "time column"}

@@ -9,14 +9,14 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from ..artifacts.columns import normalised
 from ..artifacts.table_writer import TableWriter
 from ..context import Context
-from ..preparation import write_rows
+from ..preparing.preparation import write_rows
 from ..sql.engine import connect, explained, narrowed, nodes, read_batches, require_distinct_names, syntax_tree
 from ..sql.faults import with_unknown_names
 from ..sql.memory import MIB, query_memory_bytes
 from ..sql.quoted_text import protect_quoted_text
+from ..tabular.columns import normalised
 
 # The settings forbid files already. Other table functions change the database or take addresses in memory.
 TABLE_FUNCTIONS = ("range", "generate_series", "unnest", "json_each", "json_tree")

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import numeric_names, require
-from ..column_reader import ColumnReader
 from ..context import Context
-from ..fitting import fit_or_apply
+from ..preparing.column_reader import ColumnReader
+from ..preparing.fitting import fit_or_apply
+from ..tabular.columns import numeric_names, require
 from ..transforms import Standardize
 from ..transforms.standardize import Measure
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_text, with_column
-from ..compat import zip
 from ..context import Context
-from ..fitting import fit_or_apply
-from ..labelled_rows import with_label
-from ..preparation import chosen_columns, label_column, suffix_of, with_progress
-from ..training import class_values, guessed_task, label_text, match_label, target_values
+from ..learning.training import class_values, guessed_task, match_label, target_values
+from ..preparing.fitting import fit_or_apply
+from ..preparing.labelled_rows import with_label
+from ..preparing.preparation import chosen_columns, label_column, suffix_of, with_progress
+from ..runtime.compat import zip
+from ..tabular.columns import is_text, label_text, with_column
 from ..transforms.by_column import column_spec
 from ..transforms.categories import categories_of
 from ..transforms.target_encode import TargetEncode, places_of

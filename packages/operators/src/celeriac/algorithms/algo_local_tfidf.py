@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_text
 from ..context import Context
 from ..errors import InvalidInput
-from ..fitting import fit_or_apply
-from ..preparation import chosen_columns, with_progress
+from ..preparing.fitting import fit_or_apply
+from ..preparing.preparation import chosen_columns, with_progress
+from ..tabular.columns import is_text
 from ..transforms.by_column import column_spec
 from ..transforms.tfidf import OPTIONS, Tfidf, texts_of, vectorizer
 

@@ -7,9 +7,9 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..context import Context
+from ..data.foreign_values import spell_long_integers
 from ..errors import InvalidInput
-from ..foreign_values import spell_long_integers
-from ..preparation import decoded
+from ..tabular.columns import decoded
 from ..values import MOST_BYTES
 
 

@@ -9,18 +9,18 @@ import os
 import time
 from http import HTTPStatus
 
-from ..artifacts import uris
 from ..connections import find_connection
 from ..context import Context
+from ..data.files import file_system
+from ..data.files.buckets import FolderBeingWritten
+from ..data.files.http_download import request_file
+from ..data.files.listing import find_files
+from ..data.foreign_values import offer_values
+from ..data.http_requests import build_url, naming_failures
+from ..data.permissions import readable
 from ..errors import EmptyInputFolder, InputFileMissing, InvalidInput, OperatorError
-from ..files import file_system
-from ..files.buckets import FolderBeingWritten
-from ..files.http_download import request_file
-from ..files.listing import find_files
-from ..foreign_values import offer_values
-from ..http_requests import build_url, naming_failures
-from ..permissions import readable
-from ..polling import to_seconds
+from ..steps.polling import to_seconds
+from ..storage import uris
 
 HTTP_TIMEOUT_S = 60
 CHUNK_BYTES = 1 << 20

@@ -8,11 +8,11 @@ import re
 from typing import Any
 
 from ..context import Context
-from ..databases import open_operator_database
-from ..databases.reading import read_first_row
-from ..databases.statement import Statement
+from ..data.databases import open_operator_database
+from ..data.databases.reading import read_first_row
+from ..data.databases.statement import Statement
+from ..data.foreign_values import offer_values
 from ..errors import InvalidInput
-from ..foreign_values import offer_values
 
 TRUE_WORDS = ("true", "t", "yes", "y", "on")
 FALSE_WORDS = ("false", "f", "no", "n", "off", "")

@@ -10,13 +10,13 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts import storage, strict_json, uris
 from ..artifacts.tables import TableArtifact
-from ..compat import zip
 from ..context import Context
+from ..data.files.receipts import hash_file
+from ..data.files.writers import FileFormat, write_one_file
 from ..errors import InvalidInput, OperatorError
-from ..files.receipts import hash_file
-from ..files.writers import FileFormat, write_one_file
+from ..runtime.compat import zip
+from ..storage import storage, strict_json, uris
 
 MESSAGE_BYTES = 60 * 1024
 COLUMN_TYPES = {

@@ -7,19 +7,19 @@ import errno
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts import uris
-from ..artifacts.columns import is_text, require
 from ..context import Context
-from ..files import file_system
-from ..files.column_survey import ColumnSurvey
-from ..files.formats import SUFFIXES, find_suffix
-from ..files.notation import Notation
-from ..files.publishing import publish
-from ..files.text_rows import FORMULA, require_plain_columns
-from ..files.uploading import upload
-from ..files.writers import FileFormat, write_folder, write_one_file
-from ..permissions import writable
-from ..reading import NULL_TOKENS
+from ..data.files import file_system
+from ..data.files.column_survey import ColumnSurvey
+from ..data.files.formats import SUFFIXES, find_suffix
+from ..data.files.notation import Notation
+from ..data.files.publishing import publish
+from ..data.files.text_rows import FORMULA, require_plain_columns
+from ..data.files.uploading import upload
+from ..data.files.writers import FileFormat, write_folder, write_one_file
+from ..data.permissions import writable
+from ..storage import uris
+from ..tabular.columns import is_text, require
+from ..tabular.reading import NULL_TOKENS
 
 # Another attempt would meet these again.
 PERMANENT = (errno.EACCES, errno.EPERM, errno.EROFS, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EEXIST, errno.EXDEV)

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from ..context import Context
-from ..databases import open_operator_database
-from ..databases.statement import Statement
-from ..databases.target import parse_table_name
-from ..databases.writing import TableWrite
+from ..data.databases import open_operator_database
+from ..data.databases.statement import Statement
+from ..data.databases.target import parse_table_name
+from ..data.databases.writing import TableWrite
 
 
 def run(ctx: Context) -> None:

@@ -1,1 +1,1 @@
-"""Artifacts: what an attempt writes (tables, models, transforms, reports, deployments) and how it is committed."""
+"""What an attempt writes, each with its sidecar: tables and their views, models, transforms and reports."""

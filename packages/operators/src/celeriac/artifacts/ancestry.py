@@ -6,7 +6,7 @@ from collections.abc import Collection
 from typing import NamedTuple
 
 from ..errors import ArtifactNotFound
-from . import commit
+from ..storage import commit
 from .tables import TableArtifact, read_sidecar
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from . import frame_notes
-from .frame_notes import Note, Sidecar, drop_place, mark_lost, merge_notes
+from ..dataframes import frame_notes
+from ..dataframes.frame_notes import Note, Sidecar, drop_place, mark_lost, merge_notes
 
 if TYPE_CHECKING:
     from ..transforms import Transform

@@ -15,7 +15,7 @@ import json
 from collections.abc import Iterable, Sequence
 from typing import Any, Literal, TypedDict
 
-from ..compat import NotRequired, zip
+from ..runtime.compat import NotRequired, zip
 
 Sidecar = dict[str, Any]
 

@@ -5,49 +5,36 @@ from __future__ import annotations
 import itertools
 import re
 import uuid
+from collections.abc import Iterable
 from contextlib import suppress
 
-from . import local_copies, references, storage, uris
-from .parquet_writer import open_writer
-from .row_groups import regroup
-from .tables import SIDECAR_FILE, TABLE_FILE, TableArtifact
+import pyarrow as pa
+
+from ..storage import local_copies, storage, uris
+from ..tabular.parquet_writer import open_writer
+from ..tabular.row_groups import regroup
 
 # The name of every temporary file in the store. Backups and partial runs leave these out.
 DRAFT_NAME = re.compile(r"\.[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 
 
-def materialize(uri: str) -> list[str]:
-    """The URIs of the Parquet files of a committed table. A view gets its file now, unless it has one."""
-    return TableArtifact(uri).parts
-
-
-def materialize_staged(place: str) -> None:
-    """As `materialize`, for a view that is not committed yet."""
-    ensure_file(TableArtifact(place, references.read_json(uris.join(place, SIDECAR_FILE))))
-
-
-def ensure_file(view: TableArtifact) -> str:
+def write_view_file(place: str, target: str, schema: pa.Schema, batches: Iterable[pa.Table]) -> None:
     """The file appears whole or not at all. Processes that race write equal files, so any of them may win."""
-    target = uris.join(view.uri, TABLE_FILE)
-    if storage.exists(target):
-        return target
-    # A subclass may hide rows from its operator, and those belong in the file.
-    whole = TableArtifact(view.uri, view.sidecar)
-    groups = regroup(whole.batches())
+    groups = regroup(batches)
     first = next(groups)
     # An upload to S3 is visible only when it is complete.
-    draft = target if uris.is_s3(target) else uris.join(view.uri, f".{uuid.uuid4()}")
+    draft = target if uris.is_s3(target) else uris.join(place, f".{uuid.uuid4()}")
     try:
         with (
             local_copies.skip_writes(),
             storage.open_hashed(draft) as file,
-            open_writer(file, whole.schema, first) as writer,
+            open_writer(file, schema, first) as writer,
         ):
             for group in itertools.chain([first], groups):
                 writer.write_table(group)
         if draft != target:
             storage.move(draft, target)
-            _remove_drafts(view.uri)
+            _remove_drafts(place)
     except FileNotFoundError:
         if not storage.exists(target):  # Otherwise the winner of a race has removed this draft.
             raise
@@ -55,7 +42,6 @@ def ensure_file(view: TableArtifact) -> str:
         if draft != target:
             with suppress(OSError):
                 storage.remove(draft)
-    return target
 
 
 def _remove_drafts(place: str) -> None:

@@ -17,10 +17,11 @@ import numpy as np
 import pyarrow as pa
 
 from ..errors import ArtifactNotFound, InvalidInput
-from ..extras import missing_module
-from ..runner import user_code
-from . import commit, storage, strict_json, uris
-from .features import feature_matrix
+from ..runtime import user_code
+from ..runtime.compat import zip
+from ..runtime.extras import missing_module
+from ..storage import commit, storage, strict_json, uris
+from ..tabular.features import feature_matrix
 from .plain_model import NotNative, PlainModel, chosen_classes
 from .tables import SIDECAR_FILE, read_sidecar
 
@@ -237,3 +238,11 @@ def _plain_json(estimator: Any) -> bytes:
 def label_array(values: np.ndarray) -> pa.Array:
     """Predicted labels as an Arrow array: text stays text, whatever numpy calls it."""
     return pa.array(values.tolist(), pa.string()) if values.dtype == object else pa.array(values)
+
+
+def feature_categories(model: ModelArtifact) -> dict[str, list[Any]]:
+    """The known categories of each feature that the model encodes itself."""
+    if "imported" in model.sidecar:
+        own = zip(model.features, model.estimator.columns, strict=False)
+        return {name: list(column.categories) for name, column in own if len(column.categories)}
+    return {each["name"]: each["categories"] for each in model.sidecar["features"] if "categories" in each}

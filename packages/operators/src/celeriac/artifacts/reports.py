@@ -14,8 +14,8 @@ from typing import Any
 
 import numpy as np
 
-from ..compat import zip
-from . import commit, storage, strict_json, uris
+from ..runtime.compat import zip
+from ..storage import commit, storage, strict_json, uris
 from .tables import SIDECAR_FILE
 
 REPORT_FILE = "report.json"

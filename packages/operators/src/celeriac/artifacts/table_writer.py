@@ -8,10 +8,11 @@ import pyarrow as pa
 import pyarrow.csv as pacsv
 import pyarrow.parquet as pq
 
-from . import commit, statistics, storage, uris
-from .parquet_writer import open_writer
-from .port_statistics import PortStatistics
-from .row_groups import RowGroups
+from ..storage import commit, storage, uris
+from ..tabular import statistics
+from ..tabular.parquet_writer import open_writer
+from ..tabular.port_statistics import PortStatistics
+from ..tabular.row_groups import RowGroups
 from .tables import SIDECAR_FILE, TABLE_FILE
 
 CSV_FILE = "table.csv"

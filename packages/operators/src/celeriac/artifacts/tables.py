@@ -11,28 +11,27 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, nullcontext, suppress
 from functools import cached_property
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import pyarrow as pa
 import pyarrow.parquet as pq
 
 from ..errors import ArtifactNotFound
-from ..learning.parallel import start_beside
-from ..learning.processors import arrow_threads
-from . import commit, inventory, local_copies, references, statistics, storage, uris
-from .batches import find_categories, iterate_parquet, rebatch
-from .columns import normalised, require
-from .hashed_file import HashedFile
-from .parquet_writer import write_parquet
-from .plain_pages import PlainReadingFile
-from .port_statistics import EXACT_ROWS, summarise
-
-if TYPE_CHECKING:
-    from .views import Step
+from ..runtime.parallel import start_beside
+from ..runtime.processors import arrow_threads
+from ..storage import commit, inventory, local_copies, references, storage, uris
+from ..storage.hashed_file import HashedFile
+from ..tabular import statistics
+from ..tabular.batches import find_categories, iterate_parquet, open_parquet, read_parquet, rebatch
+from ..tabular.columns import normalised, require
+from ..tabular.parquet_writer import write_parquet
+from ..tabular.plain_pages import PlainReadingFile
+from ..tabular.port_statistics import EXACT_ROWS, summarise
+from .materialize import write_view_file
+from .views import VIEW_FOLDER, Step, evaluate, load_step, read_definition
 
 TABLE_FILE = "table.parquet"
 SIDECAR_FILE = "sidecar.json"
-VIEW_FOLDER = "_view"
 # What a scored, clustered or split table tells about its own columns; kept as long as the column is.
 COLUMN_FACTS = ("score_column", "prediction_column", "cluster_column", "group_column")
 
@@ -77,8 +76,6 @@ class TableArtifact:
         """URIs of the Parquet files, in the order of the rows. This materializes a view, which `batches` does not."""
         if not self.is_view:
             return self.stored_files
-        from .materialize import ensure_file
-
         return [ensure_file(self)]
 
     @property
@@ -127,7 +124,6 @@ class TableArtifact:
         self, steps: Sequence[Step], schema: pa.Schema, *, keeps_codes: bool = False
     ) -> Iterator[pa.Table]:
         """As `batches`, for the columns of `schema` in the table that further steps make of this one."""
-        from .views import evaluate
 
         def read_base(names: list[str]) -> Iterator[pa.Table]:
             return self._iterate_stored(names, self._categories)
@@ -165,8 +161,6 @@ class TableArtifact:
         """The steps that lead from `stored_files` to the table."""
         if not self.is_view:
             return []
-        from .views import load_step, read_definition
-
         return [load_step(self.uri, stored) for stored in read_definition(self.uri, self.sidecar["view"])]
 
     def _require(self, columns: Sequence[str]) -> list[str]:
@@ -268,29 +262,6 @@ def read_sidecar(uri: str) -> dict[str, Any]:
         raise ArtifactNotFound(f"the artifact {uri} has no {SIDECAR_FILE}", uri=uri) from problem
 
 
-def read_parquet(uri: str, columns: list[str] | None = None, limit: int | None = None) -> pa.Table:
-    """A Parquet file, or its first `limit` rows, as a table. It is read without threads."""
-    with open_parquet(uri) as file:
-        if limit is None or limit >= file.metadata.num_rows:
-            return file.read(columns, use_threads=False)
-        batches, rows = [], 0
-        for batch in file.iter_batches(columns=columns, use_threads=False):
-            batches.append(batch)
-            if (rows := rows + batch.num_rows) >= limit:
-                break
-        return pa.Table.from_batches(batches).slice(0, limit)
-
-
-@contextmanager
-def open_parquet(uri: str, **options: Any) -> Iterator[pq.ParquetFile]:
-    """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
-    try:
-        with storage.open_for_arrow(uri) as file:
-            yield PlainReadingFile(file, **options)
-    except FileNotFoundError as problem:
-        raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
-
-
 def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str, Any]:
     """Writes the table and its sidecar into the directory `place`; returns the sidecar.
 
@@ -316,3 +287,22 @@ def write_table(place: str, table: pa.Table, facts: dict[str, Any]) -> dict[str,
     }
     storage.write_bytes(uris.join(place, SIDECAR_FILE), statistics.fit(sidecar))
     return sidecar
+
+
+def materialize(uri: str) -> list[str]:
+    """The URIs of the Parquet files of a committed table. A view gets its file now, unless it has one."""
+    return TableArtifact(uri).parts
+
+
+def materialize_staged(place: str) -> None:
+    """As `materialize`, for a view that is not committed yet."""
+    ensure_file(TableArtifact(place, references.read_json(uris.join(place, SIDECAR_FILE))))
+
+
+def ensure_file(view: TableArtifact) -> str:
+    target = uris.join(view.uri, TABLE_FILE)
+    if not storage.exists(target):
+        # A subclass may hide rows from its operator, and those belong in the file.
+        whole = TableArtifact(view.uri, view.sidecar)
+        write_view_file(view.uri, target, whole.schema, whole.batches())
+    return target

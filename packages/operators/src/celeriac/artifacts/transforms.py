@@ -8,8 +8,8 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..storage import commit, storage, strict_json, uris
 from ..transforms import Transform, load
-from . import commit, storage, strict_json, uris
 from .tables import SIDECAR_FILE, read_sidecar
 
 TRANSFORM_FILE = "transform.json"
@@ -49,3 +49,9 @@ def apply_chain(chain: Iterable[Transform], table: pa.Table, *, serving: bool = 
     for transform in chain:
         table = transform.apply(table, serving=serving)
     return table
+
+
+def encoded_categories(transform: Transform) -> dict[str, list[Any]]:
+    """The known categories of each column that the transform encodes."""
+    specs = [] if transform.state.get("inverse") else transform.state.get("columns", [])
+    return {spec["name"]: spec["values"] for spec in specs if "values" in spec}

@@ -11,15 +11,16 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from ..learning.processors import read_ahead
-from . import commit, local_copies, statistics, storage, strict_json, uris
-from .batches import rebatch
-from .columns import normalised
-from .parquet_writer import LARGE_PAGES
-from .port_statistics import PortStatistics
-from .row_groups import regroup
-from .tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
-from .views import STEPS_FILE, VERSION, Mask, Step, read_definition
+from ..runtime.processors import read_ahead
+from ..storage import commit, local_copies, storage, strict_json, uris
+from ..tabular import statistics
+from ..tabular.batches import rebatch
+from ..tabular.columns import normalised
+from ..tabular.parquet_writer import LARGE_PAGES
+from ..tabular.port_statistics import PortStatistics
+from ..tabular.row_groups import regroup
+from .tables import SIDECAR_FILE, TableArtifact
+from .views import STEPS_FILE, VERSION, VIEW_FOLDER, Mask, Step, read_definition
 
 BASE_FILE = "base.parquet"
 # Every reader pays for all rows of the base and for all steps. Beyond these limits a new file is cheaper.

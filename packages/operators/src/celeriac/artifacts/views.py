@@ -25,12 +25,12 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..errors import ArtifactNotFound, OperatorError
+from ..storage import storage, uris
+from ..tabular.batches import KeptRows, filter_batches, read_parquet, unpack_flags
+from ..tabular.columns import normalised
 from ..transforms import Transform, load
-from . import storage, uris
-from .batches import KeptRows, filter_batches, unpack_flags
-from .columns import normalised
-from .tables import VIEW_FOLDER, read_parquet
 
+VIEW_FOLDER = "_view"
 VERSION = 1
 STEPS_FILE = "steps.json"
 _TESTS = {

@@ -12,8 +12,8 @@ from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput
-from ..model_preparation import Preparation
-from ..score_histogram import ROWS, Sampler, score_rows
+from ..serving.model_preparation import Preparation
+from .score_histogram import ROWS, Sampler, score_rows
 
 
 def score_held_out(ctx: Context, model: ModelArtifact, training: TableArtifact, sampler: Sampler) -> np.ndarray | None:

@@ -15,8 +15,8 @@ from typing import Any, Optional
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric
-from ..artifacts.deployments import arrow_type
+from ..artifacts.model_signature import arrow_type
+from ..tabular.columns import is_numeric
 from .bins import choose_bin_count, choose_cuts, count_bins
 
 MAX_INPUTS = 200

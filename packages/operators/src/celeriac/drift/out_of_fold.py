@@ -9,14 +9,14 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from .. import registry
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context
-from ..score_histogram import ROWS, describe_scores, score_rows
-from ..validation.scratch import Scratch, scratch_of
+from ..execution.scratch import Scratch, scratch_of
+from ..manifests import registry
 from ..validation.upstream import prepared, preparing_steps
 from .bins import choose_cuts, count_bins
+from .score_histogram import ROWS, describe_scores, score_rows
 
 FOLDS = 3
 ENOUGH_ROWS = 2_000  # No further fold is trained once this many rows have been scored.

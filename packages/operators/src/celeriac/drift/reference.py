@@ -8,17 +8,17 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.models import ModelArtifact
+from ..artifacts.models import ModelArtifact, feature_categories
 from ..artifacts.tables import TableArtifact
+from ..artifacts.transforms import encoded_categories
 from ..context import Context
 from ..errors import ArtifactNotFound, InvalidInput, InvalidParams
-from ..score_histogram import ROWS, Sampler, build_score_histogram, score_rows
 from ..transforms import Transform
-from ..unknown_categories import encoded_categories, feature_categories
 from ..validation.upstream import preparing_steps
 from .held_out import score_held_out
 from .input_histograms import MAX_CATEGORIES, MAX_INPUTS, build_input_histograms, comparable_values
 from .out_of_fold import build_out_of_fold_histogram, can_refit
+from .score_histogram import ROWS, Sampler, build_score_histogram, score_rows
 
 MIN_ROWS = 30
 ENOUGH_HELD_OUT_ROWS = 100

@@ -19,9 +19,9 @@ from pathlib import Path
 from typing import IO
 
 from ..errors import OperatorError
-from ..extras import import_extra
 from ..masking import hide_logins
-from ..runner import limits
+from ..runtime import limits
+from ..runtime.extras import import_extra
 from . import folders
 from .index_settings import load_index_settings
 from .requirements import ALWAYS, UnusableRequirements, find_versions, normalize_name

@@ -13,8 +13,8 @@ from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import IO, Any
 
-from .. import __version__
 from ..errors import OperatorError
+from ..runtime import __version__
 from . import build, folders
 from .remote import Remote
 from .requirements import normalize_name, parse_requirements

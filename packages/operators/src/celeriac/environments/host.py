@@ -11,10 +11,9 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from .. import system
-from ..runner import fork_state
-from ..runner.output import open_output, reset_warnings
-from ..runner.supervision import sit_out_stop_signals
+from ..runtime import fork_state, system
+from ..runtime.output import open_output, reset_warnings
+from ..runtime.supervision import sit_out_stop_signals
 from . import messages
 
 
@@ -57,7 +56,8 @@ def rehearse() -> None:
     with contextlib.suppress(Exception):  # A call that fails in the same way reports it.
         import pyarrow as pa
 
-        from ..steps import frames, modules
+        from ..dataframes import frames
+        from ..steps import modules
 
         modules.import_picklers()
         sender, receiver = socket.socketpair()

@@ -11,8 +11,8 @@ import os
 import random
 import sys
 
-from .. import system
-from ..runner.library_defaults import set_library_defaults
+from ..runtime import system
+from ..runtime.library_defaults import set_library_defaults
 
 # Some packages ship these by accident.
 _NOT_LIBRARIES = {"test", "tests", "testing", "docs", "examples", "benchmarks", "scripts", "setup", "conftest"}
@@ -24,7 +24,8 @@ def main() -> None:
     os.dup2(2, 1)
     import pyarrow as pa
 
-    from ..steps import frames, program
+    from ..dataframes import frames
+    from ..steps import program
 
     frames.to_table(frames.to_frame(pa.table({"number": [1, None], "text": ["a", None]})), "table", {})
     print(program.__name__, file=found)

@@ -11,7 +11,7 @@ import weakref
 from typing import Any
 
 from ..errors import OperatorError
-from ..runner import limits
+from ..runtime import limits
 from . import messages
 from .warm_parents import request_host
 

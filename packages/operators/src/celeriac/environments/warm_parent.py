@@ -21,10 +21,9 @@ import traceback
 from pathlib import Path
 from typing import NamedTuple
 
-from .. import system
-from ..runner import descendants
-from ..runner.library_defaults import set_library_defaults
-from ..runner.supervision import sit_out_stop_signals
+from ..runtime import descendants, system
+from ..runtime.library_defaults import set_library_defaults
+from ..runtime.supervision import sit_out_stop_signals
 from . import folders, host
 from .warm_parents import DESCRIPTORS
 

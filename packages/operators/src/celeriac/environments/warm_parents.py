@@ -13,7 +13,7 @@ import os
 import socket
 import sys
 
-from .. import system
+from ..runtime import system
 
 DESCRIPTORS = 4
 MOST_WARM_PARENTS = 8

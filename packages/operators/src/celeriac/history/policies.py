@@ -11,8 +11,8 @@ from typing import Any
 
 from celery import Celery
 
-from ..masking.known import create_process_masker
-from ..signatures import read_signature
+from ..connections.known_secrets import create_process_masker
+from ..runtime.signatures import read_signature
 from .records import logger
 
 

@@ -15,10 +15,11 @@ import pandas as pd
 from scipy.special import softmax
 
 from ..artifacts.models import Scores
-from ..compat import zip
 from ..errors import InvalidInput
-from ..extras import import_extra
-from .predictor import Column, Predictor, by_probabilities, column_of, numbered, one_per_row, type_of
+from ..runtime.compat import zip
+from ..runtime.extras import import_extra
+from .input_columns import Column, column_of, numbered, type_of
+from .predictor import Predictor, by_probabilities, one_per_row
 
 # The version is the last key of the file. A loaded booster reports the version of the library instead.
 _JSON_VERSION = re.compile(rb'"version"\s*:\s*\[\s*(\d+)\s*,\s*(\d+)')

@@ -19,11 +19,12 @@ from sklearn.utils.validation import check_is_fitted
 
 from ..artifacts.models import Scores
 from ..errors import InvalidInput
-from ..extras import import_extra
-from ..runner import user_code
+from ..runtime import user_code
+from ..runtime.extras import import_extra
 from .boosters import lightgbm_predictor, with_categories, xgboost_predictor
+from .input_columns import Column, numbered
 from .pipeline_columns import find_integer_categories, first_step, input_columns, is_vectorizer, steps_of
-from .predictor import Column, Predictor, numbered, one_per_row, reason_of
+from .predictor import Predictor, one_per_row, reason_of
 
 
 def read_joblib(path: Path) -> Predictor:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import platform
 import re
 import tarfile
 import tempfile
@@ -12,15 +13,16 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from ..artifacts import storage
 from ..errors import AlgorithmNotFound, InvalidInput, OperatorError
-from ..extras import missing_module
+from ..runtime.extras import missing_module
+from ..storage import storage
 from .archives import unpack
 from .boosters import limit_rounds, read_lightgbm, read_xgboost
 from .estimators import read_joblib, read_skops
 from .mlflow_directory import PYFUNC, PYFUNC_HINT, MlflowDirectory
 from .onnx_graphs import read_onnx
 from .predictor import Predictor, reason_of
+from .pyfunc.model import Pyfunc
 
 
 class Format(NamedTuple):
@@ -100,8 +102,6 @@ def _read_pyfunc(directory: MlflowDirectory, links: list[str], may_run_code: boo
         raise InvalidInput(f"a {PYFUNC} model runs its own code, so only an admin may register it; ask one")
     if links:
         raise InvalidInput(f'"{links[0]}" in the archive is a link or a special file; pack the file itself (tar -h)')
-    from .pyfunc.model import read_pyfunc
-
     return read_pyfunc(directory)
 
 
@@ -129,3 +129,20 @@ def _ending_of(path: Path) -> str:
             names = archive.namelist()
         return "skops" if "schema.json" in names and "MLmodel" not in names else "zip"
     return "tar" if ending in ("", "joblib") and tarfile.is_tarfile(path) else ending
+
+
+def read_pyfunc(directory: MlflowDirectory) -> Predictor:
+    """Runs none of the model's code and installs nothing: `Pyfunc.start` does."""
+    model = Pyfunc(directory)
+    saved, own = str(directory.facts["flavors"][PYFUNC].get("python_version") or ""), platform.python_version()
+    return Predictor(
+        library="Python",
+        version=own,
+        algorithm=f"MLflow {PYFUNC}",
+        task="custom",
+        columns=model.layout.columns,
+        is_named=model.layout.is_named,
+        predict=model.predict,
+        other_version=saved if saved and saved.split(".")[:2] != own.split(".")[:2] else None,
+        pyfunc=model,
+    )

@@ -9,9 +9,9 @@ from typing import Any
 import pandas as pd
 
 from ..errors import InvalidInput
-from ..extras import import_extra
+from ..runtime.extras import import_extra
 from .archives import inside
-from .predictor import Column
+from .input_columns import Column
 
 PYFUNC = "python_function"
 PYFUNC_HINT = f". Or run it with its own code and requirements (--flavor {PYFUNC})"

@@ -9,13 +9,13 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 
-from ..artifacts import uris
-from ..artifacts.deployments import arrow_type
+from ..artifacts.long_integers import find_long_inputs
+from ..artifacts.model_signature import arrow_type
 from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.plain_model import chosen_classes
-from ..compat import zip
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
-from ..long_integers import find_long_inputs
+from ..runtime.compat import zip
+from ..storage import uris
 from .formats import read_model
 from .predictor import Predictor, reason_of
 from .pyfunc.answers import answer_columns

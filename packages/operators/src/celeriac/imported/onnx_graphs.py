@@ -10,10 +10,11 @@ import numpy as np
 import pandas as pd
 
 from ..artifacts.models import Scores
-from ..compat import zip
 from ..errors import InvalidInput
-from ..extras import import_extra
-from .predictor import Column, Predictor, numbered, one_per_row
+from ..runtime.compat import zip
+from ..runtime.extras import import_extra
+from .input_columns import Column, numbered
+from .predictor import Predictor, one_per_row
 
 _NUMPY_NAMES = {"float": "float32", "double": "float64", "string": "object"}
 _COLUMN_TYPES = {"O": "string", "b": "boolean"}

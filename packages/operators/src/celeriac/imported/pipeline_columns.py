@@ -8,7 +8,7 @@ from typing import Any
 
 import pandas as pd
 
-from .predictor import Column, column_of
+from .input_columns import Column, column_of
 
 
 def steps_of(estimator: Any) -> list[Any]:

@@ -10,18 +10,10 @@ import numpy as np
 import pandas as pd
 
 from ..artifacts.models import Scores
+from .input_columns import Column
 
 if TYPE_CHECKING:
     from .pyfunc.model import Pyfunc
-
-
-@dataclass(frozen=True)
-class Column:
-    """An input as far as the file describes it. `type` is a type of signatures, or None where the file is silent."""
-
-    name: str
-    type: str | None = None
-    categories: Sequence[Any] = ()
 
 
 @dataclass(frozen=True)
@@ -56,24 +48,6 @@ class Predictor:
             return self
         typed = self.retype(types)
         return replace(self, columns=typed.columns, predict=typed.predict, prepare=typed.prepare, retype=None)
-
-
-def numbered(count: int, prefix: str = "x") -> list[str]:
-    return [f"{prefix}{index}" for index in range(count)]
-
-
-def column_of(name: str, categories: Sequence[Any] | None) -> Column:
-    """A column whose type follows from the categories that the model has learnt for it."""
-    known = [value for value in pd.Series(categories, dtype=object).tolist() if not pd.isna(value)]
-    if not known:
-        return Column(name)
-    return Column(name, type_of(known[0]), known)
-
-
-def type_of(value: Any) -> str:
-    if isinstance(value, (bool, np.bool_)):
-        return "boolean"
-    return "string" if isinstance(value, str) else "number"
 
 
 def by_probabilities(probabilities: np.ndarray) -> Scores:

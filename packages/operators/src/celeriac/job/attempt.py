@@ -15,12 +15,12 @@ import sys
 from pathlib import Path
 from typing import Any
 
-from ..artifacts import outages, uris
+from ..connections.known_secrets import create_process_masker
 from ..errors import Cancelled, NotYet, describe
 from ..masking import Masker
 from ..masking.attempts import MaskedStream, mask_failure, mask_result
-from ..masking.known import create_process_masker
-from ..runner.limits import TaskSignals
+from ..runtime.limits import TaskSignals
+from ..storage import outages, uris
 from .folder import STORE_ERRORS, JobFolder, prepare_object_store
 from .watch import Watch
 
@@ -122,7 +122,7 @@ def _execute(order: dict[str, Any], watch: Watch, masker: Masker) -> dict[str, A
 
     signals = TaskSignals()
     with signals.task(order["soft_time_limit_s"]):
-        from ..operator_task import execute
+        from ..runner.operator_task import execute
 
         try:
             return execute(order["task"], report, signals.shielded)

@@ -14,11 +14,11 @@ import sys
 from collections.abc import Mapping
 from typing import Any
 
-from ..artifacts import storage, uris
-from ..artifacts.disk_store import DiskStore
-from ..artifacts.s3_settings import read_encryption
-from ..artifacts.store import ArtifactStore
 from ..errors import StoreRefused, StoreUnavailable
+from ..storage import storage, uris
+from ..storage.disk_store import DiskStore
+from ..storage.s3_settings import read_encryption
+from ..storage.store import ArtifactStore
 
 STORE_ERRORS = (OSError, StoreUnavailable, StoreRefused)
 _TOKEN = secrets.token_hex(8)

@@ -16,8 +16,7 @@ from multiprocessing.process import BaseProcess
 from pathlib import Path
 from typing import Any
 
-from .. import system
-from ..runner import descendants, fork_state
+from ..runtime import descendants, fork_state, system
 from ..spark import application
 
 PRELOADED = (
@@ -26,7 +25,7 @@ PRELOADED = (
     "pyarrow.parquet",
     "pyspark.sql.functions",
     "pyspark.ml",
-    "celeriac.operator_task",
+    "celeriac.runner.operator_task",
     "celeriac.spark.tables",
 )
 

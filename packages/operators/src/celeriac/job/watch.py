@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from ..errors import SoftTimeLimitExceeded, describe
-from ..runner import descendants
+from ..runtime import descendants
 from .folder import STORE_ERRORS, JobFolder
 
 LOOK_EVERY_S = 0.5

@@ -1,1 +1,1 @@
-"""What the trainers share beyond reading a training set."""
+"""What the trainers share: training sets, the course of a fit, and the estimators that models store."""

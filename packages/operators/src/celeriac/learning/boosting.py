@@ -9,14 +9,14 @@ import numpy as np
 import pyarrow as pa
 from sklearn.model_selection import train_test_split
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, require
-from ..artifacts.features import Feature, frequent_categories
 from ..context import Context
 from ..errors import InvalidInput
-from ..importances import importance_chart, importances
-from ..training import FLOAT32_MAX, TrainingSet, distinct_labels, require_float32, require_split, training_set
+from ..tabular.columns import is_numeric, is_text, logical_type, require
+from ..tabular.features import Feature, frequent_categories
 from .estimators import Relabelled
+from .importances import importance_chart, importances
 from .supervised import Fitted, train
+from .training import FLOAT32_MAX, TrainingSet, distinct_labels, require_float32, require_split, training_set
 
 
 def train_boosted(ctx: Context, fit: Callable[[Context, TrainingSet], Fitted], library: str = "scikit-learn") -> None:

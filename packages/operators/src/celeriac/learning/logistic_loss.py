@@ -16,8 +16,8 @@ import numpy as np
 from numpy.typing import NDArray
 from sklearn.linear_model import _logistic
 
-from ..compat import pairwise
-from .parallel import map_ahead
+from ..runtime.compat import pairwise
+from ..runtime.parallel import map_ahead
 
 # BLAS treats the last few rows of a matrix differently, so a block has a multiple of any such number.
 BLOCK_ROWS = 131_072

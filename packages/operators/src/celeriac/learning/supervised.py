@@ -9,9 +9,9 @@ import numpy as np
 
 from ..context import Context
 from ..errors import InvalidInput
-from ..regression_metrics import measure
-from ..training import TrainingSet, class_weights, label_facts, model_facts
-from ..watched_fit import watched_fit
+from ..evaluation.regression_metrics import measure
+from .training import TrainingSet, class_weights, label_facts, model_facts
+from .watched_fit import watched_fit
 
 MEASURED_ROWS = 20_000  # Scoring every training row can cost as much as the fit, and says no more.
 

@@ -9,9 +9,9 @@ import threading
 import time
 from collections.abc import Callable
 
-from ..artifacts import storage, uris
 from ..errors import StoreUnavailable
 from ..masking import Masker, create_masker
+from ..storage import storage, uris
 from .segments import SegmentAppender
 
 MAX_LINE_CHARS = 16 << 10

@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 import json
 
-from ..artifacts import storage, uris
 from ..errors import OperatorError
+from ..storage import storage, uris
 
 # The last line of a poll's log is a system line that starts with this.
 POLL_MARK = "not yet: "

@@ -5,8 +5,8 @@ from __future__ import annotations
 import contextlib
 import re
 
-from ..artifacts import storage
 from ..errors import OperatorError
+from ..storage import storage
 
 MAX_JOINED_BYTES = 1 << 20
 JOIN_AT_SEGMENTS, JOIN_AT_END_SEGMENTS = 32, 4

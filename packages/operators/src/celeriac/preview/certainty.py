@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams, OperatorError
-from ..preparation import decoded
+from ..tabular.columns import decoded
 from .row_wise import list_computed_columns
 
 # Their rows may not occur in a run: a join of samples has other gaps, and a sum over a sample is another sum.

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import registry
-from ..artifacts import references
 from ..artifacts.tables import read_sidecar
 from ..context import Context
+from ..manifests import registry
+from ..storage import references
 
 # Built-in algorithms of these categories only compute their outputs.
 PURE_CATEGORIES = ("preprocess", "feature", "train", "predict", "evaluate")

@@ -9,10 +9,10 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts import storage, uris
-from ..compat import zip
 from ..context import Context
-from ..preparation import decoded
+from ..runtime.compat import zip
+from ..storage import storage, uris
+from ..tabular.columns import decoded
 
 SCANNED_ROWS = 50_000
 SCANNED_BYTES = 8 << 20

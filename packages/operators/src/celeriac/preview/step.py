@@ -6,18 +6,20 @@ import re
 from pathlib import Path
 from typing import Any
 
-from .. import params, registry
 from ..algorithms.algo_local_sql import check_query
-from ..artifacts import references, statistics, strict_json, tables
-from ..artifacts.columns import logical_type, require
+from ..artifacts import tables
 from ..artifacts.tables import TableArtifact
-from ..compat import zip
 from ..context import Context
-from ..error_places import locate
 from ..errors import OperatorError, SoftTimeLimitExceeded, describe
-from ..operator_task import execute
+from ..execution.attempt import run_attempt
+from ..execution.error_places import locate
+from ..manifests import params, registry
+from ..manifests.ports import with_declared_ports
+from ..runtime.compat import zip
 from ..sql.expression import parse
-from ..steps.ports import with_declared_ports
+from ..storage import references, strict_json
+from ..tabular import statistics
+from ..tabular.columns import logical_type, require
 from .certainty import Certainty, advance, merge, would_fail_run
 from .effort import reduce_effort
 from .policy import find_manifest, why_not_run
@@ -86,7 +88,7 @@ class Step:
         if self._name in ("read_file", "read_sql"):
             return self._read()
         if self._name == "python" or not registry.is_builtin(ctx.algo_name):
-            result = execute(self._task)
+            result = run_attempt(self._task)
             if self.certainty.is_sample:
                 self.certainty = self.certainty._replace(is_mixed=True, has_open_names=True, complete=())
             return result
@@ -97,7 +99,7 @@ class Step:
         is_reduced, has_trials = reduced != self.given, "space" in reduced
         if has_trials and is_reduced:
             self._mark_as_sample(ctx)
-        result = execute(self._task | {"params": reduced})
+        result = run_attempt(self._task | {"params": reduced})
         if is_reduced:
             self._mark_as_sample(ctx)
         self._advance(ctx, result)
@@ -135,7 +137,7 @@ class Step:
             contexts[0].sample_rows = self._settings["rows"]
             return contexts[0]
 
-        result = execute(task, create_context=create_context)
+        result = run_attempt(task, create_context=create_context)
         # A table that was written in parts is large, and was not sampled.
         scanned = SCANNED_ROWS if contexts[0].scanned_rows is None else contexts[0].scanned_rows
         is_cut = scanned != limit and (bool(head) or scanned >= SCANNED_ROWS)

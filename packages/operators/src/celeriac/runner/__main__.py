@@ -5,8 +5,8 @@ One thread, one loop over the socket and the wake-up pipe of SIGCHLD. It exits w
 
 from __future__ import annotations
 
-from .. import system
-from .library_defaults import set_library_defaults
+from ..runtime import system
+from ..runtime.library_defaults import set_library_defaults
 
 set_library_defaults()
 
@@ -24,10 +24,11 @@ from pathlib import Path
 from typing import Any, NoReturn
 
 from ..environments import warm_parents
-from . import descendants, tracing
-from .frames import Connection, ProtocolError
+from ..runtime import descendants
+from ..runtime.frames import Connection, ProtocolError
+from ..runtime.supervision import sit_out_stop_signals
+from . import tracing
 from .quick_imports import defer_numpy_tools, keep_scipy_docstrings
-from .supervision import sit_out_stop_signals
 
 EX_SOFTWARE, EX_OSERR = 70, 71  # exit codes as in sysexits.h
 
@@ -221,9 +222,9 @@ def preload() -> None:
             importlib.import_module(name)
     with contextlib.suppress(ImportError):  # It starts its threads only with the first request.
         importlib.import_module("obstore.store")
-    from .. import registry
-    from ..cache import code
     from ..environments.host import rehearse
+    from ..execution.cache import code
+    from ..manifests import registry
     from . import child  # noqa: F401  so that a fork imports nothing
 
     registry.import_builtins()
@@ -241,7 +242,7 @@ def versions() -> dict[str, str]:
     import pyarrow
     import sklearn
 
-    from .. import __version__
+    from ..runtime import __version__
 
     return {
         "python": platform.python_version(),

@@ -13,17 +13,17 @@ import sys
 import time
 from typing import Any
 
-from .. import system
 from ..environments import close_remotes
 from ..errors import InvalidParams, describe
-from ..heap import release_free_memory, share_one_heap
-from ..operator_task import execute
-from ..serving import LoadedDeployments
-from . import descendants, fork_state, limits, tracing, user_code
-from .frames import Connection, FrameTooLong, ProtocolError, encode
+from ..runtime import descendants, fork_state, limits, system, user_code
+from ..runtime.frames import Connection, FrameTooLong, ProtocolError, encode
+from ..runtime.heap import release_free_memory, share_one_heap
+from ..runtime.output import open_output, reset_warnings
+from ..runtime.supervision import SupervisedSignals
+from ..serving.loaded_deployments import LoadedDeployments
+from . import tracing
 from .host import Host
-from .output import open_output, reset_warnings
-from .supervision import SupervisedSignals
+from .operator_task import execute
 
 SENTINEL = "\x00celeriac-end {}\n"
 COLLECT_AFTER_S = 0.05  # a task that ran longer may have left cycles worth collecting

@@ -8,12 +8,12 @@ import os
 from collections.abc import Callable
 from typing import Any
 
-from .. import system
-from ..artifacts import inventory, local_copies
-from ..artifacts.local_copies import LocalCopies
 from ..artifacts.tables import TableArtifact
 from ..errors import OperatorError
-from ..learning.processors import GRANTED_VARIABLE, share_cores
+from ..runtime import system
+from ..runtime.processors import GRANTED_VARIABLE, share_cores
+from ..storage import inventory, local_copies
+from ..storage.local_copies import LocalCopies
 
 GPUS_VARIABLE = "CUDA_VISIBLE_DEVICES"
 

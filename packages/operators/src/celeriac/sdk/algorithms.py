@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..text_files import read_text_file
+from ..runtime.text_files import read_text_file
 from .errors import DagError, Json
 from .expressions import to_json
 from .graph import Node, Port, Step, building, is_dataset
@@ -90,7 +90,7 @@ ops = Ops()
 @functools.cache
 def load_manifests() -> dict[str, Json]:
     """The built-in algorithms and those of CELERIAC_ALGORITHMS_DIR, by their plain names."""
-    from .. import registry
+    from ..manifests import registry
 
     # As on the server, a plain name takes precedence over a short one.
     manifests = sorted(registry.manifests(include_hidden=True), key=lambda manifest: "plain_name" in manifest)

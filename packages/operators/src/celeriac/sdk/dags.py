@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
-from ..signatures import read_signature
+from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml

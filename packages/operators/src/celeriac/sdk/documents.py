@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ..text_files import read_text_file
+from ..runtime.text_files import read_text_file
 from .errors import CeleriacError, Json
 
 if TYPE_CHECKING:

@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any
-
-if TYPE_CHECKING:
-    from .runs import Run
+from typing import Any
 
 Json = dict[str, Any]
 
@@ -57,21 +54,6 @@ class ApiError(CeleriacError):
                 "or set CELERIAC_DATA_DIR"
             )
         return legible("\n  ".join([f"{self.detail} ({self.code})", *lines]))
-
-
-class RunFailed(CeleriacError):
-    """A run failed or was cancelled. `operator`, `code` and `traceback` describe the first operator that failed."""
-
-    def __init__(self, message: str, run: Run, operator: str | None, code: str | None, traceback: str | None) -> None:
-        # When Celeriac itself refuses an input, its own frames would only bury the message.
-        is_refusal = code in ("TASK_INVALID_INPUT", "TASK_INVALID_PARAMS") and "celeriac/runner/" in (traceback or "")
-        if traceback and not is_refusal:
-            message += f"\n\nOn the worker:\n{traceback.rstrip()}"
-        super().__init__(legible(message))
-        self.run = run
-        self.operator = operator
-        self.code = code
-        self.traceback = traceback
 
 
 def describe_problem(problem: Mapping[str, Any]) -> str:

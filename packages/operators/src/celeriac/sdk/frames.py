@@ -73,7 +73,7 @@ def write_parquet(frame: pd.DataFrame, file: IO[bytes]) -> None:
     import pyarrow as pa
     import pyarrow.parquet as pq
 
-    from ..steps.frame_codec import MASKED_ARRAYS
+    from ..dataframes.frame_codec import MASKED_ARRAYS
 
     table = pa.table({name: _to_arrow(name, frame[name]) for name in frame.columns})
     # pandas' own metadata tells a nullable column from one that it would read as floats.

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Generic, ParamSpec, Protocol, TypeVar, Unpack, get_args, get_origin, overload
 
 from ..connections import Connection, is_connection_name
-from ..signatures import read_signature
+from ..runtime.signatures import read_signature
 from ..steps.step_context import StepContext
 from . import hints
 from .arguments import ArgumentWriter
@@ -63,6 +63,7 @@ class Decorator:
 
     def add_step(self, graph: Graph, target: Any, args: Sequence[object], keywords: Json) -> Step:
         from .capture.bundle import capture_code
+        from .capture.statements import Decoration
 
         name, is_class = target.__name__, inspect.isclass(target)
         inputs, schema, signature = _read_interface(target)
@@ -75,7 +76,11 @@ class Decorator:
             raise DagError(f"{name}({', '.join(own)}): {problem}{advice}") from None
         wired = {index: values.pop(port.name, None) for index, port in enumerate(inputs)}
         outputs = [Port(port.name, port.types) for port in _FITTED_PORTS] if is_class else _read_outputs(target)
-        bundle = capture_code(target, self.files)
+        decoration = Decoration(
+            is_decorator=lambda value: value is operator or isinstance(value, Decorator),
+            unwrap=lambda value: value.function if isinstance(value, Operator) else value,
+        )
+        bundle = capture_code(target, self.files, decoration)
         changes: list[str] = []
         wanted = {key: hints.resolve_hint(own[key].annotation, target) for key in values}
         arguments, types = ArgumentWriter(changes).write_call(name, values, wanted)

@@ -37,8 +37,8 @@ class Output(Displayed):
 
         With `frames="pandas"`, the output of a Python operator is the frame that it returned.
         """
-        from ..artifacts import frame_notes
-        from ..steps.frame_packing import build_frame
+        from ..dataframes import frame_notes
+        from ..dataframes.frame_packing import build_frame
 
         table, notes = self.to_arrow(), frame_notes.read_shared_notes(self.sidecar)
         if not notes.get("is_pandas"):

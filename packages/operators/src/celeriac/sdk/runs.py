@@ -13,7 +13,7 @@ from ..errors import did_you_mean
 from ..values.forms import decode
 from .approvals import Approval, ApprovalFinder, send_decision
 from .display import Card, Displayed, Progress, notify
-from .errors import ApiError, CeleriacError, Json, RunFailed, legible
+from .errors import ApiError, CeleriacError, Json, legible
 from .models import Model
 from .outputs import Output
 from .run_display import FINAL_STATES, Relocate, draw_run, list_warnings, summarize_run
@@ -291,3 +291,18 @@ def _read_metrics(operator: Json) -> dict[str, float]:
         name: exact[name] if type(exact[name]) in (int, float) and float(str(exact[name])) == float(number) else number
         for name, number in operator["metrics"].items()
     }
+
+
+class RunFailed(CeleriacError):
+    """A run failed or was cancelled. `operator`, `code` and `traceback` describe the first operator that failed."""
+
+    def __init__(self, message: str, run: Run, operator: str | None, code: str | None, traceback: str | None) -> None:
+        # When Celeriac itself refuses an input, its own frames would only bury the message.
+        is_refusal = code in ("TASK_INVALID_INPUT", "TASK_INVALID_PARAMS") and "celeriac/runner/" in (traceback or "")
+        if traceback and not is_refusal:
+            message += f"\n\nOn the worker:\n{traceback.rstrip()}"
+        super().__init__(legible(message))
+        self.run = run
+        self.operator = operator
+        self.code = code
+        self.traceback = traceback

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote, urlsplit
 
-from ..text_files import read_text_file
+from ..runtime.text_files import read_text_file
 from .errors import CeleriacError, Json
 
 DEFAULT_SERVER = "http://127.0.0.1:8780"

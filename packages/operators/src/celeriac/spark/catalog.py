@@ -8,10 +8,10 @@ import re
 from typing import TYPE_CHECKING, NamedTuple
 
 from ..context import Context
+from ..data.files.buckets import WRITING_MARKER, refuse_incomplete
 from ..errors import InvalidInput, StoreRefused
-from ..files.buckets import WRITING_MARKER, refuse_incomplete
 from .columns import quoted
-from .writing.places import open_store, to_uri
+from .places import open_store, to_uri
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession

@@ -1,11 +1,11 @@
-"""The types of text cells, by the rules of `celeriac.reading`. Spark's own inference would read the code 007 as 7."""
+"""The types of text cells, by the rules of `tabular.reading`. Spark's own inference would read the code 007 as 7."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from ..reading import ARROW_TYPES, DATE_PATTERN
+from ..tabular.reading import ARROW_TYPES, DATE_PATTERN
 from .columns import spark_type, trimmed, try_cast
 from .lazy import F, T
 

@@ -15,8 +15,8 @@ import uuid
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
-from ..artifacts import storage, uris
 from ..errors import OperatorError
+from ..storage import storage, uris
 from .failures import explained
 from .parquet import spark_path
 from .session import connect, prepare_store

@@ -1,4 +1,4 @@
-"""CSV files as a DataFrame, with the names, types and refusals of `celeriac.reading`."""
+"""CSV files as a DataFrame, with the names, types and refusals of `celeriac.tabular.reading`."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from .. import reading
 from ..errors import InvalidInput, InvalidParams
-from ..reading import CsvOptions
+from ..tabular import reading
+from ..tabular.reading import CsvOptions
 from . import cell_types
 from .lazy import F
 from .parquet import exact_path, union

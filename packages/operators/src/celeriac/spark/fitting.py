@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..artifacts.views import Apply
 from ..context import Context
-from ..fitting import fitted_or_wired
+from ..preparing.fitting import fitted_or_wired
 from ..table_output import omit_idle_columns
 from ..transforms import Transform
 from . import transforms
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def fit_or_apply(ctx: Context, fit: Callable[[Context, DataFrame], Transform]) -> None:
-    """As `celeriac.fitting.fit_or_apply`, and with the same transform artifact."""
+    """As `celeriac.preparing.fitting.fit_or_apply`, and with the same transform artifact."""
     frame = read_table(ctx)
     ctx.progress(0, 1, "fitting", at_once=True)
     transform, uri = fitted_or_wired(ctx, lambda: fit(ctx, frame))

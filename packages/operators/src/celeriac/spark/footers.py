@@ -10,7 +10,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from ..artifacts import statistics
+from ..tabular import statistics
 from . import parquet
 
 

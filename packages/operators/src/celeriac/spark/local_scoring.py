@@ -16,15 +16,15 @@ from typing import TYPE_CHECKING, Any, cast
 
 import pyarrow as pa
 
-from ..algorithms.algo_local_model_predict import score, with_answers
-from ..artifacts import storage, uris
-from ..artifacts.batches import rebatch
-from ..artifacts.columns import with_columns
 from ..artifacts.models import ModelArtifact
 from ..context import Context
+from ..data.permissions import require_language
 from ..errors import AlgorithmNotFound, InvalidInput
-from ..model_preparation import Plan
-from ..permissions import require_language
+from ..serving.model_preparation import Plan
+from ..serving.table_scoring import score, with_answers
+from ..storage import storage, uris
+from ..tabular.batches import rebatch
+from ..tabular.columns import with_columns
 from ..transforms.python_step import PythonStep
 from .columns import column, shape, spark_type
 from .lazy import T

@@ -12,8 +12,8 @@ from urllib.parse import unquote
 import pyarrow as pa
 import pyarrow.parquet as pq
 
-from ..artifacts import storage, uris
 from ..errors import ArtifactNotFound, InvalidInput
+from ..storage import storage, uris
 from .arrow import from_arrow
 from .columns import quoted, spark_type, unused_name
 from .lazy import F, T

@@ -15,11 +15,11 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts import port_statistics, statistics
-from ..artifacts.column_summary import Figures
-from ..artifacts.columns import is_numeric, logical_type
-from ..artifacts.port_statistics import EXACT_ROWS, SAMPLE_BYTES, SAMPLE_ROWS, PortStatistics
 from ..artifacts.tables import TableArtifact
+from ..tabular import port_statistics, statistics
+from ..tabular.column_summary import Figures
+from ..tabular.columns import is_numeric, logical_type
+from ..tabular.port_statistics import EXACT_ROWS, SAMPLE_BYTES, SAMPLE_ROWS, PortStatistics
 from . import parquet
 from .footers import Footers
 

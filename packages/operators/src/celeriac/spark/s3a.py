@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
-from ..artifacts import uris
-from ..artifacts.s3_settings import is_fips_endpoint, read_encryption
+from ..storage import uris
+from ..storage.s3_settings import is_fips_endpoint, read_encryption
 
 if TYPE_CHECKING:
     from pyspark.sql import SparkSession

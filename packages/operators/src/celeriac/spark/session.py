@@ -15,7 +15,7 @@ import warnings
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from ..artifacts import uris
+from ..storage import uris
 from . import application, s3a
 from .failures import explained
 from .lazy import LazyModule, sql

@@ -105,7 +105,7 @@ def _installed(package: bytes) -> Iterator[None]:
 
     with tempfile.TemporaryDirectory(prefix="celeriac-package-") as folder:
         zipfile.ZipFile(io.BytesIO(package)).extractall(folder)
-        earlier = unload()
+        earlier, finders = unload(), sys.meta_path[:]
         sys.path.insert(0, folder)
         try:
             yield
@@ -113,3 +113,8 @@ def _installed(package: bytes) -> Iterator[None]:
             sys.path.remove(folder)
             unload()
             sys.modules.update(earlier)
+            sys.meta_path[:] = [each for each in sys.meta_path if each in finders or not _is_ours(each)]
+
+
+def _is_ours(finder: object) -> bool:
+    return type(finder).__module__.partition(".")[0] == PACKAGE

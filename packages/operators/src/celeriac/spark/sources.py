@@ -5,11 +5,11 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ..artifacts import storage, uris
 from ..context import Context
+from ..data.files.buckets import WRITING_MARKER, refuse_incomplete
+from ..data.permissions import readable
 from ..errors import ArtifactNotFound, EmptyInputFolder, InvalidInput
-from ..files.buckets import WRITING_MARKER, refuse_incomplete
-from ..permissions import readable
+from ..storage import storage, uris
 from .columns import unused_name
 from .lazy import F
 

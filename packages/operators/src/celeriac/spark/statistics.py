@@ -12,9 +12,9 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ..artifacts import statistics
-from ..artifacts.columns import is_numeric, is_text, logical_type
-from ..artifacts.statistics import HISTOGRAM_BINS, TOP_UP_TO, TOP_VALUES
+from ..tabular import statistics
+from ..tabular.columns import is_numeric, is_text, logical_type
+from ..tabular.statistics import HISTOGRAM_BINS, TOP_UP_TO, TOP_VALUES
 from .columns import quoted
 from .lazy import F
 from .port_statistics import describe_range

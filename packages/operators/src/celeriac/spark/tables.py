@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import pyarrow as pa
 
-from ..artifacts import commit, statistics, storage, uris
 from ..artifacts.tables import SIDECAR_FILE, TABLE_FILE, TableArtifact
 from ..errors import InvalidInput, OperatorError
+from ..storage import commit, storage, uris
+from ..tabular import statistics
 from . import parquet
 from .columns import quoted
 from .data_hash import DataHash

@@ -14,13 +14,15 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ..artifacts import lineage, port_statistics, statistics, storage, strict_json, uris
-from ..artifacts.batches import rebatch
-from ..artifacts.tables import SIDECAR_FILE, VIEW_FOLDER, TableArtifact
+from ..artifacts import lineage
+from ..artifacts.tables import SIDECAR_FILE, TableArtifact
 from ..artifacts.view_writer import MOST_BASE_ROWS_PER_ROW, MOST_STEPS, describe_sidecar, try_link_files
-from ..artifacts.views import STEPS_FILE, Apply, Filter, Step, evaluate
+from ..artifacts.views import STEPS_FILE, VIEW_FOLDER, Apply, Filter, Step, evaluate
 from ..context import Context
+from ..storage import storage, strict_json, uris
 from ..table_output import MOST_STATE_BYTES
+from ..tabular import port_statistics, statistics
+from ..tabular.batches import rebatch
 from .columns import quoted, shape
 from .footers import Footers
 from .port_statistics import draw_sample, read_batches

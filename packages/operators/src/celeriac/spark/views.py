@@ -6,9 +6,9 @@ import operator
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from ..artifacts import storage, uris
 from ..artifacts.tables import TABLE_FILE, TableArtifact
 from ..artifacts.views import Apply, Filter, Select, Step
+from ..storage import storage, uris
 from . import transforms
 from .columns import column, select
 from .lazy import F

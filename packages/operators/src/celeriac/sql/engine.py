@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams
-from ..extras import import_extra
+from ..runtime.extras import import_extra
 from .faults import explain_syntax
 from .memory import query_memory_bytes
 

@@ -6,8 +6,8 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, require, with_column
 from ..errors import InvalidInput
+from ..tabular.columns import is_numeric, is_text, logical_type, numbers, require, with_column
 from .engine import explained, narrowed, shared
 from .expression import Expression
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-from ..runner.limits import memory_left
+from ..runtime.limits import memory_left
 
 MIB = 2**20
 LEAST_BYTES = 64 * MIB

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from importlib.machinery import EXTENSION_SUFFIXES
 from pathlib import Path
 
-from ..runner import user_code
+from ..runtime import user_code
 
 
 @contextlib.contextmanager

@@ -17,8 +17,8 @@ from importlib.machinery import ModuleSpec
 from pathlib import Path
 from types import ModuleType
 
-from ..compat import chdir
-from ..runner import fork_state, user_code
+from ..runtime import fork_state, user_code
+from ..runtime.compat import chdir
 from .source import Source, unpack
 
 # Pickled state names its classes by module, so this name is part of the stored format.

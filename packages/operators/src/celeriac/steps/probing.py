@@ -17,9 +17,9 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..compat import NotRequired
 from ..errors import OperatorError
-from ..serving_check.extremes import find_extreme_rows
+from ..runtime.compat import NotRequired
+from ..tabular.extremes import find_extreme_rows
 
 SAMPLE_ROWS = 32
 SINGLE_ROWS = 3

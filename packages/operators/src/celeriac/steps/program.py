@@ -13,15 +13,15 @@ from typing import Any, get_args
 import pandas as pd
 import pyarrow as pa
 
-from ..artifacts.frame_notes import Notes, drop_rows, replace_type
-from ..compat import parse_datetime, zip
 from ..connections import Connection
+from ..dataframes.frame_notes import Notes, drop_rows, replace_type
+from ..dataframes.frame_packing import Packed, build_frame, find_label, flatten, restore_parsed, take_notes
+from ..dataframes.frames import describe_value, to_frame
 from ..errors import InvalidParams, did_you_mean
-from ..signatures import read_signature
+from ..runtime.compat import parse_datetime, zip
+from ..runtime.signatures import read_signature
 from ..values.hinted import follow_hint
 from .failures import with_user_errors
-from .frame_packing import Packed, build_frame, find_label, flatten, restore_parsed, take_notes
-from .frames import describe_value, to_frame
 from .modules import CODE_NAME, UserModules, pickle_as_script
 from .probing import Findings, probe_step
 from .reports import Report, from_report, to_report

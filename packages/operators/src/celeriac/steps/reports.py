@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 import numpy as np
 import pandas as pd
 
+from ..dataframes.frame_codec import Unencodable, decode, encode
+from ..dataframes.frames import describe_value
 from ..errors import InvalidParams, InvalidValue
 from ..values import Values, to_json
-from .frame_codec import Unencodable, decode, encode
-from .frames import describe_value
 
 # The sidecar of a report holds its dict.
 MOST_BYTES = 200_000

@@ -12,7 +12,7 @@ from ..errors import ArtifactNotFound, InvalidInput
 from ..values.forms import Form, decode
 
 if TYPE_CHECKING:
-    from ..artifacts.frame_notes import Notes
+    from ..dataframes.frame_notes import Notes
 
 # By path: text, or {"base64": ...}.
 Files = dict[str, Union[str, dict[str, str]]]
@@ -42,7 +42,7 @@ def load_params(source: Source) -> dict[str, Any]:
 
 def read_bundle(artifact_root: str | None, bundle: str) -> Files:
     """The files of a stored bundle. Raises ArtifactNotFound, or InvalidInput if they do not match its hash."""
-    from ..artifacts import storage, uris
+    from ..storage import storage, uris
 
     advice = "submit the DAG again from its files"
     try:

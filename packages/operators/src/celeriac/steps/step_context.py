@@ -7,9 +7,9 @@ from typing import Any, NoReturn
 
 from ..connections import PREFIX, Connection, Definition, define_connection, is_connection_name, read_from_environment
 from ..errors import InvalidParams, Skipped, did_you_mean
-from ..polling import Duration, create_not_yet
-from ..signatures import read_signature
+from ..runtime.signatures import read_signature
 from ..values import Values
+from .polling import Duration, create_not_yet
 
 PARAMETER = "ctx"
 SKIP_REASON_LIMIT = 1_000

@@ -7,7 +7,7 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, with_columns
+from ..tabular.columns import is_numeric, is_text, logical_type, numbers, with_columns
 from .base import Need, Transform
 
 

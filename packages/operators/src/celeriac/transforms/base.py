@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 import pyarrow as pa
 
-from ..artifacts.columns import require
+from ..tabular.columns import require
 
 # A column that is needed: {"dtype": logical type, "nullable": whether missing values are dealt with}
 Need = dict[str, Any]

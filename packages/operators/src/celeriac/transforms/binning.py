@@ -7,9 +7,9 @@ from collections.abc import Iterable
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_text
-from ..compat import pairwise
 from ..errors import InvalidInput
+from ..runtime.compat import pairwise
+from ..tabular.columns import is_text
 from .by_column import Column, ColumnTransform, Spec, column_spec, finite_numbers, numbers_of
 from .categories import categories_of, codes_of
 

@@ -8,9 +8,9 @@ from typing import Any, ClassVar, Union
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, with_columns
-from ..compat import zip
 from ..errors import InvalidInput
+from ..runtime.compat import zip
+from ..tabular.columns import is_numeric, logical_type, numbers, refuse, with_columns
 from .base import Need, Transform, merged
 
 Spec = dict[str, Any]

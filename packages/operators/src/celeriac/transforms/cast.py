@@ -10,10 +10,10 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import LARGEST_INT64, is_text, logical_type, with_columns
 from ..errors import InvalidInput
-from ..reading import ARROW_TYPES
-from ..written_values import number_reader, read_moment
+from ..tabular.columns import LARGEST_INT64, is_text, logical_type, with_columns
+from ..tabular.reading import ARROW_TYPES
+from ..tabular.written_values import number_reader, read_moment
 from .base import Need, Transform
 
 PART_ROWS = 65_536

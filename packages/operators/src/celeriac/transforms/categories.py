@@ -8,8 +8,8 @@ from typing import Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, is_text
 from ..errors import InvalidInput
+from ..tabular.columns import is_numeric, is_text
 from .by_column import wrong_type
 from .label_encode import indexes_in
 

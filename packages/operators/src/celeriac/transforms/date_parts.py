@@ -5,7 +5,7 @@ from __future__ import annotations
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import logical_type
+from ..tabular.columns import logical_type
 from .by_column import Column, ColumnTransform, Spec, wrong_type
 
 PARTS = {

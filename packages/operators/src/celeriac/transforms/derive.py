@@ -6,9 +6,9 @@ import functools
 
 import pyarrow as pa
 
-from ..artifacts.columns import logical_type, with_column
 from ..sql.evaluation import evaluate
 from ..sql.expression import Expression, parse
+from ..tabular.columns import logical_type, with_column
 from .base import Need, Transform, merged
 
 

@@ -10,9 +10,9 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import is_numeric, is_text, logical_type, numbers, refuse, require, with_columns
-from ..compat import parse_datetime
 from ..errors import InvalidInput, InvalidParams
+from ..runtime.compat import parse_datetime
+from ..tabular.columns import is_numeric, is_text, logical_type, numbers, refuse, require, with_columns
 from .base import Need, Transform
 
 INDICATOR_SUFFIX = "_missing"

@@ -9,9 +9,9 @@ import numpy as np
 import pyarrow as pa
 import pyarrow.compute as pc
 
-from ..artifacts.columns import logical_type, numbers, refuse, require
-from ..compat import zip
 from ..errors import InvalidInput
+from ..runtime.compat import zip
+from ..tabular.columns import logical_type, numbers, refuse, require
 from .base import Need
 from .by_column import Column, ColumnTransform, Spec
 

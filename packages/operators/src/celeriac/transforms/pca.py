@@ -7,7 +7,7 @@ import functools
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import refuse, with_columns
+from ..tabular.columns import refuse, with_columns
 from .base import Need, Transform, merged
 from .by_column import numbers_of
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, logical_type, normalised, require, with_columns
-from ..artifacts.frame_notes import Notes, replace_type
+from ..dataframes.frame_notes import Notes, replace_type
+from ..environments.placement import AnyProgram, open_program, prepare_step
 from ..errors import InvalidInput, OperatorError
-from ..steps.placement import AnyProgram, open_program, prepare_step
+from ..tabular.columns import is_numeric, logical_type, normalised, require, with_columns
 from .base import Need, Transform, merged
 
 

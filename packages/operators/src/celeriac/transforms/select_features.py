@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pyarrow as pa
 
-from ..artifacts.columns import require
+from ..tabular.columns import require
 from .base import Need, Transform
 
 

@@ -8,9 +8,9 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_numeric, logical_type, numbers, refuse, require
-from ..compat import zip
 from ..errors import InvalidInput
+from ..runtime.compat import zip
+from ..tabular.columns import is_numeric, logical_type, numbers, refuse, require
 from .by_column import Column, ColumnTransform, Spec
 
 # Up to this ratio, statistics that are derived from the input's are right to nine digits.

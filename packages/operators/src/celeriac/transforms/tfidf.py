@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 import pyarrow as pa
 
-from ..artifacts.columns import is_text
+from ..tabular.columns import is_text
 from .by_column import Column, ColumnTransform, Spec, wrong_type
 
 if TYPE_CHECKING:

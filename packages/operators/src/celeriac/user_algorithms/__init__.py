@@ -6,7 +6,7 @@ functions by value, as the executors of Spark and Ray need them.
 
 import sys
 
-from .. import registry
+from ..manifests import registry
 
 __path__ = [str(folder) for folder in registry.user_directories()]
 sys.modules.update(registry.user_modules)

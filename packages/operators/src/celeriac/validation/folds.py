@@ -6,12 +6,12 @@ import numpy as np
 import pyarrow.compute as pc
 from sklearn.model_selection import GroupKFold, KFold, StratifiedGroupKFold, StratifiedKFold, TimeSeriesSplit
 
-from ..artifacts.columns import require
 from ..artifacts.tables import TableArtifact
 from ..context import Context
 from ..errors import InvalidInput
-from ..held_out import time_ranks
-from ..training import MAX_CLASSES
+from ..learning.training import MAX_CLASSES
+from ..preparing.held_out import time_ranks
+from ..tabular.columns import require
 
 
 def fold_masks(ctx: Context, table: TableArtifact, *, has_classes: bool) -> list[tuple[np.ndarray, np.ndarray]]:

@@ -9,12 +9,12 @@ from typing import Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from .. import binary_metrics, cluster_metrics, multiclass_metrics, regression_metrics
-from ..artifacts.columns import labels, require
 from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..errors import InvalidInput
-from ..training import label_text, row_weights, target_values
+from ..evaluation import binary_metrics, cluster_metrics, multiclass_metrics, regression_metrics
+from ..learning.training import row_weights, target_values
+from ..tabular.columns import label_text, labels, require
 
 SCORES = ("auc", "ks", "ap", "accuracy", "precision", "recall", "f1", "weighted_f1", "kappa", "r2")
 CLUSTER_SCORES = ("silhouette", "calinski_harabasz", "ari", "nmi")

@@ -16,9 +16,9 @@ from typing import Any, TypeVar
 
 from threadpoolctl import threadpool_limits
 
-from .. import system
 from ..errors import OperatorError
-from ..runner.supervision import STOP_SIGNALS
+from ..runtime import system
+from ..runtime.supervision import STOP_SIGNALS
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import Any
 
-from .. import params, registry
-from ..artifacts.columns import is_numeric, numeric_names, require
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import TableArtifact
 from ..context import Context, Reporter
-from ..default_features import default_features
 from ..errors import did_you_mean
-from ..plain_names import find_full_name
-from ..training import guessed_task
-from .scratch import Reference, Scratch
+from ..execution.scratch import Reference, Scratch
+from ..learning.default_features import default_features
+from ..learning.training import guessed_task
+from ..manifests import params, registry
+from ..manifests.plain_names import find_full_name
+from ..tabular.columns import is_numeric, numeric_names, require
 
 COLUMN_PARAMS = ("x_cols", "y_col", "pre_value", "weight_col")
 

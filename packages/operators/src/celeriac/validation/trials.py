@@ -12,14 +12,14 @@ from ..artifacts import reports
 from ..artifacts.lineage import rows_of
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..context import Context
+from ..context.leakage import find_in_folds
 from ..errors import InvalidInput, InvalidParams, OperatorError
-from ..labelled_rows import count_unlabelled, with_label
-from ..leakage import find_in_folds
-from ..learning.processors import usable_jobs
+from ..execution.scratch import Reference, scratch_of
+from ..preparing.labelled_rows import count_unlabelled, with_label
+from ..runtime.processors import usable_jobs
 from .folds import fold_masks
 from .measures import METRICS, measured, read_truth
 from .parallel import parallel_map
-from .scratch import Reference, scratch_of
 from .trainer import Trainer
 from .upstream import not_refitted, prepared, preparing_steps, shared_lineage
 

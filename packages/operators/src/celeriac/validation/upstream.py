@@ -8,12 +8,13 @@ from __future__ import annotations
 
 from typing import Any, Literal, NamedTuple
 
-from .. import registry
-from ..artifacts import commit, lineage
+from ..artifacts import lineage
 from ..artifacts.tables import TableArtifact, read_sidecar
 from ..errors import AlgorithmNotFound, ArtifactNotFound
-from ..steps.ports import PYTHON_STEP
-from .scratch import Reference, Scratch
+from ..execution.scratch import Reference, Scratch
+from ..manifests import registry
+from ..manifests.ports import PYTHON_STEP
+from ..storage import commit
 
 # These treat each row on its own and learn nothing from the others.
 ROW_WISE = {f"algo_local_{name}" for name in ("select_columns", "filter", "cast", "derive", "date_parts")}

@@ -16,8 +16,8 @@ from collections.abc import Mapping, Sized
 from pathlib import PurePath
 from typing import Any
 
-from ..compat import zip
 from ..errors import InvalidValue
+from ..runtime.compat import zip
 from .forms import LARGEST_INTEGER as LARGEST_INTEGER
 from .forms import encode
 

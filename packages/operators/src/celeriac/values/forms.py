@@ -13,7 +13,7 @@ from collections.abc import Mapping
 from pathlib import Path, PurePath
 from typing import Any, Union
 
-from ..compat import parse_datetime
+from ..runtime.compat import parse_datetime
 
 Form = Union[str, dict[str, Any], None]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from .. import registry
-from ..params import PYTHON_TYPES
+from ..manifests import registry
+from ..manifests.params import PYTHON_TYPES
 from .forms import LARGEST_INTEGER, encode, join_parts, part_of, restore_json, select_python_types
 
 _PYTHON_OPERATORS = ("algo_local_python", "algo_dc_python")

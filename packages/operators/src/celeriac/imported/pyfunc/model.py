@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import platform
 import shutil
 import tempfile
 import weakref
@@ -15,29 +14,11 @@ import pandas as pd
 
 from ... import environments
 from ...artifacts.models import Scores
-from ..mlflow_directory import PYFUNC, MlflowDirectory
-from ..predictor import Predictor
+from ..mlflow_directory import MlflowDirectory
 from .requirements import read_requirements
 from .signature import read_layout
 
 _PREFIX = "celeriac-pyfunc-"
-
-
-def read_pyfunc(directory: MlflowDirectory) -> Predictor:
-    """Runs none of the model's code and installs nothing: `Pyfunc.start` does."""
-    model = Pyfunc(directory)
-    saved, own = str(directory.facts["flavors"][PYFUNC].get("python_version") or ""), platform.python_version()
-    return Predictor(
-        library="Python",
-        version=own,
-        algorithm=f"MLflow {PYFUNC}",
-        task="custom",
-        columns=model.layout.columns,
-        is_named=model.layout.is_named,
-        predict=model.predict,
-        other_version=saved if saved and saved.split(".")[:2] != own.split(".")[:2] else None,
-        pyfunc=model,
-    )
 
 
 class Pyfunc:

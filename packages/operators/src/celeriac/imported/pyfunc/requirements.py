@@ -8,7 +8,7 @@ from pathlib import Path
 from ... import environments
 from ...environments.requirements import normalize_name
 from ...errors import InvalidInput
-from ...text_files import read_text_file
+from ...runtime.text_files import read_text_file
 from ..archives import inside
 
 _INCLUDE = re.compile(r"(-r|--requirement|-c|--constraint)[\s=]*(\S.*)")

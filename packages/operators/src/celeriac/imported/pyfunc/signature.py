@@ -9,9 +9,9 @@ from typing import Any, Literal
 import numpy as np
 import pandas as pd
 
-from ...compat import zip
 from ...errors import InvalidInput
-from ..predictor import Column, numbered
+from ...runtime.compat import zip
+from ..input_columns import Column, numbered
 
 MOST_COLUMNS = 5_000  # The limit of a request.
 _DTYPES = {

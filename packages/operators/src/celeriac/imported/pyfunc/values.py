@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 import pandas as pd
 
-from ...compat import parse_datetime, zip
+from ...runtime.compat import parse_datetime, zip
 
 
 def build_input(request: dict[str, Any]) -> Any:

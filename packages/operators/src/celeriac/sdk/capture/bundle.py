@@ -18,7 +18,7 @@ from ...masking.stored import NOT_A_SECRET
 from ..errors import DagError, Json
 from .imports import collect_local_modules
 from .sources import Namespace, Spot, list_functions
-from .statements import Collector, Statement
+from .statements import Collector, Decoration, Statement
 
 NOTEBOOK_FILE = "notebook.py"
 
@@ -52,14 +52,14 @@ class Bundle:
         return re.sub(rf'(?<![\w/.]){re.escape(self.entry)}("?, line )(\d+)', replace, text)
 
 
-def capture_code(target: Any, patterns: Sequence[str]) -> Bundle:
+def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration) -> Bundle:
     """Raises DagError if something that the function or class uses cannot travel."""
     functions = list_functions(target if inspect.isclass(target) else inspect.unwrap(target))
     values = functions[0].__globals__ if functions else vars(sys.modules[target.__module__])
     namespace = Namespace(values, functions[0].__code__.co_filename if functions else values.get("__file__", ""))
     if target.__name__ == "<lambda>":
         raise DagError("an operator needs a name; define it with def")
-    collector = Collector(namespace)
+    collector = Collector(namespace, decoration)
     function = collector.add_definition(target)
     collector.fill_registries()
     statements = collector.statements

@@ -8,8 +8,8 @@ import dataclasses
 import functools
 from typing import Any
 
-from ..differences.changes import Change, list_definition_changes
-from ..differences.scopes import Project
+from .changes import is_to_variable, list_definition_changes
+from .scopes import Change, Project
 from .sources import Namespace
 
 
@@ -27,7 +27,7 @@ class Registries:
             # The check of the whole DAG meets the same error, and reports it as a warning.
             with contextlib.suppress(Exception):
                 self._changes = list_definition_changes(self._module)
-        return {each.path[0].statement.node.name for each in self._changes if each.is_to_variable(name, self._module)}
+        return {each.path[0].statement.node.name for each in self._changes if is_to_variable(each, name, self._module)}
 
 
 def remove_members(value: Any, members: set[str]) -> Any:

@@ -10,14 +10,13 @@ import dis
 import functools
 import inspect
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from types import CodeType
-from typing import Any, get_origin
+from typing import Any, NamedTuple, get_origin
 
 from ...masking.stored import NOT_A_SECRET
 from ..errors import DagError
-from ..operators import Decorator, Operator, operator
 from .constants import CannotTravel, write_constant
 from .imports import derive_import, rewrite_import
 from .registries import Registries, remove_members, write_refill
@@ -34,10 +33,18 @@ class Statement:
     is_import: bool = False
 
 
+class Decoration(NamedTuple):
+    """Recognises `@operator`, which the captured code leaves out. `unwrap` returns other values unchanged."""
+
+    is_decorator: Callable[[Any], bool]
+    unwrap: Callable[[Any], Any]
+
+
 class Collector:
     """`statements` lists each one after those that it needs in order to run."""
 
-    def __init__(self, namespace: Namespace) -> None:
+    def __init__(self, namespace: Namespace, decoration: Decoration) -> None:
+        self._decoration = decoration
         self.statements: list[Statement] = []
         self.has_lazy_annotations = namespace.values.get("annotations") is __future__.annotations
         self._namespace = namespace
@@ -71,7 +78,7 @@ class Collector:
     def _refer_registered(self, registry: str, value: Any) -> str:
         name = value.__name__
         bound = self._namespace.values.get(name)
-        bound = bound.function if isinstance(bound, Operator) and bound is not value else bound
+        bound = bound if bound is value else self._decoration.unwrap(bound)
         if bound is value or not self._is_own(value) or name not in self._registries.list_members(registry):
             return self._refer(value, self._lines[registry])
         if getattr(bound, "__wrapped__", None) is value:
@@ -83,7 +90,7 @@ class Collector:
 
     def add_definition(self, value: Any) -> str:
         """Adds a function or class of the namespace, and returns the expression for it."""
-        value = value.function if isinstance(value, Operator) else value
+        value = self._decoration.unwrap(value)
         inner = value if inspect.isclass(value) else inspect.unwrap(value)
         unit, node = self._namespace.find_definition(inner)
         functions = list_functions(inner)
@@ -110,7 +117,7 @@ class Collector:
         lines, start = unit.cut(node), first_line(node)
         # The worker needs only the plain function. Blank lines keep the numbers of the others.
         for each in node.decorator_list:
-            if _is_operator_decorator(each, scope):
+            if _is_operator_decorator(each, scope, self._decoration):
                 for line in range(each.lineno, (each.end_lineno or 0) + 1):
                     lines[line - start] = ""
         text = "\n".join(lines).lstrip("\n")
@@ -152,7 +159,7 @@ class Collector:
                 raise DagError(f"{user} uses {name}, which {problem}", place) from None
 
     def _add_value(self, name: str, value: Any) -> None:
-        value = value.function if isinstance(value, Operator) and self._is_own(value) else value
+        value = self._decoration.unwrap(value) if self._is_own(value) else value
         if self._is_own(value) and value.__name__ == name and not _is_made_by_call(value, self._namespace):
             self.add_definition(value)
             return
@@ -292,12 +299,12 @@ def _list_query_names(node: ast.AST) -> Iterator[str]:
             yield from re.findall(r"@(\w+)", ast.unparse(call.args[0]))
 
 
-def _is_operator_decorator(node: ast.expr, scope: Mapping[str, Any]) -> bool:
+def _is_operator_decorator(node: ast.expr, scope: Mapping[str, Any], decoration: Decoration) -> bool:
     first, *attributes = ast.unparse(node.func if isinstance(node, ast.Call) else node).split(".")
     value = scope.get(first)
     for attribute in attributes:
         value = getattr(value, attribute, None)
-    return value is operator or isinstance(value, Decorator) or (first == "operator" and value is None)
+    return decoration.is_decorator(value) or (first == "operator" and value is None)
 
 
 def _list_named_defaults(function: Any, node: ast.FunctionDef | ast.AsyncFunctionDef) -> list[tuple[str, Any]]:

@@ -11,8 +11,8 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-from .changes import list_changes
-from .meanings import (
+from ..capture.changes import is_to_variable, list_changes
+from ..capture.meanings import (
     enter_call,
     find_assigned,
     is_from_sdk,
@@ -24,7 +24,7 @@ from .meanings import (
     resolve,
     select_items,
 )
-from .scopes import Code, Function, Scope
+from ..capture.scopes import Code, Function, Scope
 
 # Code, and the one attribute or item of its value that matters, or `...` for all of it.
 Part = tuple[Code, Any]
@@ -176,5 +176,9 @@ def _list_writers(name: str, home: Scope, use: Code, key: Any) -> Iterator[Part]
     is_module = inspect.ismodule(home.values.get(name))
     for change in list_changes(home):
         is_same_part = change.key == key or (not is_module and (... in (key, change.key) or change.list_bases()[1:]))
-        if is_same_part and start <= home.order.get(change.path[0], start) <= end and change.is_to_variable(name, home):
+        if (
+            is_same_part
+            and start <= home.order.get(change.path[0], start) <= end
+            and is_to_variable(change, name, home)
+        ):
             yield from ((each, ...) for each in [change.code, *list_conditions(change.path[0])])

@@ -9,10 +9,10 @@ import ast
 import re
 from collections.abc import Iterator
 
+from ..capture.changes import is_to_variable, list_changes
+from ..capture.meanings import enter_call, is_from_sdk, list_objects, name_callee, read_key, resolve, select_items
+from ..capture.scopes import Code, list_bases
 from ..expressions import Expression, Item
-from .changes import list_bases, list_changes
-from .meanings import enter_call, is_from_sdk, list_objects, name_callee, read_key, resolve, select_items
-from .scopes import Code
 
 _INTACT = re.compile(r"\$\{\{\s*(?:(?:parameters|run|operators)\.[^{}]+|item\b[^{}]*)\}\}")
 _DAMAGED = re.compile(
@@ -140,7 +140,7 @@ class Placeholders:
             return _HOLE
         items = [each.at(item) for each in resolve(code) for item in select_items(each.node, ...)]
         if isinstance(code.node, ast.Name) and (home := code.scope.find_home(code.node.id)).outer:
-            added = [each.code for each in list_changes(home) if each.is_to_variable(code.node.id, home)]
+            added = [each.code for each in list_changes(home) if is_to_variable(each, code.node.id, home)]
             items += [call.at(each) for call in added for each in getattr(call.node, "args", ())]
         return self._outline(code) + "".join(self._embed(each, (*around, code)) for each in items if each not in around)
 

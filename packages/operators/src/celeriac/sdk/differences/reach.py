@@ -15,10 +15,10 @@ from pathlib import Path
 from typing import Any
 
 from ..capture.bundle import Bundle
-from .changes import Change, list_bases, list_changes
-from .meanings import find_assigned, is_from_sdk, list_objects, list_results, name_callee, name_module
+from ..capture.changes import list_changes
+from ..capture.meanings import find_assigned, is_from_sdk, list_objects, list_results, name_callee, name_module
+from ..capture.scopes import Change, Code, Function, Scope, list_bases
 from .origins import reads_environment
-from .scopes import Code, Function, Scope
 
 MOST_ITEMS = 1000
 # These settings change what is shown or where modules are found, but no result.

@@ -13,15 +13,15 @@ from dataclasses import dataclass
 from types import FunctionType
 
 from ..capture.bundle import Bundle
+from ..capture.changes import list_changes
+from ..capture.meanings import enter_call, find_defaults, list_calls
+from ..capture.scopes import Change, Code, Project, Scope
 from ..capture.sources import read_unit
 from ..errors import DagError
 from ..graph import Node
-from .changes import Change, list_changes
-from .meanings import enter_call, find_defaults, list_calls
 from .origins import draws_at_random, list_conditions, reads_clock, reads_environment, trace
 from .placeholders import Placeholders, find_damaged, is_sdk_call
 from .reach import Reach
-from .scopes import Code, Project, Scope
 from .side_effects import find_lost_changes
 
 LONGEST_QUOTE = 80

@@ -7,12 +7,12 @@ import inspect
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from ..capture.changes import list_changes
+from ..capture.meanings import read_key, resolve
+from ..capture.scopes import Change, Project
 from ..capture.sources import list_functions
 from ..graph import Node, Port
-from .changes import Change, list_changes
-from .meanings import read_key, resolve
 from .reach import Reach
-from .scopes import Project
 
 _INPUT = (
     "changes only this operator's copy of its input, so {} will not see the change in a run; return the result and "

@@ -8,8 +8,8 @@ import re
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...connection_urls import read_fields
 from ...connections import PREFIX
+from ...connections.connection_urls import read_fields
 from ...masking import find_secrets, hide_passwords, rate_secret
 from ...masking.spellings import list_base64_spellings, list_spellings
 from ...masking.stored import ends_in_secret, is_credential

@@ -10,16 +10,16 @@ from typing import Any
 
 from packaging.requirements import Requirement
 
-from ... import registry
-from ...artifacts import uris
 from ...artifacts.tables import read_sidecar
 from ...connections import PREFIX, Definition, define_connection, is_connection_name, read_from_environment
+from ...connections.named_connections import list_connection_names
+from ...data.files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS
 from ...environments.requirements import find_versions, parse_requirements
 from ...errors import InvalidInput, InvalidParams, NotYet
-from ...files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS
-from ...plain_names import find_full_name
+from ...manifests import registry
+from ...manifests.plain_names import find_full_name
 from ...preview.policy import PURE_CATEGORIES
-from ...steps.named_connections import list_connection_names
+from ...storage import uris
 from ...values.forms import decode
 from ..algorithms import load_manifests
 from ..display import notify

@@ -10,13 +10,14 @@ from urllib.parse import unquote
 
 import pyarrow.parquet as pq
 
-from ...artifacts import frame_notes, storage, uris
 from ...artifacts.tables import TableArtifact, read_sidecar
+from ...dataframes import frame_notes
 from ...errors import describe
+from ...storage import storage, uris
 from ...values.forms import decode
 from ..documents import Document
-from ..errors import CeleriacError, Json, RunFailed
-from ..runs import Run
+from ..errors import CeleriacError, Json
+from ..runs import Run, RunFailed
 from ..target import Target
 from ..transport import Transport
 from .run_values import RUN_ID

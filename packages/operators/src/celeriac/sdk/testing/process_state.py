@@ -22,7 +22,7 @@ import numpy as np
 import pandas as pd
 import sklearn
 
-from ...runner.fork_state import stop_joblib_workers
+from ...runtime.fork_state import stop_joblib_workers
 
 _lock = threading.RLock()
 _ABSENT = object()

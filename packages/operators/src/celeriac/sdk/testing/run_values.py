@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from typing import Any
 from zoneinfo import ZoneInfo
 
-from ... import params
 from ...errors import did_you_mean
+from ...manifests import params
 from ..arguments import write_parameters
 from ..errors import CeleriacError, Json
 from .references import Filler

@@ -12,10 +12,10 @@ from typing import Any
 import yaml
 from threadpoolctl import threadpool_limits
 
-from ... import registry
-from ...artifacts import uris
 from ...connections import Definition
 from ...errors import InvalidParams, OperatorError
+from ...manifests import registry
+from ...storage import uris
 from ...values.forms import decode, encode
 from ..documents import Document
 from ..errors import CeleriacError, Json

@@ -11,8 +11,8 @@ import weakref
 from collections.abc import Sequence
 from pathlib import Path
 
-from ...artifacts import uris
-from ...operator_task import execute
+from ...runner.operator_task import execute
+from ...storage import uris
 from ...values.forms import encode
 from .. import frames
 from ..capture.bundle import Bundle

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 import pandas as pd
 
-from ... import binary_metrics
 from ...artifacts.reports import CURVE_POINTS
-from ...binary_metrics import LOG_LOSS_EPSILON, Bin
+from ...evaluation import binary_metrics
+from ...evaluation.binary_metrics import LOG_LOSS_EPSILON, Bin
 from ..arrow import to_arrow
 from ..lazy import F
 from .evaluated_rows import WHOLE

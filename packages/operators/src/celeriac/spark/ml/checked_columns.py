@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ...artifacts.columns import labels, matrix, require
 from ...artifacts.tables import TableArtifact
 from ...errors import InvalidInput
-from ...training import MAX_CLASSES, row_weights
+from ...learning.training import MAX_CLASSES, row_weights
+from ...tabular.columns import labels, matrix, require
 from ..arrow import to_arrow
 from ..columns import column, find_index, quoted, shape
 from ..footers import Footers

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...cluster_metrics import size_charts
 from ...errors import InvalidInput
+from ...evaluation.cluster_metrics import size_charts
 from ..arrow import to_arrow
 from ..lazy import F
 from .checked_columns import sample

@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 import pyarrow as pa
 
-from ...artifacts import storage, uris
 from ...artifacts.plain_model import PlainModel, Tree
 from ...context import Context
 from ...errors import OperatorError
+from ...storage import storage, uris
 from ..arrow import to_arrow
 from ..lazy import F
 from ..parquet import exact_path, spark_path

@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any
 
 from ...artifacts import reports
-from ...artifacts.columns import require
 from ...context import Context
 from ...errors import InvalidInput
-from ...group_metrics import MAX_GROUPS, group_label
+from ...evaluation.group_metrics import MAX_GROUPS, group_label
+from ...tabular.columns import require
 from ..arrow import to_arrow
 from ..columns import column, shape
 from ..lazy import F

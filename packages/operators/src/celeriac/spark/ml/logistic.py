@@ -10,7 +10,7 @@ import numpy as np
 
 from ...artifacts.plain_model import PlainModel, linear_numbers
 from ...context import Context
-from ...training import require_finite
+from ...learning.training import require_finite
 from ..lazy import F, LazyModule
 from .conversion import verify_and_measure
 from .parameters import map_logistic

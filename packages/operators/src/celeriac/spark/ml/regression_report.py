@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
-from ...artifacts.distribution import histogram
-from ...regression_metrics import QUANTILES, SPREAD, prediction_charts, quantile_chart, residual_chart
+from ...evaluation.regression_metrics import QUANTILES, SPREAD, prediction_charts, quantile_chart, residual_chart
+from ...tabular.distribution import histogram
 from ..lazy import F
 
 if TYPE_CHECKING:

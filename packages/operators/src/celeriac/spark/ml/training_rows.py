@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 import numpy as np
 import pyarrow as pa
 
-from ... import training
 from ...context import Context
+from ...learning import training
 from ..columns import column, shape
 from ..lazy import F, LazyModule
 from ..session import session

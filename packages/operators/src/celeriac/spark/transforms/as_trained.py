@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from ...artifacts.columns import is_text
+from ...tabular.columns import is_text
 from ...transforms.as_trained import AsTrained
 from ..columns import column, shape, spark_type, trimmed
 

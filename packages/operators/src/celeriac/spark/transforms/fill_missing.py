@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ...artifacts.columns import is_numeric, is_text
 from ...artifacts.tables import TableArtifact
+from ...tabular.columns import is_numeric, is_text
 from ...transforms.fill_missing import INDICATOR_SUFFIX, FillMissing, known_tokens, scalar
 from ..arrow import to_arrow
 from ..columns import column, literal, select, shape, trimmed, unused_name

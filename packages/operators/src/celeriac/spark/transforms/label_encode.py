@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
 
-from ...artifacts.columns import is_text, logical_type
 from ...errors import InvalidInput
+from ...tabular.columns import is_text, logical_type
 from ...transforms.label_encode import LabelEncode, comparable
 from ..arrow import from_arrow, to_arrow
 from ..columns import column, find_index, shape, spark_type, unused_name

@@ -11,20 +11,20 @@ import re
 from typing import TYPE_CHECKING
 from urllib.parse import unquote
 
-from ...artifacts import uris
 from ...context import Context
-from ...databases.target import Target, TargetColumn
+from ...data.databases.target import Target, TargetColumn
+from ...data.permissions import PRIVATE_SUFFIX
 from ...errors import InvalidInput
-from ...permissions import PRIVATE_SUFFIX
+from ...storage import uris
 from .. import catalog, s3a
 from ..columns import quoted
 from ..lazy import T
+from ..places import open_store, to_uri
 from ..session import session
 from .checks import convert, require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
 from .partition_names import declare_partition, name_partitions
-from .places import open_store, to_uri
 
 if TYPE_CHECKING:
     from pyspark.sql import Column, DataFrame

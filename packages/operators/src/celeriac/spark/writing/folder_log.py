@@ -13,10 +13,10 @@ import json
 from collections.abc import Callable
 from typing import NamedTuple
 
-from ...artifacts.store import ArtifactStore
+from ...data.files import file_system
+from ...data.files.buckets import WRITING_MARKER
 from ...errors import Cancelled, InvalidInput, OperatorError, SoftTimeLimitExceeded
-from ...files import file_system
-from ...files.buckets import WRITING_MARKER
+from ...storage.store import ArtifactStore
 from ..sources import is_hidden
 from .once import Receipt
 

@@ -7,8 +7,8 @@ import secrets
 from typing import NamedTuple, Protocol
 
 from ...context import Context
+from ...data.work import WRITE_AGAIN, Work
 from ...errors import InvalidInput
-from ...work import WRITE_AGAIN, Work
 
 
 class Receipt(NamedTuple):

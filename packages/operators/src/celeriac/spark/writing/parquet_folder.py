@@ -6,18 +6,18 @@ import contextlib
 from typing import TYPE_CHECKING
 from urllib.parse import unquote
 
-from ...artifacts import uris
 from ...context import Context
+from ...data.permissions import PRIVATE_SUFFIX
 from ...errors import InvalidInput
-from ...permissions import PRIVATE_SUFFIX
+from ...storage import uris
 from .. import parquet, s3a
 from ..columns import column
+from ..places import open_store
 from ..session import session
 from .checks import require_partition_values, require_staged
 from .folder_log import Change, FolderLog, plan_change
 from .once import Receipt, refuse_existing
 from .partition_names import name_partitions
-from .places import open_store
 
 if TYPE_CHECKING:
     from pyspark.sql import DataFrame

@@ -15,8 +15,8 @@ from typing import TYPE_CHECKING, Any
 import pyarrow as pa
 
 from ...context import Context
-from ...databases.receipts import DEFINITION, RECEIPTS_TABLE
-from ...databases.target import Identifier, Target, TargetColumn, parse_table_name
+from ...data.databases.receipts import DEFINITION, RECEIPTS_TABLE
+from ...data.databases.target import Identifier, Target, TargetColumn, parse_table_name
 from ...errors import InvalidInput, OperatorError
 from .. import jdbc
 from ..columns import column

@@ -1,0 +1,145 @@
+"""The part of `ctx` that holds an attempt's task, and collects its metrics, values, warnings and progress."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterable
+from contextlib import ExitStack
+from datetime import datetime
+from typing import Any, NoReturn
+
+from ..artifacts import lineage
+from ..errors import InvalidParams, Skipped
+from ..runtime.compat import parse_datetime
+from ..steps.polling import Duration, create_not_yet
+from ..steps.step_context import SKIP_REASON_LIMIT
+from ..storage.commit import Outputs
+from ..transforms import Transform
+from ..values import Values
+
+PROGRESS_INTERVAL_S = 0.1
+WARNING_LIMIT = 1_000
+MOST_WARNINGS = 10
+
+Reporter = Callable[[float, float, str], None]
+
+
+class AttemptContext:
+    # In a preview, a read from a database stops after this many rows.
+    row_limit: int | None = None
+
+    def __init__(
+        self,
+        task: dict[str, Any],
+        manifest: dict[str, Any],
+        params: dict[str, Any],
+        report: Reporter | None = None,
+    ) -> None:
+        self.params = params
+        self.run_id: str = task.get("run_id", "")
+        self.operator_id: str = task.get("operator_id", "")
+        self.attempt: int = task.get("attempt", 1)
+        # In a dry run or a preview, an algorithm that runs must change nothing outside the run.
+        self.is_dry_run: bool = task.get("is_dry_run", False)
+        self.work_key: str | None = task.get("work_key")
+        self.work: dict[str, Any] | None = task.get("work")
+        self.algo_name: str = manifest["algo_name"]
+        self.datasets: dict[str, dict[str, Any]] = task.get("datasets") or {}
+        self.artifact_root: str | None = task.get("artifact_root")
+        self.outputs = Outputs(task.get("output_prefix") or "")
+        self.spark_connect: dict[str, str] | None = task.get("spark")
+        self.spark_conf: dict[str, str] = task.get("conf") or {}
+        self.connections: dict[str, dict[str, Any]] | None = task.get("connections")
+        # The secrets among the sensitive values in `params`, which its public outputs must not repeat.
+        self.sensitive_inputs: list[str] = task.get("sensitive_inputs") or []
+        self.run_context: dict[str, Any] = task.get("context") or {}
+        self.reserved_memory_mib: int | None = (task.get("resources") or {}).get("memory_mib")
+        self.view_ports: list[int] = task.get("view_ports") or []
+        # Fields of this operator's lineage entry, if its parameters do not show what it learns from.
+        self.learning: dict[str, Any] = {}
+        self._held: dict[Any, Any] = {}
+        self._releases = ExitStack()
+        self._manifest = manifest
+        self._inputs: dict[str, list[dict[str, Any]]] = task.get("inputs") or {}
+        self._opened: dict[tuple[int, str], Any] = {}
+        self._report = report
+        self._reported_at = 0.0
+        self._left_out: set[int] = set()
+        self._fitted: list[lineage.Step] = []
+        self._transforms: list[Transform] = []
+        self._values = Values()
+        self._result: dict[str, Any] = {"outputs": {}, "metrics": {}, "compat": []}
+
+    @property
+    def parameters(self) -> dict[str, Any]:
+        """The run's values of the document's `parameters`, as JSON has them."""
+        return self.run_context.get("parameters", {})
+
+    @property
+    def due_at(self) -> datetime | None:
+        """When the run was due, in UTC. None for a run that has neither a schedule nor parameters."""
+        return parse_datetime(self.run_context["due_at"]) if self.run_context else None
+
+    @property
+    def interval(self) -> tuple[datetime, datetime] | None:
+        """The time that the run stands for: from the due time before its own, up to and without its own."""
+        if not (times := self.run_context):
+            return None
+        return parse_datetime(times["interval_start"]), parse_datetime(times["interval_end"])
+
+    def skip(self, reason: str = "") -> NoReturn:
+        """Ends the operator as `skipped`. What it has written so far is discarded."""
+        raise Skipped(str(reason)[:SKIP_REASON_LIMIT])
+
+    def not_yet(self, note: str = "", after: Duration | None = None) -> NoReturn:
+        """Ends this attempt without a failure or outputs. The operator runs again later, or `after` that long."""
+        raise create_not_yet(note, after)
+
+    def invalid(self, param: str, message: str) -> InvalidParams:
+        """An InvalidParams that names a parameter of this algorithm."""
+        text = f"{self.algo_name}: {param}: {message}"
+        return InvalidParams(text, problems=[{"param": param, "message": message}])
+
+    def metric(self, name: str, value: float | None) -> None:
+        """Records a flat metric of this operator task."""
+        self._result["metrics"][name] = value
+
+    def value(self, name: str, value: object) -> None:
+        """Passes a small JSON value to other operators, which read it as `${{ operators.ID.NAME }}`."""
+        self._values.set(name, value)
+        self._result["values"] = self._values.by_name
+
+    def warn(self, code: str, message: str) -> None:
+        """Logs a warning and attaches it to the result, where the API, the CLI and the console show it."""
+        warning = {"code": code, "message": message[:WARNING_LIMIT]}
+        warnings = self._result.setdefault("warnings", [])
+        if warning not in warnings:
+            print(f"warning: {message}")
+            if len(warnings) < MOST_WARNINGS:
+                warnings.append(warning)
+
+    def compat(self, records: Iterable[dict[str, Any]]) -> None:
+        """Records how parameters of 2018 were mapped."""
+        self._result["compat"].extend(records)
+
+    def deployment(self, description: dict[str, Any]) -> None:
+        """Asks the scheduler to register a model version."""
+        self._result["deployment"] = description
+
+    def register_dataset(self, description: dict[str, Any]) -> None:
+        """Asks the scheduler to register a stored file as a data set."""
+        self._result["written_dataset"] = description
+
+    def progress(self, current: float, total: float, message: str = "", *, at_once: bool = False) -> None:
+        """Reports progress; at most ten reports a second are sent, the first and the last always.
+
+        `at_once`: sent in any case. For the start of a long stage, whose report would otherwise come after it.
+        """
+        if self._report is None:
+            return
+        now = time.monotonic()
+        is_due = not self._reported_at or now - self._reported_at >= PROGRESS_INTERVAL_S
+        if current < total and not is_due and not at_once:
+            return
+        self._reported_at = now
+        self._report(current, total, message)

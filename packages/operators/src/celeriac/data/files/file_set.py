@@ -1,0 +1,217 @@
+"""Reads several files as one table, in parts."""
+
+from __future__ import annotations
+
+import contextlib
+import gzip
+import itertools
+import zlib
+from collections.abc import Iterable, Iterator
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ...context import Context
+from ...errors import InvalidInput, InvalidParams, OperatorError, did_you_mean
+from ...runtime.compat import zip
+from ...tabular.columns import normalised, require
+from ...tabular.reading import ARROW_TYPES, CsvOptions, convert, infer
+from . import file_system
+from .column_types import Column, unify
+from .csv_reader import CsvReader
+from .doubts import Doubt
+from .formats import PROBE_BYTES, detect_format
+from .json_lines import JsonLinesReader
+from .listing import DataFile
+from .partitions import find_written_schemas, parse_partitions
+from .readers import ParquetReader, Reader, open_unpacked
+
+READERS: dict[str, type[Reader]] = {"csv": CsvReader, "parquet": ParquetReader, "jsonl": JsonLinesReader}
+NOTATION_OPTIONS = ("decimal", "thousands", "date_format", "keep_zones")
+LAYOUT_OPTIONS = ("escape", "header_rows", "skip_rows", "skip_footer", "empty_rows", "short_rows", "trim")
+_MEANINGLESS = {"csv": (), "jsonl": LAYOUT_OPTIONS, "parquet": LAYOUT_OPTIONS + NOTATION_OPTIONS}
+
+
+class FileSet:
+    """The constructor surveys the files, and so finds `format` and `schema`."""
+
+    def __init__(self, ctx: Context, folder: str | None, files: list[DataFile], options: CsvOptions) -> None:
+        self._ctx, self._options, self.format = ctx, options, ""
+        ends = list(itertools.accumulate(file.entry.size for file in files))
+        self._starts = {file.name: end - file.entry.size for file, end in zip(files, ends, strict=True)}
+        self._bytes, self._is_surveyed = ends[-1], False
+        partitions = {
+            file.name: {(options.rename or {}).get(name, name): value for name, value in found.items()}
+            for file in files
+            for found in [parse_partitions(file.name) if folder else {}]
+        }
+        self.readers = list(self._survey(files, {name for each in partitions.values() for name in each}))
+        self._share_decimal_comma()
+        self._is_surveyed = True
+        # A column that a file has itself takes precedence over its folder's name.
+        self._partitions = {
+            reader.file.name: {k: v for k, v in partitions[reader.file.name].items() if k not in reader.columns}
+            for reader in self.readers
+        }
+        self._written = find_written_schemas(folder, self._partitions) if folder else {}
+        self._folder_values: dict[str, dict[str | None, pa.Scalar]] = {}
+        self._nested: list[str] = []
+        self._read_readers: list[Reader] = []
+        if all(isinstance(each, JsonLinesReader) and each.is_array and not each.columns for each in self.readers):
+            # An API answers [] on a day without rows. Only the parameters can name the columns then.
+            types = options.types or {}
+            names = ctx.params["columns"] or types
+            self.schema = pa.schema([(name, ARROW_TYPES[types.get(name, "string")]) for name in names])
+        else:
+            self.schema = pa.schema([(name, self._find_type(name)) for name in self._choose_names()])
+
+    def read(self) -> Iterator[pa.Table]:
+        left = self._options.limit
+        for reader in self.readers:
+            file = reader.file
+            self._read_readers.append(reader)
+            own = [field for field in self.schema if field.name in reader.columns]
+            with _naming(file):
+                # Without a column of its own, a file still has to say how many rows it has.
+                for part in reader.read(pa.schema(own or [(name, pa.string()) for name in reader.columns][:1]), left):
+                    left = None if left is None else left - part.num_rows
+                    columns = [self._conform(reader, part, field) for field in self.schema]
+                    yield normalised(pa.table(columns, self.schema.names))
+            if left == 0:
+                break
+        for reader in self.readers:
+            _require_unchanged(reader.file)
+
+    def list_doubts(self) -> Iterator[tuple[str, Doubt]]:
+        """Each doubt about the rows and columns that were read, with the name of its file."""
+        wanted = {None, *self.schema.names}
+        for reader in self._read_readers:
+            yield from ((reader.file.name, doubt) for doubt in reader.list_doubts() if doubt.column in wanted)
+            if nested := ", ".join(f'"{name}"' for name in self._nested if name in reader.columns):
+                yield reader.file.name, Doubt("nested_columns", f"nested columns were left out: {nested}")
+
+    def _survey(self, files: list[DataFile], partition_names: set[str]) -> Iterator[Reader]:
+        left, options = self._options.limit, self._options
+        types = {name: kind for name, kind in (options.types or {}).items() if name not in partition_names}
+        for file in files:
+            with _naming(file):
+                with open_unpacked(file.entry.uri) as (content, _):
+                    kind = detect_format(file.name, content.read(PROBE_BYTES), self._ctx.params["format"])
+                if self.format not in ("", kind):
+                    raise InvalidInput(f"the file is {kind}, but {files[0].name} is {self.format}; use a glob")
+                self.format = kind
+                for option in _MEANINGLESS[kind]:
+                    if getattr(options, option) is not None:
+                        raise self._ctx.invalid(option, f"{file.name} is {kind}, for which this option has no meaning")
+                reader = READERS[kind](
+                    file, options._replace(types=types) if kind == "parquet" else options, self._tell
+                )
+                rows = reader.survey(min(filter(None, [left, options.infer_rows]), default=None))
+            yield reader
+            if left is not None and (left := left - rows) <= 0:
+                return
+
+    def _share_decimal_comma(self) -> None:
+        """Otherwise 1.250 would be 1250 in a file that has a decimal comma, and 1.25 in the next one."""
+        readers = [reader for reader in self.readers if isinstance(reader, CsvReader)]
+        if notation := next((reader.comma_notation for reader in readers if reader.comma_notation), None):
+            for reader in readers:
+                with _naming(reader.file):
+                    reader.follow(notation)
+
+    def _choose_names(self) -> list[str]:
+        known: list[Iterable[str]] = [*(reader.columns for reader in self.readers), *self._partitions.values()]
+        names = list(dict.fromkeys(itertools.chain.from_iterable(known)))
+        written = next(iter(self._written.values()), pa.schema([]))
+        if set(names) == set(written.names):
+            names = written.names
+        for name in self._options.types or {}:
+            if name not in names:
+                raise InvalidParams(f'types: the file has no column "{name}"')
+        wanted: list[str] = self._ctx.params["columns"] or names
+        require(pa.schema([(name, pa.null()) for name in names]).empty_table(), wanted)
+        kinds = ((name, column.type) for reader in self.readers for name, column in reader.columns.items())
+        nested = {name: kind for name, kind in kinds if pa.types.is_nested(kind) and name in wanted}
+        flat = [name for name in wanted if name not in nested]
+        if nested and (not flat or self._ctx.params["columns"]):
+            name, kind = next(iter(nested.items()))
+            raise InvalidInput(f'column "{name}" is nested ({kind})', column=name)
+        self._nested = list(nested)
+        if not flat:
+            raise InvalidInput(f"{self.readers[0].file.name}: the file is empty")
+        return flat
+
+    def _find_type(self, name: str) -> pa.DataType:
+        texts = {file: values[name] for file, values in self._partitions.items() if name in values}
+        values = self._type_partition(name, texts)
+        self._folder_values[name] = dict(zip(texts.values(), values, strict=True))
+        columns = {reader.file.name: reader.columns[name] for reader in self.readers if name in reader.columns}
+        columns |= dict.fromkeys(texts, Column(values.type))
+        lacking = next((reader for reader in self.readers if reader.file.name not in columns), None)
+        # Many programs leave nulls out of JSON, so there an absent key is a missing value.
+        if lacking is not None and self.format != "jsonl":
+            file, other = lacking.file.name, next(iter(columns))
+            own = set(lacking.columns).difference(*(each.columns for each in self.readers if each.file.name == other))
+            advice = did_you_mean(name, own) or "; list the shared columns in columns, or read fewer files"
+            raise InvalidInput(
+                f'{file}: there is no column "{name}", which {other} has{advice}', file=file, column=name
+            )
+        advice = "read them separately" if self.format == "parquet" else "fix the cell, or set null_tokens or types"
+        return unify(name, columns, advice)
+
+    def _type_partition(self, name: str, texts: dict[str, str | None]) -> pa.ChunkedArray:
+        cells = pa.chunked_array([pa.array(texts.values(), pa.string())])
+        if declared := (self._options.types or {}).get(name):
+            for file, text in texts.items():
+                if convert(pa.chunked_array([[text]], pa.string()), declared) is None:
+                    raise InvalidInput(f'{file}: column "{name}": "{text}" is not {declared}', file=file, column=name)
+            values = convert(cells, declared)
+            return pc.cast(cells, ARROW_TYPES[declared]) if values is None else values
+        schemas = {file: self._written[file] for file in texts if file in self._written}
+        if written := {file: Column(each.field(name).type) for file, each in schemas.items() if name in each.names}:
+            with contextlib.suppress(pa.ArrowException):
+                return pc.cast(cells, unify(name, written, "set types"))
+        return infer(cells, ())[1]
+
+    def _conform(self, reader: Reader, part: pa.Table, field: pa.Field) -> pa.ChunkedArray:
+        partition = self._partitions[reader.file.name]
+        if field.name in reader.columns:
+            values = part.column(field.name)
+        elif field.name in partition:
+            values = pa.repeat(self._folder_values[field.name][partition[field.name]], part.num_rows)
+        else:
+            values = pa.nulls(part.num_rows, field.type)
+        try:
+            return pc.cast(values, field.type)
+        except pa.ArrowException as problem:
+            message = f'column "{field.name}" does not fit {field.type}, which the other files need: {problem}'
+            raise InvalidInput(message, column=field.name) from problem
+
+    def _tell(self, file: DataFile, position: int) -> None:
+        """Text is read twice, so each pass is half of the progress."""
+        passes, done = 1 if self.format == "parquet" else 2, self._starts[file.name] + position
+        done += self._bytes * (passes - 1) if self._is_surveyed else 0
+        stage = "reading" if self._is_surveyed else "finding the types of"
+        self._ctx.progress(min(done // passes, self._bytes - 1), self._bytes, f"{stage} {file.name}")
+
+
+@contextlib.contextmanager
+def _naming(file: DataFile) -> Iterator[None]:
+    """Puts the file's name in front of a problem, unless the problem comes from the file changing meanwhile."""
+    try:
+        yield
+    except InvalidInput as problem:
+        _require_unchanged(file)
+        raise InvalidInput(f"{file.name}: {problem.message}", {**problem.details, "file": file.name}) from problem
+    except (EOFError, zlib.error, gzip.BadGzipFile) as problem:
+        _require_unchanged(file)
+        raise InvalidInput(f"{file.name}: the gzip file is damaged or cut off ({problem})", file=file.name) from problem
+    except (FileNotFoundError, KeyError):
+        _require_unchanged(file)
+        raise
+
+
+def _require_unchanged(file: DataFile) -> None:
+    now = file_system.describe(file.entry.uri)
+    if now is None or now.version != file.entry.version:
+        raise OperatorError(f"{file.name} changed while it was read; write files under a temporary name, then rename")

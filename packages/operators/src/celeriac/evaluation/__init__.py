@@ -1,0 +1,1 @@
+"""Measures and charts of classifiers, regressions and clusterings."""

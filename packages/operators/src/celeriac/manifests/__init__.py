@@ -1,0 +1,1 @@
+"""Finds algorithms, and checks parameters and ports against their manifests."""

@@ -1,0 +1,1 @@
+"""Shared code of the operators that choose columns, split rows and fit transforms."""

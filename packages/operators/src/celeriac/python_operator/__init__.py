@@ -1,0 +1,1 @@
+"""Connects a Python step's code, which `steps` loads, to the inputs and outputs of its attempt."""

@@ -1,0 +1,117 @@
+"""The steps of an import that only a `python_function` model needs."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import replace
+from typing import Any
+
+import pandas as pd
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ...artifacts.models import Scores
+from ...context import Context
+from ...errors import InvalidInput
+from ...imported.mlflow_directory import PYFUNC
+from ...imported.model import ImportedModel, RowRefused
+from ...imported.predictor import Predictor
+from ...imported.pyfunc.answers import describe_answers
+from ...imported.pyfunc.model import Pyfunc
+from ...imported.pyfunc.requirements import package_name, resolve
+from ...runtime.compat import zip
+from .inputs import given_column
+
+
+def install_and_load(ctx: Context, predictor: Predictor, pyfunc: Pyfunc) -> tuple[Predictor, dict[str, Any]]:
+    """The predictor with its example, and the facts that other workers need to load it in the same way."""
+    ctx.progress(0, 3, "installing the requirements", at_once=True)
+    requirements, versions = resolve(pyfunc.requirements, pyfunc.constraints)
+    ctx.progress(0, 3, "loading", at_once=True)
+    pyfunc.start(requirements, versions)
+    example = _as_sample(pyfunc.read_example(), predictor, ctx.params["inputs"])
+    if not (predictor.columns or ctx.params["inputs"] or ctx.has_input(0)) and example is None:
+        raise InvalidInput(
+            "the model has no signature that names its inputs; save it with a signature or an input_example, "
+            "or give its inputs (--sample or --input)"
+        )
+    if pyfunc.params:
+        ctx.warn("default_params", f"predict always gets the defaults of its params: {', '.join(pyfunc.params)}")
+    return replace(predictor, example=example), {"flavor": PYFUNC, "requirements": requirements, "versions": versions}
+
+
+def _as_sample(example: dict[str, Any] | None, predictor: Predictor, given: list[str] | None) -> pd.DataFrame | None:
+    """The example under the names of the inputs, or None if it does not fit them."""
+    if example is None or any(isinstance(cell, (list, dict)) for cells in example.values() for cell in cells):
+        return None
+    frame, names = pd.DataFrame(example), [column.name for column in predictor.columns]
+    if not predictor.is_named:
+        names = [given_column(text).name for text in given] if given else names
+        if not len(names) == len(predictor.columns) == frame.shape[1]:
+            return None
+        frame.columns = names
+    if not set(names) <= set(frame.columns):
+        return None
+    for name, column in zip(names, predictor.columns, strict=True):
+        if column.type == "datetime":
+            frame[name] = pd.to_datetime(frame[name], format="ISO8601")
+    return frame
+
+
+def settle_answers(model: ImportedModel, pyfunc: Pyfunc, scores: Scores) -> Scores:
+    """Records the types of the answers. One real number for each row makes a regression, which drift can watch."""
+    answers = scores.labels.tolist()
+    described = model.sidecar["imported"]["answers"] = describe_answers(answers, pyfunc.outputs)
+    if described["type"] != "number" or None in answers:
+        return scores
+    model.sidecar["task"] = "regression"
+    return Scores(scores.labels.astype(float), None)
+
+
+def require_row_wise(model: ImportedModel, rows: pa.Table, tolerance: float) -> None:
+    """Rows of different callers share a batch, so no answer may depend on the other rows."""
+
+    def answer(table: pa.Table) -> list[Any]:
+        return list(model.score(model.matrix(table)).labels.tolist())
+
+    if rows.num_rows == 1:
+        other = pa.table(
+            {f.name: pc.add(rows[f.name], 1.0) if f.type == pa.float64() else rows[f.name] for f in rows.schema}
+        )
+        try:
+            answer(other)
+        except RowRefused:
+            other = rows
+        rows = pa.concat_tables([rows, other])
+    try:
+        together, alone = answer(rows), [answer(rows.slice(index, 1))[0] for index in range(rows.num_rows)]
+    except RowRefused as refusal:
+        raise InvalidInput(f"the model must take any number of rows: {refusal.reason}") from None
+    for number, (one, other) in enumerate(zip(alone, together, strict=True), 1):
+        if not _are_close(one, other, tolerance):
+            raise InvalidInput(
+                f"the model answers {str(one)[:100]} for row {number} alone, but {str(other)[:100]} in a batch; "
+                "predict must answer each row by itself, in order, and the same every time"
+            )
+
+
+def _are_close(one: Any, other: Any, tolerance: float) -> bool:
+    if isinstance(one, dict) and isinstance(other, dict):
+        return one.keys() == other.keys() and all(_are_close(one[key], other[key], tolerance) for key in one)
+    if isinstance(one, list) and isinstance(other, list):
+        return len(one) == len(other) and all(_are_close(a, b, tolerance) for a, b in zip(one, other, strict=True))
+    if {type(one), type(other)} in ({float}, {int, float}):
+        return math.isclose(one, other, rel_tol=tolerance, abs_tol=tolerance)
+    return bool(one == other)
+
+
+def serving_facts(model: ImportedModel, pyfunc: Pyfunc) -> dict[str, Any]:
+    imported = model.sidecar["imported"]
+    named = set(map(package_name, imported["requirements"]))
+    versions = {name: version for name, version in imported["versions"].items() if name in named}
+    return {
+        "isolated": True,
+        "predict_params": pyfunc.params,
+        "library_versions": {"python": model.estimator.version, **versions}
+        | ({"trained_with": saved} if (saved := model.estimator.other_version) else {}),
+    }

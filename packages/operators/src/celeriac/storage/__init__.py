@@ -1,0 +1,1 @@
+"""The artifact store: its drivers, local copies, references and the atomic commit."""
