@@ -9,23 +9,17 @@ import threading
 import numpy as np
 import pyarrow as pa
 import pytest
-from sklearn.linear_model import LogisticRegression
-from threadpoolctl import threadpool_limits
 
 from celeriac.artifacts import partial_reads
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import InvalidInput
-from celeriac.learning import logistic_loss
 from celeriac.runner.host import Host
 from celeriac.runtime import heap, limits, processors
-from celeriac.runtime.parallel import map_ahead
 from celeriac.runtime.processors import arrow_threads, read_ahead, read_quota, share_cores, spare_cores
 from celeriac.storage.hashed_file import HashedFile
 from celeriac.tabular import batches
 from celeriac.tabular.features import plain_feature
 from machine import needs_linux
-
-WEIGHTED = {"class_weight": "balanced", "fit_intercept": False}
 
 
 @pytest.fixture(autouse=True)
@@ -131,25 +125,6 @@ def test_a_model_and_its_scores_do_not_depend_on_the_cores(workspace, monkeypatc
         assert model.metrics["train_accuracy"] == np.mean(np.equal(scored["predict_result"], scored["y"]))
         found.append(scored)
     assert found[0] == found[1]
-
-
-@pytest.mark.parametrize("cores", [1, 3])
-@pytest.mark.parametrize("options", [{}, {"solver": "newton-cg"}, {"solver": "newton-cholesky"}, WEIGHTED])
-def test_a_shared_logistic_loss_gives_the_model_of_scikit_learn(monkeypatch, cores, options):
-    monkeypatch.setattr(logistic_loss, "BLOCK_ROWS", 4_096)
-    blocks = []
-    monkeypatch.setattr(logistic_loss, "map_ahead", lambda *given, depth: blocks.append(1) or map_ahead(*given, depth))
-    random = np.random.default_rng(0)
-    x = random.normal(size=(3 * 4_096 + 3, 9))
-    y = x[:, 0] + random.logistic(size=len(x)) > 1
-    with threadpool_limits(1):
-        with share_cores(reserved=cores, taken=0), logistic_loss.share_logistic_loss(len(x)):
-            shared = LogisticRegression(**options).fit(x, y)
-        assert blocks
-        blocks.clear()
-        plain = LogisticRegression(**options).fit(x, y)
-    assert not blocks
-    assert (shared.coef_.tolist(), shared.intercept_.tolist()) == (plain.coef_.tolist(), plain.intercept_.tolist())
 
 
 @pytest.mark.parametrize("cores", [1, 2])

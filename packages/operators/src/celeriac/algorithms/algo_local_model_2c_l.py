@@ -9,7 +9,6 @@ from sklearn.linear_model import LogisticRegression
 from ..context import Context
 from ..evaluation.regression_metrics import training_measures
 from ..learning.coefficients import binary_coefficients
-from ..learning.logistic_loss import share_logistic_loss
 from ..learning.training import (
     advise_on_liblinear,
     class_labels,
@@ -45,7 +44,7 @@ def run(ctx: Context) -> None:
     ctx.compat(mapping.records)
     ctx.progress(1, STAGES, f"fitting {len(data.x)} rows, {len(data.names)} features", at_once=True)
     checked = sklearn.config_context(assume_finite=True)  # `training_set` has refused other values.
-    with watched_fit() as fit, checked, reuse_freed_memory(len(data.x)), share_logistic_loss(len(data.x)):
+    with watched_fit() as fit, checked, reuse_freed_memory(len(data.x)):
         model = LogisticRegression(**mapping.kwargs).fit(data.x, narrow_labels(data.y, classes), sample_weight=weights)
     model.classes_ = model.classes_.astype(data.y.dtype)
     require_finite(model.coef_)
