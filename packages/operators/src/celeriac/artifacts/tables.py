@@ -25,7 +25,6 @@ from ..tabular import statistics
 from ..tabular.batches import find_categories, iterate_parquet, open_parquet, read_parquet, rebatch
 from ..tabular.columns import normalised, require
 from ..tabular.parquet_writer import write_parquet
-from ..tabular.plain_pages import PlainReadingFile
 from ..tabular.port_statistics import EXACT_ROWS, summarise
 from .materialize import write_view_file
 from .views import VIEW_FOLDER, Step, evaluate, load_step, read_definition
@@ -147,7 +146,7 @@ class TableArtifact:
             return
         try:
             with copy:
-                file = PlainReadingFile(copy, **options)
+                file = pq.ParquetFile(copy, pre_buffer=False, **options)
                 self._footers[part] = file.metadata
                 yield file
         except (OSError, pa.ArrowInvalid) as problem:

@@ -14,7 +14,6 @@ from numpy.typing import NDArray
 
 from ..errors import ArtifactNotFound
 from ..storage import storage
-from .plain_pages import PlainReadingFile
 
 BATCH_BYTES = 8 << 20
 # Python pays for each column of each batch, so the batches of a wide table are larger.
@@ -31,20 +30,8 @@ def iterate_parquet(file: pq.ParquetFile, names: list[str]) -> Iterator[pa.Table
     rows = max(1, min(MOST_BATCH_ROWS, max(BATCH_BYTES, COLUMN_BYTES * len(names)) // _estimate_row_bytes(file, names)))
     # One row group at a time, because Arrow keeps the buffers of all groups of one call.
     for group in range(file.num_row_groups):
-        plain = file.read_plain(group, names) if isinstance(file, PlainReadingFile) else {}
-        others, start = [name for name in names if name not in plain], 0
-        schema = pa.schema(map(file.schema_arrow.field, names)) if plain else None
-        if plain and not others:
-            whole = pa.Table.from_arrays([plain[name] for name in names], schema=schema)
-            yield from (whole.slice(start, rows) for start in range(0, whole.num_rows, rows))
-            continue
-        for batch in file.iter_batches(rows, row_groups=[group], columns=others, use_threads=False):
-            if plain:
-                columns = [plain[name].slice(start, len(batch)) if name in plain else batch[name] for name in names]
-                yield pa.Table.from_arrays(columns, schema=schema)
-            else:
-                yield pa.Table.from_batches([batch]).select(names).replace_schema_metadata(None)
-            start += len(batch)
+        for batch in file.iter_batches(rows, row_groups=[group], columns=names, use_threads=False):
+            yield pa.Table.from_batches([batch]).select(names).replace_schema_metadata(None)
 
 
 def _estimate_row_bytes(file: pq.ParquetFile, names: list[str]) -> int:
@@ -135,6 +122,6 @@ def open_parquet(uri: str, **options: Any) -> Iterator[pq.ParquetFile]:
     """The file is neither mapped nor read ahead, because either would hold it in memory beside the table."""
     try:
         with storage.open_for_arrow(uri) as file:
-            yield PlainReadingFile(file, **options)
+            yield pq.ParquetFile(file, pre_buffer=False, **options)
     except FileNotFoundError as problem:
         raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
