@@ -28,7 +28,6 @@ from ..runtime import descendants
 from ..runtime.frames import Connection, ProtocolError
 from ..runtime.supervision import sit_out_stop_signals
 from . import tracing
-from .quick_imports import defer_numpy_tools, keep_scipy_docstrings
 
 EX_SOFTWARE, EX_OSERR = 70, 71  # exit codes as in sysexits.h
 
@@ -216,10 +215,8 @@ def _exit(code: int) -> NoReturn:
 def preload() -> None:
     """Imports what operators use, and takes it out of the garbage collector's sight: pages stay shared after forks."""
     gc.disable()  # Imports leave little garbage, and looking for it takes a sixth of their time.
-    defer_numpy_tools()
-    with keep_scipy_docstrings():
-        for name in PRELOADED:
-            importlib.import_module(name)
+    for name in PRELOADED:
+        importlib.import_module(name)
     with contextlib.suppress(ImportError):  # It starts its threads only with the first request.
         importlib.import_module("obstore.store")
     from ..environments.host import rehearse
