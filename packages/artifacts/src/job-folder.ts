@@ -73,7 +73,7 @@ export class JobFolder {
     )
   }
 
-  /** The folder of an attempt whose usual place was used before a restore. `artifacts/commit.py` uses the same name. */
+  /** The folder of an attempt whose usual place was used before a restore. `storage/commit.py` uses the same name. */
   sibling(attemptId: string): JobFolder {
     const outputPrefix = `${this.outputPrefix}.again-${attemptId.replaceAll(/[^\w-]/g, '_')}`
     return new JobFolder({ attempt: this.attempt, outputPrefix }, this.#retry)

@@ -1,6 +1,6 @@
 /**
  * A reference names a key of the artifact store. It is either relative (`runs/…`, percent-encoded), or the same text after
- * the root that the store had when the reference was written. `celeriac/artifacts` in Python follows the same rules.
+ * the root that the store had when the reference was written. `celeriac/storage` in Python follows the same rules.
  */
 import { isObjectStore, pathOf, type ArtifactLayout } from './artifact-layout.ts'
 import { isKey, missingObject, unlessUnreadable, type ArtifactStore } from './artifact-store.ts'
