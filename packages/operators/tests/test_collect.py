@@ -68,7 +68,7 @@ def test_numbers_of_any_width_are_appended(collect, item, cells):
 def test_each_listed_port_is_written_in_parts(collect, workspace, monkeypatch):
     monkeypatch.setattr(algo_local_collect, "PART_BATCHES", 2)
     monkeypatch.setattr("celeriac.data.table_parts.HELD_BYTES", 1)
-    monkeypatch.delattr("celeriac.context.Context.write_table")
+    monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")
     items = [{"outputs": {"1": workspace.table({"x": [n]}), "2": workspace.table({"y": ["a"]})}} for n in range(4)]
     result = collect(*items, ports=[1, 2])
     assert (result.columns(1), result.out(2)["rows"]) == ({"x": [0, 1, 2, 3]}, 4)

@@ -127,7 +127,7 @@ def test_a_parquet_file_is_streamed_and_its_warning_repeated(workspace, monkeypa
     pq.write_table(table, file, row_group_size=7)
     upload(workspace, file.getvalue())
     assert read(workspace, limit=23).out()["rows"] == 23
-    monkeypatch.delattr("celeriac.context.Context.write_table")
+    monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")
     first = read(workspace)
     assert first.table() == pa.table({"x": [1.5, None] * 25, "none": pa.nulls(50, pa.string())})
     forbid_parsing(monkeypatch)

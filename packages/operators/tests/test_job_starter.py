@@ -17,19 +17,7 @@ import celeriac
 PACKAGE = Path(celeriac.__file__).parent
 # Without site packages the interpreter has only the standard library, and starts quickly.
 STARTER = [sys.executable, "-I", "-S", str(PACKAGE / "job" / "starter.py")]
-PACKED = (
-    "__init__.py",
-    "compat.py",
-    "connection*.py",
-    "errors.py",
-    "text_files.py",
-    "masking/*.py",
-    "system.py",
-    "artifacts/*.py",
-    "job/*.py",
-    "learning/*.py",
-    "runner/*.py",
-)
+PACKED = ("*.py", "connections/*.py", "job/*.py", "masking/*.py", "runner/__init__.py", "runtime/*.py", "storage/*.py")
 SLEEPS = "print('working'); time.sleep(600)"
 STUBBORN = f"signal.signal(signal.SIGTERM, signal.SIG_IGN); {SLEEPS}"
 

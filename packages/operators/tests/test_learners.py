@@ -16,7 +16,6 @@ from sklearn.linear_model import LogisticRegression
 from sklearn.model_selection import train_test_split
 from sklearn.utils.class_weight import compute_sample_weight
 
-from celeriac import context
 from celeriac.algorithms import algo_local_dbscan
 from celeriac.artifacts import partial_reads
 from celeriac.errors import AlgorithmNotFound, InvalidInput, InvalidParams
@@ -75,7 +74,7 @@ def test_boosting_equals_its_library_on_a_frame_with_categories(workspace: Works
 def test_boosting_reports_rounds_and_stops_early(
     workspace: Workspace, monkeypatch: pytest.MonkeyPatch, name: str
 ) -> None:
-    monkeypatch.setattr(context, "PROGRESS_INTERVAL_S", 0)
+    monkeypatch.setattr("celeriac.context.attempt.PROGRESS_INTERVAL_S", 0)
     params = {"y_col": "y", "n_estimators": 200, "n_iter_no_change": 2}
     heard: list[str] = []
     task = workspace.task(f"algo_local_model_{name}", params, stored(workspace, credit()))

@@ -298,7 +298,7 @@ def test_reading_in_parts_gives_the_table_of_reading_whole(read, workspace, monk
     whole = workspace.run("algo_local_read_file", {"data_id": workspace.dataset("d", content)})
     monkeypatch.setattr(text_blocks, "BLOCK_BYTES", block)
     monkeypatch.setattr(table_output, "HELD_BYTES", 20)
-    monkeypatch.delattr("celeriac.context.Context.write_table")
+    monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")
     parts = read({"a.csv": content}, "a.csv")
     assert parts.sidecar()["columns"] == whole.sidecar()["columns"]
     assert (parts.table(), parts.sidecar()["reading"]) == (whole.table(), whole.sidecar()["reading"])
@@ -314,7 +314,7 @@ def test_a_file_that_grows_while_it_is_read_fails_the_attempt(workspace):
             file.write("2\n")
 
     with pytest.MonkeyPatch.context() as patch, pytest.raises(OperatorError, match="changed while") as caught:
-        patch.setattr("celeriac.context.PROGRESS_INTERVAL_S", 0)
+        patch.setattr("celeriac.context.attempt.PROGRESS_INTERVAL_S", 0)
         execute(workspace.task("algo_local_read_file", {"uri": str(folder)}), append)
     assert caught.value.retryable
 

@@ -179,7 +179,7 @@ def test_a_large_result_is_streamed_and_has_the_same_hash_each_time(db, monkeypa
     monkeypatch.setattr("celeriac.data.databases.database.PART_BYTES", 2_000)
     monkeypatch.setattr("celeriac.data.databases.postgresql.PART_BYTES", 500)
     monkeypatch.setattr("celeriac.data.table_parts.HELD_BYTES", 1_000)
-    monkeypatch.delattr("celeriac.context.Context.write_table")
+    monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")
     db.sql("CREATE TABLE t (id int, price decimal(9, 2))")
     db.sql("INSERT INTO t VALUES " + ", ".join(f"({n}, {n}.25)" for n in range(300)))
     first, second = (db.read("SELECT id, price FROM t ORDER BY id") for _ in range(2))

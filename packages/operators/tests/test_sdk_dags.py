@@ -242,7 +242,7 @@ def test_the_package_loads_no_sdk_and_the_sdk_loads_no_library():
 import sys
 before = set(sys.modules)
 import celeriac
-assert not [name for name in sys.modules if name.startswith("celeriac.")]
+assert [name for name in sys.modules if name.startswith("celeriac.")] == ["celeriac.moved", "celeriac.runtime"]
 from celeriac import *
 Client("http://127.0.0.1:1")
 print(*{name.partition(".")[0] for name in sys.modules.keys() - before} - sys.stdlib_module_names)

@@ -184,7 +184,7 @@ def test_neither_a_high_limit_nor_a_low_request_changes_the_memory_of_a_query(mo
 def test_a_sorted_cross_join_beyond_the_memory_goes_through_the_disk(
     workspace: Workspace, small_slot: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.delattr("celeriac.context.Context.write_table")
+    monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")
     side = workspace.table({"n": list(range(1000))})
     query = "SELECT a.n::HUGEINT AS a, b.n AS b, repeat('x', 60) AS pad FROM t1 a, t1 b ORDER BY b DESC, a"
     result = workspace.run("algo_local_sql", {"query": query}, side)

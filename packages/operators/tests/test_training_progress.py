@@ -8,7 +8,6 @@ import numpy as np
 import pytest
 from sklearn.cluster import KMeans, MiniBatchKMeans
 
-from celeriac import context
 from celeriac.algorithms import algo_local_model_forest as forest
 from celeriac.artifacts.models import ModelArtifact
 from celeriac.errors import Cancelled
@@ -25,7 +24,7 @@ Report = tuple[float, float, str]
 @pytest.fixture(autouse=True)
 def unthrottled(monkeypatch: pytest.MonkeyPatch) -> None:
     """Every report is sent, so that tests do not depend on the time that fits take."""
-    monkeypatch.setattr(context, "PROGRESS_INTERVAL_S", 0.0)
+    monkeypatch.setattr("celeriac.context.attempt.PROGRESS_INTERVAL_S", 0.0)
     monkeypatch.setattr(forest, "CHUNK_S", 0.0)
 
 
@@ -154,7 +153,7 @@ def test_a_fit_can_be_cancelled_between_steps(workspace: Workspace, algo: str, p
 def test_a_long_stage_is_announced_however_short_the_one_before(
     workspace: Workspace, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(context, "PROGRESS_INTERVAL_S", 3600.0)
+    monkeypatch.setattr("celeriac.context.attempt.PROGRESS_INTERVAL_S", 3600.0)
     seen, _ = reports_of(workspace, "model_2c_l", y_col="y")
     assert [message for _, _, message in seen][:2] == ["reading", "fitting 300 rows, 3 features"]
     seen, _ = reports_of(workspace, "model_gbdt", y_col="y", n_estimators=30)
