@@ -4,7 +4,7 @@ export const decoderJobs = {
   checkParquetFile: async () => (await import('../parquet/parquet-check.ts')).checkParquetFile,
   convertWorkbook: async () => (await import('../formats/convert-workbook.ts')).convertWorkbook,
   readRows: async () => (await import('../tables/read-rows.ts')).readRows,
-  planJoin: async () => (await import('../tables/join-parquet.ts')).planJoin,
+  planJoin: async () => (await import('../tables/plan-join.ts')).planJoin,
 } as const
 
 export type DecoderJobs = typeof decoderJobs
