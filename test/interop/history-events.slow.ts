@@ -4,7 +4,7 @@ import { createMetrics, silentLogger, systemClock } from '@celeriac/runtime'
 import { createPgStores } from '@celeriac/store'
 import { Celeriac } from '@celeriac/tasks'
 import { createTestDatabase, parseExposition, valueOf } from '@celeriac/testkit'
-import { createTaskBroker, historyMetricTable, Recorder } from '@celeriac/workflows'
+import { createTaskBroker, historyMetricTable, Recorder } from '@celeriac/task-history'
 import { expect, onTestFinished, test } from 'vitest'
 import { ownNames, StockCelery } from './stock-celery.ts'
 

@@ -34,20 +34,24 @@ test.each(workspaces)('%s imports only what is below it and declared', (folder) 
   expect(faults).toEqual([])
 })
 
-test.each(['apps/scheduler', 'packages/workflows', 'packages/engine', 'packages/dag'])(
-  '%s has no means to run the code of a user or to open a model',
-  (folder) => {
-    const means = [
-      /'(node:)?(child_process|vm)'/,
-      /'@celeriac\/(tasks|executors|python|queue\/worker|serving\/(scoring|worker))\b/,
-      /\b(loadTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
-      /\bimport\((?!\s*'[^']+'\s*\))/,
-    ]
-    const files = listSources(folder)
-    expect(files).not.toEqual([])
-    expect(files.filter((file) => means.some((pattern) => pattern.test(read(file))))).toEqual([])
-  },
-)
+test.each([
+  'apps/scheduler',
+  'packages/workflows',
+  'packages/task-history',
+  'packages/fleet',
+  'packages/engine',
+  'packages/dag',
+])('%s has no means to run the code of a user or to open a model', (folder) => {
+  const means = [
+    /'(node:)?(child_process|vm)'/,
+    /'@celeriac\/(tasks|executors|python|queue\/worker|serving\/(scoring|worker))\b/,
+    /\b(loadTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
+    /\bimport\((?!\s*'[^']+'\s*\))/,
+  ]
+  const files = listSources(folder)
+  expect(files).not.toEqual([])
+  expect(files.filter((file) => means.some((pattern) => pattern.test(read(file))))).toEqual([])
+})
 
 test('every form of import is found', () => {
   const text = [
@@ -71,6 +75,7 @@ test.each([
   ['packages/engine/src/a.ts', 'drizzle-orm/pg-core', 'drivers'],
   ['packages/queue/src/a.ts', 'amqplib', 'drivers'],
   ['packages/workflows/src/a.ts', '@celeriac/serving/worker', 'no worker code'],
+  ['packages/executors/src/a.ts', '@celeriac/fleet', 'runs in the scheduler'],
   ['packages/engine/src/a.ts', 'undeclared/part', 'undeclared is not in package.json'],
   ['packages/engine/src/a.ts', '../../core/src/a.ts', 'by its name'],
   ['packages/serving/src/gateway/a.ts', '../scoring/a.ts', 'share only messages'],

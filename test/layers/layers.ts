@@ -11,6 +11,8 @@ export const workspaceOrder = [
   ['broker', 'store', 'tabular'],
   ['queue', 'python'],
   ['serving', 'engine'],
+  ['fleet'],
+  ['task-history'],
   ['executors', 'workflows'],
   ['tasks'],
   ['scheduler', 'worker', 'web'],
@@ -30,8 +32,8 @@ const folderOrders = {
     ['api'],
   ],
   workflows: [
-    ['fleet', 'inputs', 'pools', 'tasks'],
-    ['children', 'history', 'schedules'],
+    ['inputs', 'pools', 'tasks'],
+    ['children', 'schedules'],
     ['dags'],
     ['attention', 'preview', 'tables'],
     ['runs'],
@@ -50,6 +52,11 @@ const reserved: [module: RegExp, importers: string[], reason: string][] = [
     /^@celeriac\/store(\/(migrate|task-results))?$/,
     ['apps/scheduler/', 'apps/cli/'],
     'workers need no database, and other packages use the Store port',
+  ],
+  [
+    /^@celeriac\/(fleet|task-history)$/,
+    ['packages/task-history/', 'packages/workflows/', 'apps/'],
+    'it runs in the scheduler',
   ],
   [/^@celeriac\/store\/queue$/, ['packages/queue/'], 'it is the part that applications load on demand'],
   [

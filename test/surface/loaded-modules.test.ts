@@ -50,7 +50,7 @@ test.each([
   {
     entry: 'apps/worker/src/index.ts',
     loads: 'packages/serving/src/scoring/index.ts',
-    avoids: /^packages\/(engine|workflows|serving\/src\/(gateway|protocols))\//,
+    avoids: /^packages\/(engine|fleet|task-history|workflows|serving\/src\/(gateway|protocols))\//,
   },
 ])('importing $entry loads no code that it has no use for', async ({ entry, loads, avoids }) => {
   const loaded = await listLoaded(entry)

@@ -26,6 +26,16 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
+import { Fleet, listConnections } from '@celeriac/fleet'
+import {
+  createTaskBroker,
+  historyMetricTable,
+  Recorder,
+  RunningWatch,
+  UnansweredOperators,
+  RevocationKeeper,
+  endRevokedOperators,
+} from '@celeriac/task-history'
 import {
   Beat,
   childCreator,
@@ -36,17 +46,8 @@ import {
   StoreProbe,
   reportPools,
   PoolCatalog,
-  createTaskBroker,
   createDryRunRules,
   createViewPorts,
-  Fleet,
-  listConnections,
-  historyMetricTable,
-  Recorder,
-  RunningWatch,
-  UnansweredOperators,
-  RevocationKeeper,
-  endRevokedOperators,
   LiveFeed,
   LivePublisher,
 } from '@celeriac/workflows'

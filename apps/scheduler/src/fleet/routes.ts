@@ -19,7 +19,7 @@ import {
   setQueuePaused,
   type ConnectionCheckDeps,
   type Fleet,
-} from '@celeriac/workflows'
+} from '@celeriac/fleet'
 import type { Caller } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 

@@ -25,7 +25,7 @@ import {
   retryCalls,
   revokeCalls,
   type CallDeps,
-} from '@celeriac/workflows'
+} from '@celeriac/task-history'
 import type { AuditAction } from '../http/audit-actions.ts'
 import type { Caller } from '../http/caller.ts'
 import { taskParams } from '../http/path-params.ts'

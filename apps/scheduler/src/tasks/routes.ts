@@ -10,12 +10,9 @@ import {
 } from '@celeriac/contracts'
 import { AppError, type PlanOperator, type RunRecord } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
+import { recordedTaskView, revokeCalls, type CallDeps, plainTaskView } from '@celeriac/task-history'
 import {
-  recordedTaskView,
   requestCancel,
-  revokeCalls,
-  type CallDeps,
-  plainTaskView,
   taskEvents,
   runTaskView,
   runView,

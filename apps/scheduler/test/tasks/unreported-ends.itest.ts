@@ -1,4 +1,4 @@
-import { RunningWatch, UnansweredOperators } from '@celeriac/workflows'
+import { RunningWatch, UnansweredOperators } from '@celeriac/task-history'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, type Harness } from '../api/api-harness.ts'
 

@@ -12,10 +12,8 @@ import {
   type WorkerGroup,
 } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
-import type { Fleet } from '../fleet/fleet.ts'
-import { listQueues } from '../fleet/queues.ts'
-import { listWorkers } from '../fleet/workers.ts'
-import type { Recorder } from '../history/recorder.ts'
+import { type Fleet, listQueues, listWorkers } from '@celeriac/fleet'
+import type { Recorder } from '@celeriac/task-history'
 import { inParallel } from '../schedules/in-parallel.ts'
 import { findMissingIntervals, maxCountedDueTimes } from '../schedules/missing-intervals.ts'
 

@@ -4,8 +4,8 @@
  */
 import { historyEventQueue, historyQueue } from '@celeriac/broker'
 import type { CallReport, Instant, RecordedCall, TaskHistoryStore } from '@celeriac/core'
+import type { Site } from '@celeriac/fleet'
 import { Loop, type Service } from '@celeriac/runtime'
-import type { Site } from '../fleet/fleet.ts'
 import { findStoredEnds, type CallDeps } from './call-selection.ts'
 
 export interface RunningWatchDeps extends Pick<CallDeps, 'taskBroker' | 'topology' | 'clock' | 'logger'> {

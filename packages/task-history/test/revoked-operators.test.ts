@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { endRevokedOperators } from '../../src/history/revoked-operators.ts'
+import { endRevokedOperators } from '../src/revoked-operators.ts'
 
 test.each([
   [false, ['waiting', 'unrecorded']],

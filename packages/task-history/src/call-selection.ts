@@ -17,8 +17,8 @@ import {
   type TaskHistoryStore,
   type TaskResultStore,
 } from '@celeriac/core'
+import type { Fleet } from '@celeriac/fleet'
 import { isoOf, type Logger } from '@celeriac/runtime'
-import type { Fleet } from '../fleet/fleet.ts'
 
 export interface CallDeps {
   /** Null if the history is turned off. */

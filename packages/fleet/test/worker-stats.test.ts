@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { readSettings, readStats } from '../../src/fleet/worker-stats.ts'
+import { readSettings, readStats } from '../src/worker-stats.ts'
 
 test.each([
   ['task_acks_late', true, 'true'],

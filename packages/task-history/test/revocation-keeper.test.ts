@@ -1,7 +1,7 @@
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import { expect, onTestFinished, test } from 'vitest'
-import { plainSetup } from '../../../queue/test/worker/plain/plain-setup.ts'
-import { RevocationKeeper } from '../../src/history/revocation-keeper.ts'
+import { plainSetup } from '../../queue/test/worker/plain/plain-setup.ts'
+import { RevocationKeeper } from '../src/revocation-keeper.ts'
 
 async function setup() {
   const plain = await plainSetup()

@@ -1,8 +1,8 @@
 import { hideUnmaskedErrors } from '@celeriac/core'
 import { expect, test } from 'vitest'
-import { readEvents } from '../../src/history/event-reports.ts'
-import { EventSecrets } from '../../src/history/event-secrets.ts'
-import { maskRepr } from '../../src/history/mask-repr.ts'
+import { readEvents } from '../src/event-reports.ts'
+import { EventSecrets } from '../src/event-secrets.ts'
+import { maskRepr } from '../src/mask-repr.ts'
 
 const read = (...events) =>
   readEvents(

@@ -8,9 +8,9 @@ import { createTestDatabase, TcpProxy, useTestRabbit } from '@celeriac/testkit'
 import { randomUUID } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { historyMetricTable } from '../../src/history/metrics.ts'
-import { Recorder } from '../../src/history/recorder.ts'
-import { createTaskBroker } from '../../src/history/task-broker.ts'
+import { historyMetricTable } from '../src/metrics.ts'
+import { Recorder } from '../src/recorder.ts'
+import { createTaskBroker } from '../src/task-broker.ts'
 
 let database, stores, rabbit, sender
 const logger = silentLogger()

@@ -1,0 +1,12 @@
+export {
+  checkConnections,
+  listConnections,
+  requireConnection,
+  type ConnectionCheckDeps,
+} from './connections.ts'
+export { Fleet, type Site } from './fleet.ts'
+export { inspectWorker, readWorkerSettings } from './inspect-worker.ts'
+export { listParked, replayParked } from './parked-messages.ts'
+export { countQueue, setQueuePaused } from './queue-pause.ts'
+export { listPartitions, listQueues, purgeQueue } from './queues.ts'
+export { controlWorkers, listWorkers } from './workers.ts'
