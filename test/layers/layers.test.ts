@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { findCycles } from './cycles.ts'
 import { checkImport, listImports, workspaceOrder } from './layers.ts'
 
 const root = join(import.meta.dirname, '../..')
@@ -32,6 +33,26 @@ test.each(workspaces)('%s imports only what is below it and declared', (folder) 
     return reason === null ? [] : [`${file} imports ${module}: ${reason}`]
   })
   expect(faults).toEqual([])
+})
+
+test.each(workspaces)('%s has no import cycle', (folder) => {
+  expect(findCycles(new Map(listSources(folder).map((file) => [file, read(file)])))).toEqual([])
+})
+
+test.each([
+  "import { a } from '../a.ts'",
+  "import type { A } from '../a.ts'",
+  "export type { A } from '../a.ts'",
+  "type A = import('../a.ts').A",
+  "await import('../a.ts')",
+])('%s closes a cycle', (text) => {
+  const sources = new Map([
+    ['index.ts', "import './a.ts'\nimport './b.ts'"],
+    ['a.ts', "import './b.ts'"],
+    ['b.ts', "import './deep/c.ts'"],
+  ])
+  expect(findCycles(sources)).toEqual([])
+  expect(findCycles(sources.set('deep/c.ts', text))).toEqual(['a.ts -> b.ts -> deep/c.ts -> a.ts'])
 })
 
 test.each([
