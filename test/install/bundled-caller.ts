@@ -23,7 +23,7 @@ void main(process.argv.slice(2))
 `
 
 const unwanted =
-  /@electric-sql|@aws-sdk|@opentelemetry\/(?!api)|celeriac\/(apps|packages\/(python|engine|workflows|executors|serving))\//
+  /@electric-sql|@aws-sdk|@opentelemetry\/(?!api)|celeriac\/(apps|packages\/(python-pool|engine|fleet|task-history|workflows|executors|serving))\//
 
 /** Bundles a program that calls and runs a task, and starts it in a folder from which no package can be found. */
 export async function checkBundledCaller(projects: Projects, project: string): Promise<void> {

@@ -65,7 +65,7 @@ test.each([
 ])('%s has no means to run the code of a user or to open a model', (folder) => {
   const means = [
     /'(node:)?(child_process|vm)'/,
-    /'@celeriac\/(tasks|executors|python|queue\/worker|serving\/(scoring|worker))\b/,
+    /'@celeriac\/(tasks|executors|python|python-pool|queue\/worker|serving\/(scoring|worker))\b/,
     /\b(loadTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
     /\bimport\((?!\s*'[^']+'\s*\))/,
   ]

@@ -9,7 +9,7 @@ export const workspaceOrder = [
   ['artifacts', 'client'],
   ['runtime'],
   ['broker', 'store', 'tabular'],
-  ['queue', 'python'],
+  ['queue', 'python-pool'],
   ['serving', 'engine'],
   ['fleet'],
   ['task-history'],
@@ -60,7 +60,7 @@ const reserved: [module: RegExp, importers: string[], reason: string][] = [
   ],
   [/^@celeriac\/store\/queue$/, ['packages/queue/'], 'it is the part that applications load on demand'],
   [
-    /^@celeriac\/(tasks|executors|python|serving\/(scoring|worker))(\/|$)/,
+    /^@celeriac\/(tasks|executors|python|python-pool|serving\/(scoring|worker))(\/|$)/,
     ['packages/serving/', 'packages/executors/', 'packages/tasks/', 'apps/worker/', 'apps/cli/'],
     'the scheduler loads no worker code',
   ],

@@ -35,7 +35,7 @@ test.each([
     entry: 'packages/tasks/src/index.ts',
     loads: 'packages/serving/src/worker/predict-worker.ts',
     avoids:
-      /^(packages\/(store|python|dag\/src\/(?!names)|contracts\/src\/http|\w+\/src\/(dc|scoring|gateway|testing))|apps\/|(ioredis|pg|drizzle-orm|@electric-sql|@aws-sdk)\b)|embedded-worker\.ts/,
+      /^(packages\/(store|python-pool|dag\/src\/(?!names)|contracts\/src\/http|\w+\/src\/(dc|scoring|gateway|testing))|apps\/|(ioredis|pg|drizzle-orm|@electric-sql|@aws-sdk)\b)|embedded-worker\.ts/,
   },
   {
     entry: 'packages/store/src/queue.ts',
@@ -45,7 +45,7 @@ test.each([
   {
     entry: 'apps/scheduler/src/index.ts',
     loads: 'packages/queue/src/index.ts',
-    avoids: /^packages\/(tasks|executors|python|serving\/src\/(scoring|model-server|worker))\//,
+    avoids: /^packages\/(tasks|executors|python-pool|serving\/src\/(scoring|model-server|worker))\//,
   },
   {
     entry: 'apps/worker/src/index.ts',

@@ -45,9 +45,12 @@ async function listExports(root) {
   const folders = ['apps', 'packages'].flatMap((parent) =>
     readdirSync(join(root, parent)).map((name) => join(root, parent, name)),
   )
+  const packages = [root, ...folders]
+    .filter((folder) => existsSync(join(folder, 'package.json')))
+    .map((folder) => [readJson(join(folder, 'package.json')).name, folder])
   const lines = []
-  for (const folder of [root, ...folders].filter((each) => existsSync(join(each, 'package.json')))) {
-    const { name, exports = {} } = readJson(join(folder, 'package.json'))
+  for (const [name, folder] of [...packages, ...listRenamedPackages(root)]) {
+    const { exports = {} } = readJson(join(folder, 'package.json'))
     // The test kit is never shipped.
     if (name === '@celeriac/testkit') continue
     for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports)) {
@@ -60,6 +63,13 @@ async function listExports(root) {
     }
   }
   return lines
+}
+
+/** The former names of packages, each with the link that npm has installed for it. See ADR 0030. */
+function listRenamedPackages(root) {
+  return Object.entries<string>(readJson(join(root, 'apps/cli/package.json')).dependencies)
+    .filter(([, version]) => version.startsWith('file:'))
+    .map(([name]) => [name, join(root, 'node_modules', name)])
 }
 
 /** Reads the source text, because types do not exist at run time. */

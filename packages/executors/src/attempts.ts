@@ -6,7 +6,7 @@ import type {
   Clock,
   OperatorAttempt,
 } from '@celeriac/core'
-import type { LogLimits } from '@celeriac/python'
+import type { LogLimits } from '@celeriac/python-pool'
 import { RecentMap } from '@celeriac/runtime'
 import { failed } from './local/outcome.ts'
 

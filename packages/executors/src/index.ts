@@ -19,7 +19,7 @@ export {
   type ExecutorCounts,
   type PythonCommand,
   type MemoryBound,
-} from '@celeriac/python'
+} from '@celeriac/python-pool'
 export { BaseExecutor, type BaseExecutorOptions } from './own/base-executor.ts'
 export type { ExecutorBehaviour, ExecutorContext, Job } from './own/behaviour.ts'
 export { loadExecutor, type ExecutorFactory } from './own/load-executor.ts'

@@ -1,5 +1,5 @@
 import { messageOf, type Executor } from '@celeriac/core'
-import type { PythonCommand } from '@celeriac/python'
+import type { PythonCommand } from '@celeriac/python-pool'
 import { silentLogger } from '@celeriac/runtime'
 import { createLocalExecutor } from '../local/local-executor.ts'
 import { checkDriver, storeAdvice, storePlaceOf, type DriverCheck } from './check-driver.ts'

@@ -1,5 +1,5 @@
 import type { Clock, Executor } from '@celeriac/core'
-import { defaultLogLimits, type LogLimits, type PythonCommand } from '@celeriac/python'
+import { defaultLogLimits, type LogLimits, type PythonCommand } from '@celeriac/python-pool'
 import { createMetrics, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { BaseExecutor } from '../own/base-executor.ts'
 import type { ExecutorBehaviour } from '../own/behaviour.ts'

@@ -1,7 +1,7 @@
 import { isObjectStore, JobFolder, type RetryRequest } from '@celeriac/artifacts'
 import { taskProgressSchema } from '@celeriac/contracts'
 import { AppError, type OperatorAttempt, type TaskProgress } from '@celeriac/core'
-import { errorSchema } from '@celeriac/python'
+import { errorSchema } from '@celeriac/python-pool'
 import { z } from 'zod'
 import { failedInPython } from '../local/outcome.ts'
 import { JobFailure } from './job-failure.ts'

@@ -1,5 +1,5 @@
 import { isAppError, type JsonObject } from '@celeriac/core'
-import { LogBudget, type JobEnd, type PoolChild, type PythonPool } from '@celeriac/python'
+import { LogBudget, type JobEnd, type PoolChild, type PythonPool } from '@celeriac/python-pool'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { operatorTaskOf } from '../operator-task.ts'
 import { describeExcess } from './memory/memory-failure.ts'

@@ -14,7 +14,7 @@ import {
   type LogLimits,
   PythonPool,
   type PythonCommand,
-} from '@celeriac/python'
+} from '@celeriac/python-pool'
 import { systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import { availableParallelism } from 'node:os'
 import { Attempts } from '../attempts.ts'

@@ -10,7 +10,7 @@ import {
   type TaskFailure,
   type TaskResult,
 } from '@celeriac/core'
-import type { ErrorOfChild, JobEnd } from '@celeriac/python'
+import type { ErrorOfChild, JobEnd } from '@celeriac/python-pool'
 
 /** Tracebacks are shown to people; the innermost frames are at the end. */
 const maxTracebackChars = 32_768

@@ -8,7 +8,7 @@ import {
   type Executor,
   type OperatorAttempt,
 } from '@celeriac/core'
-import { defaultLogLimits, type LogLimits } from '@celeriac/python'
+import { defaultLogLimits, type LogLimits } from '@celeriac/python-pool'
 import { systemClock, type Logger } from '@celeriac/runtime'
 import { Attempts } from '../attempts.ts'
 import type { ExecutorBehaviour } from './behaviour.ts'

@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue, OperatorAttempt, TaskProgress } from '@celeriac/core'
-import type { PythonCommand } from '@celeriac/python'
+import type { PythonCommand } from '@celeriac/python-pool'
 import type { Logger } from '@celeriac/runtime'
 
 /**

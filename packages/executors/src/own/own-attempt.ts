@@ -8,7 +8,7 @@ import {
   type ErrorCode,
   type JsonObject,
 } from '@celeriac/core'
-import { LogBudget, LineSplitter } from '@celeriac/python'
+import { LogBudget, LineSplitter } from '@celeriac/python-pool'
 import { Attempt, type AttemptOptions } from '../attempts.ts'
 import { maxMessageChars, succeeded } from '../local/outcome.ts'
 import { operatorTaskOf } from '../operator-task.ts'

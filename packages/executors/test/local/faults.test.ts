@@ -1,5 +1,5 @@
 import type { AttemptOutcome } from '@celeriac/core'
-import { PoolChild } from '@celeriac/python'
+import { PoolChild } from '@celeriac/python-pool'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, onTestFinished, test, vi } from 'vitest'

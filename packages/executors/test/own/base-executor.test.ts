@@ -1,5 +1,5 @@
 import type { AttemptOutcome } from '@celeriac/core'
-import { defaultLogLimits } from '@celeriac/python'
+import { defaultLogLimits } from '@celeriac/python-pool'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock, hearingListener } from '@celeriac/testkit'
 import { expect, test, vi } from 'vitest'

@@ -1,4 +1,4 @@
-import type { PoolChild, PythonPool } from '@celeriac/python'
+import type { PoolChild, PythonPool } from '@celeriac/python-pool'
 
 /** Models without traffic that keep their process, for callers who ask for a version by number. */
 const mostSpare = 4

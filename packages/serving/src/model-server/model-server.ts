@@ -6,7 +6,7 @@ import {
   PythonPool,
   defaultLogLimits,
   type PythonCommand,
-} from '@celeriac/python'
+} from '@celeriac/python-pool'
 import { systemClock, within, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { LoadedDeployment } from '../scoring/scorer.ts'
 import { DeploymentCache, type LoadDeployment } from './deployment-cache.ts'

@@ -1,6 +1,6 @@
 import type { RowProblem } from '@celeriac/contracts'
 import { AppError, isErrorCode, type JsonObject, type JsonValue } from '@celeriac/core'
-import type { ErrorOfChild } from '@celeriac/python'
+import type { ErrorOfChild } from '@celeriac/python-pool'
 
 export const deadlinePassed = (): AppError =>
   new AppError('PREDICT_DEADLINE', 'the prediction was not ready before its deadline')

@@ -1,6 +1,6 @@
 import type { Prediction } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import type { JobEnd } from '@celeriac/python'
+import type { JobEnd } from '@celeriac/python-pool'
 import { z } from 'zod'
 import { faultOfChild } from './prediction-faults.ts'
 

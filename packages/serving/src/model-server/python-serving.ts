@@ -1,5 +1,5 @@
 import { AppError, isAppError, type Clock } from '@celeriac/core'
-import type { PythonPool, RequestFrame, JobEnd, PoolChild } from '@celeriac/python'
+import type { PythonPool, RequestFrame, JobEnd, PoolChild } from '@celeriac/python-pool'
 import type { Logger } from '@celeriac/runtime'
 import type { LoadedDeployment } from '../scoring/scorer.ts'
 import { tickMs } from './batch-policy.ts'

@@ -1,5 +1,5 @@
 import { AppError, messageOf } from '@celeriac/core'
-import type { PythonCommand } from '@celeriac/python'
+import type { PythonCommand } from '@celeriac/python-pool'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
 import { connect } from 'node:net'
