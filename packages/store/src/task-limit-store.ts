@@ -10,7 +10,7 @@ import type { Statement } from './database.ts'
 import { openUsable } from './migration/migrate.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 
-// The two functions are in migrations/0032_task_limits.sql.
+// The two functions are in rules/task-limits.sql.
 const acquireLease: Statement = {
   name: 'acquire_task_lease',
   text: `
@@ -63,7 +63,7 @@ const removeExpired: Statement = {
     )) returning 1`,
 }
 
-// The functions of the lines are in migrations/0038_task_lines.sql.
+// The functions of the lines are in rules/task-lines.sql and rules/task-line-claims.sql.
 const exchangeCalls: Statement = {
   name: 'exchange_task_calls',
   text: `select exchange_task_calls($1::jsonb, '${JSON.stringify(lineTiming)}') as answer`,

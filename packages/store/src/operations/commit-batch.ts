@@ -12,7 +12,7 @@ import { sqlErrorOf } from '../sql-error.ts'
 import { storableJson } from '../storable-json.ts'
 
 /**
- * The engine's batch: one call of the SQL function `commit_batch` (migrations/0044_sensitive_operators.sql), so one round trip
+ * The engine's batch: one call of the SQL function `commit_batch` (rules/commit-batch.sql), so one round trip
  * and one transaction.
  *
  * Invariants: while the call runs it holds the partitions' rows FOR SHARE, so a takeover (`claimPartition`) waits for it,

@@ -2,7 +2,7 @@ import type { TaskChordCount } from '@celeriac/core'
 import type { Operation, Statement } from '../../database.ts'
 
 /**
- * Counts header members by the SQL function `add_task_chord_parts` (migrations/0002_task_results.sql).
+ * Counts header members by the SQL function `add_task_chord_parts` (rules/task-chords.sql).
  *
  * Invariants: a task counts once, whatever it reports the second time. The call that completes a header gets the claim
  * to publish the body; while the claim lasts every other caller is told `claimed`. A claim that was not followed by

@@ -1,0 +1,78 @@
+-- The intervals of a schedule that successful runs have covered.
+
+-- It runs once for a statement, so that a bulk insert does not update one schedule many times.
+CREATE FUNCTION track_due_time() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+AS $$
+BEGIN
+	UPDATE schedules s SET
+		tracked_from = coalesce(s.tracked_from, f.start_at),
+		tracked_until = greatest(s.tracked_until, f.end_at)
+	FROM (
+		SELECT i.schedule_id, min(coalesce(i.interval_start, i.due_at)) AS start_at, max(i.due_at) AS end_at
+		FROM inserted i WHERE i.cause = 'due' GROUP BY i.schedule_id
+	) f
+	WHERE s.id = f.schedule_id;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER due_time_recorded AFTER INSERT ON "schedule_firings" REFERENCING NEW TABLE AS inserted
+	FOR EACH STATEMENT EXECUTE FUNCTION track_due_time();
+
+-- The schedule whose interval a run covers. It is derived for fired runs, so it is also right for those of earlier versions.
+CREATE FUNCTION run_schedule_name(p_run runs) RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT coalesce(p_run.schedule_name, substring(p_run.submitted_by FROM '^schedule:(.*)$'))
+$$;
+
+CREATE FUNCTION inherit_schedule_name() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	SELECT run_schedule_name(r) INTO NEW.schedule_name FROM runs r WHERE r.id = NEW.original_id;
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER run_inherits_schedule BEFORE INSERT ON "runs" FOR EACH ROW
+	WHEN (NEW.original_id IS NOT NULL AND NEW.schedule_name IS NULL) EXECUTE FUNCTION inherit_schedule_name();
+
+-- A neighbour that another commit has locked is left alone, so commits never wait for each other. Readers merge what remains.
+CREATE FUNCTION cover_interval() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_name text := run_schedule_name(NEW);
+	v_start timestamptz := NEW.context ->> 'interval_start';
+	v_end timestamptz := NEW.context ->> 'interval_end';
+BEGIN
+	-- An empty name is extraRunMark in packages/core.
+	IF coalesce(v_name, '') = '' OR v_start >= v_end OR NOT is_whole_run(NEW) THEN
+		RETURN NULL;
+	END IF;
+	WITH merged AS (
+		DELETE FROM covered_intervals c
+		WHERE c.schedule_name = v_name AND c.dag_id = NEW.dag_id AND c.end_at = ANY (ARRAY(
+			SELECT n.end_at FROM covered_intervals n
+			WHERE n.schedule_name = v_name AND n.dag_id = NEW.dag_id AND n.end_at >= v_start AND n.start_at <= v_end
+			FOR UPDATE SKIP LOCKED
+		))
+		RETURNING c.start_at, c.end_at
+	)
+	SELECT least(v_start, min(m.start_at)), greatest(v_end, max(m.end_at)) INTO v_start, v_end FROM merged m;
+	INSERT INTO covered_intervals AS c (schedule_name, dag_id, start_at, end_at) VALUES (v_name, NEW.dag_id, v_start, v_end)
+	ON CONFLICT ON CONSTRAINT covered_intervals_pkey DO UPDATE SET start_at = least(c.start_at, excluded.start_at);
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER run_covered_interval AFTER UPDATE OF state ON "runs" FOR EACH ROW
+	WHEN (NEW.state = 'succeeded' AND NEW.parent_id IS NULL AND NEW.context IS NOT NULL)
+	EXECUTE FUNCTION cover_interval();

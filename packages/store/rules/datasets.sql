@@ -1,0 +1,142 @@
+-- Data sets that operators write, and the files that data sets no longer use.
+
+-- Registers the data set that an operator wrote, in the transaction that records its success. The engine commits one
+-- success per attempt, so an attempt that was executed twice has one effect.
+-- The write is refused if the data set has changed since the run read it, and it is held if it would displace the data of
+-- a later due time.
+CREATE FUNCTION register_written_dataset() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_written jsonb := NEW.result -> 'written_dataset';
+	v_id bigint := (v_written ->> 'id')::bigint;
+	v_base text := dataset_file(v_written #>> '{based_on,uri}');
+	v_current datasets;
+	v_last dataset_writers;
+	v_own dataset_writers;
+	v_run runs;
+	v_root runs;
+	v_runs runs[];
+	v_name text;
+	v_is_held boolean := false;
+BEGIN
+	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
+	IF NEW.state <> 'succeeded' OR (OLD.state = 'succeeded' AND OLD.attempt = NEW.attempt) THEN
+		RETURN NULL;
+	END IF;
+	-- Two batches may write the same data sets in opposite orders, so they take turns.
+	PERFORM pg_advisory_xact_lock(hashtext('celeriac.written_datasets'));
+	SELECT * INTO v_current FROM datasets d WHERE d.id = v_id FOR UPDATE;
+	SELECT * INTO v_last FROM dataset_writers w WHERE w.dataset_id = v_id AND w.sha256 = v_current.sha256;
+	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
+	v_runs := list_ancestry(v_run);
+	v_root := v_runs[cardinality(v_runs)];
+	v_name := coalesce(v_written ->> 'name', v_current.name, 'dataset-' || v_id);
+	v_own.dataset_id := v_id;
+	v_own.sha256 := v_written ->> 'sha256';
+	v_own.dag_id := v_run.dag_id;
+	v_own.root_id := v_root.id;
+	v_own.root_dag_id := v_root.dag_id;
+	v_own.work_id := coalesce((v_run.inherited #>> '{work,runId}')::uuid, v_run.id);
+	v_own.work_path := coalesce(v_run.inherited #> '{work,path}', '[]');
+	v_own.started_at := v_run.started_at;
+	v_own.due_at := CASE WHEN NOT v_run.is_draft THEN run_due_at(v_run.id) END;
+	v_own.trigger := CASE
+		WHEN v_run.inherited ? 'isBackfill' THEN 'backfill'
+		WHEN v_root.event_depth IS NOT NULL THEN 'event'
+		ELSE coalesce(v_root.original_trigger, run_trigger(v_root.backfill_limit, v_root.submitted_by))
+	END;
+
+	IF v_current.id IS NOT NULL AND v_base IS DISTINCT FROM dataset_file(v_current.uri) THEN
+		v_is_held := coalesce(
+			v_run.moves_aliases IS NOT TRUE AND v_last.dag_id = v_own.dag_id AND v_last.due_at > v_own.due_at
+			AND (v_own.trigger = 'backfill' OR (v_own.trigger = 'schedule' AND v_last.trigger = 'schedule'))
+			-- What builds on the data set must not be dropped, unless it builds on a write that was held too.
+			AND (v_base IS NULL OR v_base = dataset_file(v_run.datasets #>> ARRAY['written:' || v_id, 'uri'])),
+			false
+		);
+		-- A rerun or a replacement may redo what an earlier execution of the same work has written.
+		IF v_base IS NOT NULL AND NOT v_is_held AND NOT coalesce(v_last.work_id = v_own.work_id AND (
+			v_last.root_id <> v_own.root_id OR (v_last.work_path = v_own.work_path AND v_last.started_at < v_own.started_at)
+		), false) THEN
+			RAISE EXCEPTION 'the data set has changed' USING ERRCODE = 'ZC004',
+				DETAIL = jsonb_build_object('id', v_id, 'run_id', v_last.root_id)::text;
+		END IF;
+	END IF;
+
+	-- Later children read "written:", and a replacement starts from "base:" (see dataset-trail.ts in packages/core).
+	-- The pins also keep their files, so a run that neither reads the data set nor calls a DAG gets none.
+	UPDATE runs r SET datasets = CASE
+		WHEN r.id = v_root.id AND v_base IS NOT NULL AND NOT r.datasets ? ('written:' || v_id)
+			THEN jsonb_build_object('base:' || v_id, v_written -> 'based_on')
+		ELSE '{}'
+	END || r.datasets || jsonb_build_object('written:' || v_id, jsonb_build_object(
+		'uri', v_written -> 'uri', 'format', 'parquet', 'name', v_name, 'rename', '{}'::jsonb
+	))
+	WHERE r.id IN (v_run.id, v_root.id) AND (v_root.id <> v_run.id OR r.datasets ? v_id::text OR r.datasets::text LIKE '%"dag:%');
+
+	IF v_is_held THEN
+		INSERT INTO loose_files (key, kind, noted_at) VALUES (v_written ->> 'uri', 'dataset', now()) ON CONFLICT DO NOTHING;
+		UPDATE operator_tasks t SET result = t.result || jsonb_build_object(
+			'warnings', coalesce(t.result -> 'warnings', '[]') || jsonb_build_object('code', 'dataset_held', 'message', format(
+				'data set %s keeps the data of run %s, which was due later. Only this run and its followers read the new rows. '
+					|| 'To replace it, backfill with --move-aliases', v_id, v_last.root_id
+			))
+		)
+		WHERE t.run_id = NEW.run_id AND t.ordinal = NEW.ordinal;
+		RETURN NULL;
+	END IF;
+
+	INSERT INTO datasets (id, name, format, uri, bytes, rows, sha256, rename, columns, reading, created_at)
+	VALUES (
+		v_id, v_name, 'parquet', v_written ->> 'uri', (v_written ->> 'bytes')::bigint, (v_written ->> 'rows')::bigint,
+		v_written ->> 'sha256', '{}', v_written -> 'columns', NULL, now()
+	)
+	ON CONFLICT (id) DO UPDATE SET
+		name = excluded.name, format = excluded.format, uri = excluded.uri, bytes = excluded.bytes, rows = excluded.rows,
+		sha256 = excluded.sha256, rename = excluded.rename, columns = excluded.columns, reading = NULL,
+		created_at = excluded.created_at;
+	DELETE FROM dataset_writers w WHERE w.dataset_id = v_id;
+	INSERT INTO dataset_writers SELECT (v_own).*;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER dataset_written AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
+	WHEN (NEW.result ? 'written_dataset')
+	EXECUTE FUNCTION register_written_dataset();
+
+-- The same for two URIs of one file, even if the artifact store has moved in between.
+CREATE FUNCTION dataset_file(p_uri text) RETURNS text
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT regexp_replace(p_uri, '^.*datasets/', '')
+$$;
+
+CREATE FUNCTION dataset_snapshot(p_dataset datasets) RETURNS jsonb
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT jsonb_build_object(
+		'id', p_dataset.id, 'name', p_dataset.name, 'format', p_dataset.format, 'uri', p_dataset.uri,
+		'sha256', p_dataset.sha256, 'rename', p_dataset.rename, 'columns', p_dataset.columns,
+		'reading', CASE WHEN p_dataset.reading ->> 'sha256' = p_dataset.sha256 THEN p_dataset.reading - 'sha256' END
+	)
+$$;
+
+CREATE FUNCTION release_dataset_file() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	IF NEW.uri IS DISTINCT FROM OLD.uri THEN
+		INSERT INTO loose_files (key, kind, noted_at) VALUES (OLD.uri, 'dataset', now())
+		ON CONFLICT (key) DO UPDATE SET noted_at = excluded.noted_at;
+		DELETE FROM iris_datasets WHERE sha256 = OLD.sha256 AND dataset_id = OLD.id;
+	END IF;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER dataset_file_released AFTER DELETE OR UPDATE OF uri ON "datasets" FOR EACH ROW
+	EXECUTE FUNCTION release_dataset_file();

@@ -1,0 +1,140 @@
+-- Registering a model version, and whether it gets its alias.
+
+-- Decides whether a new model version may change what is served. A held version gets no alias, and "held" in its
+-- deployment says why. The caller has locked the row in "models", so two runs cannot both think that they are the latest.
+-- A child follows the rules of its parent, and a replacement those of its original. displaces_later_version applies to
+-- every kind of run.
+CREATE FUNCTION hold_model_version() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+AS $$
+DECLARE
+	v_run runs;
+	v_trigger text;
+	v_reason text;
+BEGIN
+	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
+	IF NOT FOUND OR v_run.moves_aliases THEN
+		RETURN NEW;
+	END IF;
+	v_trigger := coalesce(v_run.parent ->> 'trigger', v_run.original_trigger, run_trigger(v_run.backfill_limit, v_run.submitted_by));
+	IF v_run.is_draft THEN
+		v_reason := 'draft';
+	ELSIF v_trigger = 'backfill' OR NOT v_run.moves_aliases THEN
+		v_reason := 'backfill';
+	-- A scheduled run may be late or run again, and a partial run inherits its due time.
+	ELSIF (v_trigger IN ('schedule', 'event') OR v_run.selection ?| ARRAY['from', 'only', 'reuse'] OR v_run.parent ? 'isPartial') AND EXISTS (
+		SELECT 1 FROM model_versions v JOIN runs r ON r.id = v.run_id
+		WHERE v.name = NEW.name AND r.dag_id = v_run.dag_id
+			AND coalesce((r.context ->> 'due_at')::timestamptz, r.created_at) > (v_run.context ->> 'due_at')::timestamptz
+			AND v.deployment -> 'held' IS NULL AND v.deployment ->> 'alias' IS NOT DISTINCT FROM NEW.alias
+	) THEN
+		v_reason := 'older_due_time';
+	ELSIF displaces_later_version(NEW.name, NEW.alias, v_run) THEN
+		v_reason := 'older_due_time';
+	ELSE
+		RETURN NEW;
+	END IF;
+	NEW.deployment := NEW.deployment
+		|| jsonb_build_object('alias', NULL, 'held', jsonb_build_object('alias', NEW.alias, 'reason', v_reason));
+	NEW.alias := NULL;
+	-- commit_batch has already cleared the alias column of the version that keeps the alias.
+	PERFORM mirror_model_aliases(NEW.name);
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER model_version_held BEFORE INSERT ON "model_versions" FOR EACH ROW EXECUTE FUNCTION hold_model_version();
+
+-- A new version displaces the holder of its alias. Without a champion, it also displaces the newest version, but that must
+-- not cost it its alias if two DAGs deploy one model side by side. The caller holds the lock of the row in "models".
+CREATE FUNCTION displaces_later_version(p_name text, p_alias text, p_run runs) RETURNS boolean
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_sort = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+SET jit = off
+AS $$
+DECLARE
+	v_holder uuid;
+	v_newest uuid;
+BEGIN
+	SELECT v.run_id INTO v_holder FROM model_versions v
+	WHERE v.name = p_name AND v.version = (SELECT a.version FROM model_aliases a WHERE a.name = p_name AND a.alias = p_alias);
+	IF NOT EXISTS (SELECT 1 FROM model_aliases a WHERE a.name = p_name AND a.alias = 'champion') THEN
+		SELECT v.run_id INTO v_newest FROM model_versions v
+		WHERE v.name = p_name AND v.archived_at IS NULL AND v.deployment -> 'held' IS NULL
+		ORDER BY v.version DESC LIMIT 1;
+		IF p_alias IS NOT NULL AND NOT EXISTS (SELECT 1 FROM runs r WHERE r.id = v_newest AND r.dag_id = p_run.dag_id) THEN
+			v_newest := NULL;
+		END IF;
+	END IF;
+	RETURN coalesce(greatest(run_due_at(v_holder), run_due_at(v_newest)) > run_due_at(p_run.id), false);
+END
+$$;
+
+-- A version is its run's submitter's, whichever scheduler registers it. "register_model_version" copies the name to the history.
+CREATE FUNCTION name_model_version_creator() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	NEW.created_by := (SELECT r.submitted_by FROM runs r WHERE r.id = NEW.run_id);
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER model_version_creator BEFORE INSERT ON "model_versions" FOR EACH ROW WHEN (NEW.created_by IS NULL)
+	EXECUTE FUNCTION name_model_version_creator();
+
+-- Whoever inserts a version holds the lock of its row in "models".
+CREATE FUNCTION register_model_version() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+AS $$
+DECLARE
+	v_previous int;
+	v_revision int;
+BEGIN
+	IF NEW.alias IS NOT NULL THEN
+		SELECT a.version INTO v_previous FROM model_aliases a WHERE a.name = NEW.name AND a.alias = NEW.alias;
+		INSERT INTO model_aliases (name, alias, version) VALUES (NEW.name, NEW.alias, NEW.version)
+		ON CONFLICT (name, alias) DO UPDATE SET version = excluded.version;
+		PERFORM mirror_model_aliases(NEW.name);
+	END IF;
+	UPDATE models m SET revision = m.revision + 1 WHERE m.name = NEW.name RETURNING m.revision INTO v_revision;
+	INSERT INTO model_changes (name, revision, kind, version, alias, previous_version, actor, at)
+	VALUES (NEW.name, v_revision, 'registered', NEW.version, NEW.alias, v_previous, NEW.created_by, now());
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER model_version_registered AFTER INSERT ON "model_versions" FOR EACH ROW EXECUTE FUNCTION register_model_version();
+
+-- Planner settings as in commit_batch, and for its reason.
+CREATE FUNCTION mirror_model_aliases(p_name text) RETURNS void
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+AS $$
+BEGIN
+	-- First away, then in: "model_versions_alias_key" is checked row by row.
+	UPDATE model_versions v SET alias = NULL
+	WHERE v.name = p_name AND v.alias IS NOT NULL AND v.alias IS DISTINCT FROM (
+		SELECT a.alias FROM model_aliases a WHERE a.name = v.name AND a.version = v.version
+		ORDER BY a.alias <> 'champion', a.alias <> 'candidate', a.alias COLLATE "C" LIMIT 1
+	);
+	UPDATE model_versions v SET alias = (
+		SELECT a.alias FROM model_aliases a WHERE a.name = v.name AND a.version = v.version
+		ORDER BY a.alias <> 'champion', a.alias <> 'candidate', a.alias COLLATE "C" LIMIT 1
+	)
+	WHERE v.name = p_name AND v.alias IS NULL
+		AND v.version IN (SELECT a.version FROM model_aliases a WHERE a.name = p_name);
+END
+$$;

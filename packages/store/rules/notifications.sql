@@ -1,0 +1,173 @@
+-- Queuing notifications in the transaction of their cause.
+
+-- Is called when a run is accepted, ends or is run again. A run that nobody wants to hear of costs the first select.
+CREATE FUNCTION watch_run() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_own jsonb;
+	v_defaults jsonb;
+	v_due timestamptz;
+BEGIN
+	SELECT v.notify, (SELECT n.rules FROM notification_defaults n WHERE n.id = 1) INTO v_own, v_defaults
+	FROM dag_versions v WHERE v.dag_id = NEW.dag_id AND v.version = NEW.dag_version;
+	IF v_own IS NULL AND v_defaults IS NULL THEN
+		RETURN NULL;
+	END IF;
+	DELETE FROM run_deadlines WHERE run_id = NEW.id RETURNING due_at INTO v_due;
+	IF NEW.finished_at IS NULL THEN
+		v_due := now() + coalesce(v_own ->> 'deadlineMs', v_defaults ->> 'deadlineMs')::float8 * interval '1 ms';
+		-- The runs of a backfill are accepted together and are meant to wait, so nearly all of them would be late.
+		INSERT INTO run_deadlines (run_id, due_at) SELECT NEW.id, v_due WHERE v_due IS NOT NULL AND NEW.backfill_limit IS NULL;
+		RETURN NULL;
+	END IF;
+	IF v_due <= now() THEN
+		PERFORM queue_notifications(NEW, 'deadline');
+	END IF;
+	IF NEW.state IN ('failed', 'succeeded') THEN
+		PERFORM queue_notifications(NEW, CASE NEW.state WHEN 'failed' THEN 'failure' ELSE 'success' END);
+	END IF;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER run_accepted AFTER INSERT ON "runs" FOR EACH ROW
+	WHEN (NEW.finished_at IS NULL) EXECUTE FUNCTION watch_run();
+
+-- This one waits for the commit, because commit_batch writes the operator tasks after the head of their run.
+CREATE CONSTRAINT TRIGGER run_ended_or_reopened AFTER UPDATE OF state ON "runs" INITIALLY DEFERRED FOR EACH ROW
+	WHEN (NEW.finished_at IS DISTINCT FROM OLD.finished_at) EXECUTE FUNCTION watch_run();
+
+-- Writes one notification for each target that the DAG version or the installation names for the event.
+-- Drafts notify nobody. The failures of one backfill share one notification per target, and so do the children that one
+-- parent has started or resumed.
+CREATE FUNCTION queue_notifications(p_run runs, p_event text) RETURNS void
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_targets jsonb;
+	v_run jsonb;
+	v_allowed int[];
+	v_now timestamptz := date_trunc('milliseconds', now());
+	-- Runs with the same key share one notification per target.
+	v_shared_key text;
+BEGIN
+	IF p_run.is_draft THEN
+		RETURN;
+	END IF;
+	-- The installation hears of a child through its parent.
+	SELECT coalesce(v.notify -> p_event, '[]') || coalesce(n.rules -> p_event, '[]') INTO v_targets
+	FROM dag_versions v LEFT JOIN notification_defaults n ON n.id = 1 AND p_run.parent_id IS NULL
+	WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version;
+	IF v_targets = '[]' THEN
+		RETURN;
+	END IF;
+	-- The end of a rerun is never shared, because somebody is waiting for it. A run ends for the first time with version 3,
+	-- unless it times out; a rerun then shows in attempts from before its start.
+	IF p_run.version <= 3 OR (p_run.stop ? 'isTimeout' AND NOT EXISTS (
+		SELECT 1 FROM attempts a WHERE a.run_id = p_run.id AND a.finished_at < p_run.started_at
+	)) OR EXISTS (
+		SELECT 1 FROM operator_tasks t
+		WHERE t.run_id = p_run.parent_id AND t.ordinal = (p_run.parent ->> 'ordinal')::int
+			AND t.state = 'waiting' AND t.attempt_id = p_run.id::text
+	) THEN
+		-- A rerun of the parent changes its start, so its children are notified again.
+		IF p_run.parent_id IS NOT NULL THEN
+			v_shared_key := concat_ws('/', p_run.parent_id, p_run.dag_id, p_event, (
+				SELECT extract(epoch FROM p.started_at) FROM runs p WHERE p.id = p_run.parent_id
+			), '');
+		ELSIF p_event = 'failure' THEN
+			v_shared_key := p_run.backfill_id::text;
+		END IF;
+	END IF;
+	SELECT ARRAY(
+		SELECT jsonb_path_query(v.plan, '$.operators[*] ? (@.allowFailure == true).ordinal')::int
+		FROM dag_versions v WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version AND v.plan_format > 1
+	) INTO v_allowed;
+	SELECT notified_run(p_run) || jsonb_build_object('operators', to_jsonb(ARRAY(
+		SELECT jsonb_build_object(
+			'id', operator_id(v.plan, t.ordinal, t.item), 'state', t.state, 'attempt', t.attempt,
+			'code', t.error ->> 'code', 'message', left(t.error ->> 'message', 1000)
+		)
+		FROM (
+			SELECT o.ordinal, o.item, o.state, o.attempt, o.error FROM operator_tasks o
+			WHERE o.run_id = p_run.id AND CASE o.state
+				WHEN 'failed' THEN coalesce((o.item ->> 'of')::int, o.ordinal) <> ALL(v_allowed)
+				WHEN 'cancelled' THEN p_run.stop ? 'isTimeout' AND o.ready_at IS NOT NULL
+				ELSE o.state <> 'pending' AND o.finished_at IS NULL
+			END
+			ORDER BY o.ordinal LIMIT 10
+		) t
+	))) INTO v_run
+	FROM dag_versions v WHERE v.dag_id = p_run.dag_id AND v.version = p_run.dag_version;
+	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
+	SELECT coalesce(md5(v_shared_key || t.name)::uuid, gen_random_uuid()),
+		p_run.id, p_event, t.name, v_run, 'pending', 0, v_now, v_now
+	FROM (SELECT DISTINCT jsonb_array_elements_text(v_targets) AS name) t
+	ON CONFLICT (id) DO NOTHING;
+END
+$$;
+
+-- The part of a notification that describes the run itself.
+CREATE FUNCTION notified_run(p_run runs) RETURNS jsonb
+LANGUAGE sql STABLE
+SET enable_seqscan = off
+AS $$
+	SELECT jsonb_build_object(
+		'dag', d.name, 'dagVersion', p_run.dag_version, 'state', p_run.state, 'submittedBy', p_run.submitted_by,
+		'dueAt', p_run.context ->> 'due_at', 'isPartial', coalesce(p_run.selection ?| ARRAY['from', 'to', 'only'], false),
+		'createdAt', round(extract(epoch FROM p_run.created_at) * 1000),
+		'finishedAt', round(extract(epoch FROM p_run.finished_at) * 1000),
+		'operators', '[]'::jsonb
+	) || jsonb_strip_nulls(jsonb_build_object(
+		'isBackfill', CASE WHEN p_run.backfill_limit IS NOT NULL THEN true END,
+		'isTimedOut', p_run.stop -> 'isTimeout',
+		'parentRunId', p_run.parent_id
+	))
+	FROM dags d WHERE d.id = p_run.dag_id
+$$;
+
+-- A firing that could not start anything is notified like a failed run. Without a DAG, the installation's rules apply.
+CREATE FUNCTION notify_failed_firing() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_schedule schedules;
+	v_dag dags;
+	v_version int;
+	v_now timestamptz := date_trunc('milliseconds', now());
+BEGIN
+	SELECT * INTO v_schedule FROM schedules s WHERE s.id = NEW.schedule_id;
+	IF v_schedule.target ->> 'dag' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN
+		SELECT * INTO v_dag FROM dags d WHERE d.id = (v_schedule.target ->> 'dag')::uuid;
+	END IF;
+	IF v_dag.id IS NULL THEN
+		SELECT * INTO v_dag FROM dags d WHERE d.name = v_schedule.target ->> 'dag';
+	END IF;
+	v_version := coalesce((
+		SELECT v.version FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = (v_schedule.target ->> 'version')::bigint
+	), v_dag.latest_version, 0);
+	INSERT INTO notifications (id, run_id, event, target, run, state, attempts, created_at, next_attempt_at)
+	SELECT gen_random_uuid(), NEW.id, 'failure', t.name, jsonb_build_object(
+		'dag', coalesce(v_dag.name, v_schedule.target ->> 'dag', v_schedule.name), 'dagVersion', v_version, 'state', 'failed',
+		'submittedBy', 'schedule:' || v_schedule.name,
+		'dueAt', to_char(NEW.due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"'), 'isPartial', false,
+		'createdAt', round(extract(epoch FROM NEW.created_at) * 1000), 'finishedAt', round(extract(epoch FROM v_now) * 1000),
+		'operators', '[]'::jsonb,
+		'firing', jsonb_build_object('schedule', v_schedule.name, 'code', NEW.reason, 'message', left(coalesce(NEW.message, ''), 1000))
+	), 'pending', 0, v_now, v_now
+	FROM (
+		SELECT DISTINCT jsonb_array_elements_text(
+			coalesce((SELECT v.notify -> 'failure' FROM dag_versions v WHERE v.dag_id = v_dag.id AND v.version = v_version), '[]')
+			|| coalesce((SELECT n.rules -> 'failure' FROM notification_defaults n WHERE n.id = 1), '[]')
+		) AS name
+	) t;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER firing_failed AFTER INSERT OR UPDATE OF state ON "schedule_firings" FOR EACH ROW
+	WHEN (NEW.state = 'failed') EXECUTE FUNCTION notify_failed_firing();

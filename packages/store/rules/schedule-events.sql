@@ -1,0 +1,210 @@
+-- Events for schedules that follow a DAG or a data set, or wait for a run.
+
+-- The schedules that follow a source. It locks none of them, so a commit of the engine never waits for a beat.
+CREATE FUNCTION find_listeners(p_kind text, p_name jsonb, p_is_backfill boolean) RETURNS uuid[]
+LANGUAGE plpgsql STABLE
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_sources jsonb := jsonb_build_array(
+		jsonb_build_object(p_kind, p_name) || CASE WHEN p_is_backfill THEN '{"backfills": true}' ELSE '{}' END::jsonb
+	);
+BEGIN
+	RETURN ARRAY(
+		SELECT s.id FROM schedules s
+		WHERE s.after_enabled IS NOT NULL AND s.spec -> 'after' @> v_sources
+			AND s.after_enabled AND coalesce(s.end_at >= now(), true)
+	);
+END
+$$;
+
+-- p_facts has the optional fields of ScheduleEvent in packages/core.
+CREATE FUNCTION write_events(p_listeners uuid[], p_source text, p_facts jsonb) RETURNS void
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	INSERT INTO schedule_events (id, schedule_id, source, facts, is_seen, created_at)
+	SELECT gen_random_uuid(), l.id, p_source, p_facts, false, date_trunc('milliseconds', clock_timestamp())
+	FROM unnest(p_listeners) AS l(id);
+END
+$$;
+
+-- The follower of a backfill moves no aliases, and counts as a backfill for its own followers.
+CREATE FUNCTION run_event_facts(p_run runs) RETURNS jsonb
+LANGUAGE sql IMMUTABLE
+AS $$
+	SELECT jsonb_strip_nulls(jsonb_build_object(
+		'runId', p_run.id, 'depth', p_run.event_depth,
+		'isBackfill', CASE WHEN p_run.backfill_limit IS NOT NULL OR NOT p_run.moves_aliases THEN true END
+	))
+$$;
+
+-- Releases the schedules that wait for this run, and writes its event. Without either, it costs three index look-ups.
+-- A run that skipped all its work is no event. The event also has the data sets whose writes a replacement has reused.
+CREATE FUNCTION announce_success() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_facts jsonb := run_event_facts(NEW);
+	v_name text;
+	v_listeners uuid[];
+	v_at text;
+BEGIN
+	DELETE FROM schedule_blockers b
+	WHERE b.dag_id = NEW.dag_id AND (b.run_id = NEW.id OR (
+		NEW.backfill_limit IS NOT NULL AND (NEW.context ->> 'due_at')::timestamptz = b.due_at
+		AND NEW.context -> 'parameters' @> b.parameters AND is_whole_run(NEW)
+	));
+	SELECT d.name INTO v_name FROM dags d WHERE d.id = NEW.dag_id;
+	v_listeners := find_listeners('dag', to_jsonb(v_name), v_facts ? 'isBackfill');
+	IF cardinality(v_listeners) = 0 OR NOT is_whole_run(NEW) THEN
+		RETURN NULL;
+	END IF;
+	IF skipped_all_work(NEW) THEN
+		RETURN NULL;
+	END IF;
+	-- A run without a due time stands for the moment of its submission.
+	v_at := to_char(NEW.created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
+	PERFORM write_events(v_listeners, 'dag:' || v_name, v_facts || jsonb_build_object(
+		'times', coalesce(NEW.context - 'parameters', jsonb_build_object(
+			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
+			'interval_date', left(v_at, 10)
+		)),
+		-- The last version that this run or a descendant wrote, although another run may have replaced it since.
+		'datasets', to_jsonb(ARRAY(
+			WITH RECURSIVE family AS (
+				SELECT NEW.id AS id
+				UNION ALL
+				SELECT c.id FROM family f CROSS JOIN LATERAL (SELECT r.id FROM runs r WHERE r.parent_id = f.id OFFSET 0) c
+			)
+			SELECT DISTINCT ON (d.id) dataset_snapshot(d) || jsonb_build_object(
+				'format', 'parquet', 'uri', w.facts -> 'uri', 'sha256', w.facts -> 'sha256', 'rename', '{}'::jsonb,
+				'columns', w.facts -> 'columns', 'reading', NULL
+			)
+			FROM family f
+			CROSS JOIN LATERAL (
+				SELECT t.result -> 'written_dataset' AS facts, t.finished_at, t.ordinal FROM operator_tasks t
+				WHERE t.run_id = f.id AND t.state = 'succeeded' AND t.result ? 'written_dataset'
+				UNION ALL
+				SELECT taken.value, t.finished_at, t.ordinal FROM operator_tasks t, jsonb_each(t.result #> '{datasets,written}') taken
+				WHERE t.run_id = f.id
+			) w
+			JOIN datasets d ON d.id = (w.facts ->> 'id')::bigint
+			ORDER BY d.id, w.finished_at DESC, w.ordinal DESC
+		))
+	));
+	RETURN NULL;
+END
+$$;
+
+-- It waits for the commit, because commit_batch writes the operator tasks after the head of their run.
+CREATE CONSTRAINT TRIGGER run_succeeded AFTER UPDATE OF state ON "runs" INITIALLY DEFERRED FOR EACH ROW
+	WHEN (NEW.state = 'succeeded' AND NEW.parent_id IS NULL AND (OLD.state <> 'succeeded' OR NEW.finished_at <> OLD.finished_at))
+	EXECUTE FUNCTION announce_success();
+
+-- Releases the schedule that waits for the original, as the original's own success would.
+CREATE FUNCTION release_original() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	DELETE FROM schedule_blockers b WHERE b.dag_id = NEW.dag_id AND b.run_id = NEW.original_id;
+	RETURN NULL;
+END
+$$;
+
+CREATE CONSTRAINT TRIGGER run_succeeded_as_replacement AFTER UPDATE OF state ON "runs" INITIALLY DEFERRED FOR EACH ROW
+	WHEN (NEW.state = 'succeeded' AND NEW.covers_original)
+	EXECUTE FUNCTION release_original();
+
+-- An upload that changes nothing is no news, so a request that is sent again fires once.
+CREATE FUNCTION announce_upload() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	IF TG_OP = 'INSERT' OR dataset_snapshot(NEW) - 'name' - 'uri' <> dataset_snapshot(OLD) - 'name' - 'uri' THEN
+		PERFORM write_events(
+			find_listeners('dataset', to_jsonb(NEW.id), false), 'dataset:' || NEW.id,
+			jsonb_build_object('datasets', jsonb_build_array(dataset_snapshot(NEW)))
+		);
+	END IF;
+	RETURN NULL;
+END
+$$;
+
+-- The depth leaves out what the trigger dataset_written stores: that event depends on the run.
+CREATE TRIGGER dataset_uploaded AFTER INSERT OR UPDATE ON "datasets" FOR EACH ROW
+	WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION announce_upload();
+
+-- The event has the times of the run, and the file that it wrote even if that was held.
+CREATE FUNCTION announce_written_dataset() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_written jsonb := NEW.result -> 'written_dataset';
+	v_id bigint := (v_written ->> 'id')::bigint;
+	v_runs runs[];
+	v_run runs;
+	v_listeners uuid[];
+BEGIN
+	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
+	IF NEW.state <> 'succeeded' OR (OLD.state = 'succeeded' AND OLD.attempt = NEW.attempt) THEN
+		RETURN NULL;
+	END IF;
+	-- What a child run writes counts as written by the run that it descends from.
+	SELECT list_ancestry(r) INTO v_runs FROM runs r WHERE r.id = NEW.run_id;
+	v_run := v_runs[cardinality(v_runs)];
+	v_listeners := find_listeners('dataset', to_jsonb(v_id), run_event_facts(v_run) ? 'isBackfill');
+	IF cardinality(v_listeners) > 0 AND is_whole_run(v_run) THEN
+		-- A schedule that also follows the run's DAG learns of the write from the event of the run's success.
+		v_listeners := ARRAY(
+			SELECT unnest(v_listeners)
+			EXCEPT
+			SELECT unnest(find_listeners('dag', to_jsonb(d.name), false)) FROM dags d WHERE d.id = v_run.dag_id
+		);
+		PERFORM write_events(
+			v_listeners, 'dataset:' || v_id,
+			run_event_facts(v_run) || jsonb_strip_nulls(jsonb_build_object('writerTimes', v_run.context - 'parameters' - 'form'))
+			|| jsonb_build_object('runId', NEW.run_id, 'datasets', to_jsonb(ARRAY(
+				SELECT dataset_snapshot(d) || jsonb_build_object(
+					'format', 'parquet', 'uri', v_written -> 'uri', 'sha256', v_written -> 'sha256', 'rename', '{}'::jsonb,
+					'columns', v_written -> 'columns', 'reading', NULL
+				)
+				FROM datasets d WHERE d.id = v_id
+			)))
+		);
+	END IF;
+	RETURN NULL;
+END
+$$;
+
+-- The triggers of a row fire in the order of their names, so this one reads what dataset_written has just stored.
+CREATE TRIGGER dataset_written_event AFTER UPDATE OF state ON "operator_tasks" FOR EACH ROW
+	WHEN (NEW.result ? 'written_dataset')
+	EXECUTE FUNCTION announce_written_dataset();
+
+-- News goes stale while a schedule is disabled, and belongs to the sources for which it was gathered.
+CREATE FUNCTION forget_schedule_waits() RETURNS trigger
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+BEGIN
+	DELETE FROM schedule_events e WHERE e.schedule_id = OLD.id;
+	IF NEW.spec ->> 'after' IS DISTINCT FROM 'previous' OR NEW.target -> 'dag' <> OLD.target -> 'dag' THEN
+		DELETE FROM schedule_blockers b WHERE b.schedule_id = OLD.id;
+	END IF;
+	RETURN NULL;
+END
+$$;
+
+CREATE TRIGGER schedule_changed AFTER UPDATE OF spec, target, after_enabled ON "schedules" FOR EACH ROW
+	WHEN (OLD.after_enabled IS NOT NULL AND (
+		NEW.spec <> OLD.spec OR NEW.after_enabled IS DISTINCT FROM OLD.after_enabled
+		OR (NEW.spec ->> 'after' = 'previous' AND NEW.target <> OLD.target)
+	))
+	EXECUTE FUNCTION forget_schedule_waits();
+
+CREATE TRIGGER schedule_removed AFTER DELETE ON "schedules" FOR EACH ROW
+	WHEN (OLD.after_enabled IS NOT NULL) EXECUTE FUNCTION forget_schedule_waits();
