@@ -106,7 +106,7 @@ def test_a_job_that_was_stopped_before_it_began_does_no_work(folder):
 
 
 def test_a_job_ends_itself_when_asked_though_its_operator_ignores_that(folder):
-    work = f"from .job import watch; watch.STOP_GRACE_S = 0; {STUBBORN}"
+    work = f"from ..job import watch; watch.STOP_GRACE_S = 0; {STUBBORN}"
     with working([*STARTER, pack(folder, work)]) as job:
         (folder / "stop").write_text("enough")
         assert job.wait(120) == 1
@@ -128,6 +128,6 @@ def test_a_job_dies_with_the_process_that_started_it(folder):
 
 
 def test_a_job_that_says_not_yet_ends_without_a_failure(folder):
-    ended = run(pack(folder, "from .errors import NotYet; raise NotYet('soon')"))
+    ended = run(pack(folder, "from ..errors import NotYet; raise NotYet('soon')"))
     assert (ended.returncode, ended.stderr) == (0, "")
     assert read(folder, "outcome")["error"].items() >= {"code": "TASK_NOT_YET", "message": "soon"}.items()
