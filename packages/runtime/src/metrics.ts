@@ -1,6 +1,4 @@
-import { collectDefaultMetrics, Counter, Gauge, type Histogram, Registry } from 'prom-client'
-import { SeriesCounter } from './series-counter.ts'
-import { SeriesHistogram } from './series-histogram.ts'
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 
 /**
  * Metrics are declared as data, one table per package, so that the documentation can be compared with the code. Names
@@ -21,7 +19,7 @@ export type MetricTable = Readonly<Record<string, MetricDefinition>>
 type LabelsOf<D extends MetricDefinition> =
   D extends Readonly<{ labels: infer L }> ? Extract<keyof L, string> : never
 
-/** prom-client's own objects: on hot paths keep the child that `metric.labels(…)` returns. */
+/** prom-client's own objects. */
 export type MetricsOf<T extends MetricTable> = {
   readonly [Key in keyof T]: T[Key]['type'] extends 'counter'
     ? Counter<LabelsOf<T[Key]>>
@@ -66,11 +64,11 @@ function createMetric(definition: MetricDefinition, registry: Registry): AnyMetr
   }
   switch (definition.type) {
     case 'counter':
-      return new SeriesCounter(options)
+      return new Counter(options)
     case 'gauge':
       return new Gauge(options)
     case 'histogram':
-      return new SeriesHistogram({ ...options, buckets: [...(definition.buckets ?? defaultBuckets)] })
+      return new Histogram({ ...options, buckets: [...(definition.buckets ?? defaultBuckets)] })
   }
 }
 
