@@ -18,7 +18,6 @@ import { setTimeout } from 'node:timers/promises'
 import type { ConsumeOptions, Delivery, JsonValue } from '@celeriac/core'
 import type { Channel, ConsumeMessage } from 'amqplib'
 import { AckLedger } from './ack-ledger.ts'
-import { writeDirectly } from './direct-writes.ts'
 import { readProperties } from './wire-message.ts'
 import { closeQuietly, type Session } from './session.ts'
 
@@ -54,7 +53,6 @@ export class ConsumerChannel {
   /** Subscribes. Throws what the driver throws: the queue does not exist, the connection broke … */
   static async open(session: Session, options: ConsumerChannelOptions): Promise<ConsumerChannel> {
     const channel = await session.openChannel()
-    writeDirectly(channel)
     const consumer = new ConsumerChannel(channel, options)
     try {
       if (options.prefetch > 0 && options.noAck !== true) await channel.prefetch(options.prefetch)
