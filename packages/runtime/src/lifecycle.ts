@@ -1,6 +1,5 @@
 import { messageOf } from '@celeriac/core'
 import type { Logger } from './logger.ts'
-import { watchYoungGeneration } from './young-generation.ts'
 
 /**
  * Start and stop of a program's parts.
@@ -114,10 +113,8 @@ export async function runServices(
   signals.on('SIGQUIT', onQuit)
   shutdown?.addEventListener('abort', onSignal)
   if (shutdown?.aborted === true) onSignal()
-  let stopWatching: (() => void) | undefined
   try {
     const running = await startServices(services, { logger, signal: first.signal })
-    stopWatching = watchYoungGeneration()
     onStarted?.()
     await aborted(first.signal)
     const stopped = running.stop().then(() => 'stopped' as const)
@@ -130,7 +127,6 @@ export async function runServices(
     if (error !== first.signal.reason) logger.warn({ reason: messageOf(error) }, 'the start was cut short')
     return 'stopped'
   } finally {
-    stopWatching?.()
     shutdown?.removeEventListener('abort', onSignal)
     signals.off('SIGHUP', onHangUp)
     signals.off('SIGTERM', onSignal)
