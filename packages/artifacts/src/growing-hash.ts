@@ -2,30 +2,10 @@
 import { createHash, type Hash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { Worker } from 'node:worker_threads'
+import { hashGrowingFile } from './hash-thread-body.ts'
 
 /** Hashing this much takes about as long as starting a thread. */
 const threadBytes = 16 * 1_048_576
-
-/**
- * The thread reads the file back from the page cache, so no chunks pile up in memory when it falls behind. It is plain
- * JavaScript, so that it runs the same from sources, compiled files and bundles.
- */
-const threadSource = `
-const { openSync, readSync } = require('node:fs')
-const { parentPort, workerData } = require('node:worker_threads')
-const hash = require('node:crypto').createHash('sha256')
-const file = openSync(workerData, 'r')
-const buffer = Buffer.alloc(262144)
-let at = 0
-parentPort.on('message', ({ bytes, isWhole }) => {
-  while (at < bytes) {
-    const length = readSync(file, buffer, 0, Math.min(buffer.length, bytes - at), at)
-    if (length === 0) throw new Error('the file is shorter than what was written')
-    hash.update(buffer.subarray(0, length))
-    at += length
-  }
-  if (isWhole) parentPort.postMessage(hash.digest('hex'))
-})`
 
 interface HashThread {
   readonly worker: Worker
@@ -77,7 +57,8 @@ export class GrowingHash {
 /** Returns null if the process may start no more threads. */
 function startThread(path: string): HashThread | null {
   try {
-    const worker = new Worker(threadSource, { eval: true, execArgv: [], workerData: path, name: 'file-hash' })
+    const source = `(${hashGrowingFile.toString()})()`
+    const worker = new Worker(source, { eval: true, execArgv: [], workerData: path, name: 'file-hash' })
     const digest = new Promise<string | null>((resolve) => {
       const giveUp = (): void => resolve(null)
       worker.once('message', resolve).on('error', giveUp).once('exit', giveUp)

@@ -1,9 +1,12 @@
 import { createHash, randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { appendFile, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test } from 'vitest'
 import { GrowingHash } from '../src/growing-hash.ts'
+import { hashGrowingFile } from '../src/hash-thread-body.ts'
 
 const small = [randomBytes(1_000), Buffer.from('end')]
 const large = [randomBytes(1_000), Buffer.alloc(16 * 1_048_576, 'rows'), randomBytes(300_001)]
@@ -20,7 +23,7 @@ async function writeFile(chunks: readonly Buffer[]) {
     await appendFile(path, chunk)
     hash.add(chunk)
   }
-  return { hash, expected: createHash('sha256').update(Buffer.concat(chunks)).digest('hex') }
+  return { hash, path, expected: createHash('sha256').update(Buffer.concat(chunks)).digest('hex') }
 }
 
 test.each([
@@ -35,4 +38,16 @@ test('a large file gets its hash although the thread has ended', async () => {
   const { hash, expected } = await writeFile(large)
   await hash.close()
   expect(await hash.digest()).toBe(expected)
+})
+
+test('the thread finds the hash without the fallback', async () => {
+  const { path, expected } = await writeFile(small)
+  const thread = new Worker(`(${hashGrowingFile.toString()})()`, {
+    eval: true,
+    execArgv: [],
+    workerData: path,
+  })
+  onTestFinished(() => thread.terminate())
+  thread.postMessage({ bytes: Buffer.concat(small).length, isWhole: true })
+  expect(await once(thread, 'message')).toEqual([expected])
 })

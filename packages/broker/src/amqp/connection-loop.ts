@@ -117,12 +117,12 @@ export class ConnectionLoop {
   }
 
   async #connect(address: BrokerAddress, round: number): Promise<Session> {
-    const { name, connectTimeoutMs, prepare, onBlocked, state, addressCount = 1 } = this.#options
+    const { name, connectTimeoutMs, prepare, onBlocked, state, logger, addressCount = 1 } = this.#options
     const { signal } = this.#stopping
     const timeoutMs = Math.max(1, Math.min(connectTimeoutMs, this.#deadline - performance.now()))
     const startedAt = performance.now()
     const handshakeMs = addressCount > 1 ? Math.min(timeoutMs, firstHandshakeMs * 2 ** round) : timeoutMs
-    const session = await Session.open({ address, name, timeoutMs: handshakeMs, signal })
+    const session = await Session.open({ address, name, timeoutMs: handshakeMs, signal, logger })
     const abort = (): void => session.abort()
     if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs
     this.#wasLetIn = true

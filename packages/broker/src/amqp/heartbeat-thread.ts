@@ -7,43 +7,32 @@
  * boundary, so a heartbeat never lands inside a frame. The lock is closed before the descriptor is.
  */
 import type { Socket } from 'node:net'
+import { messageOf } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import { hasSocketDescriptors } from '@celeriac/runtime/system'
-import { Worker } from 'node:worker_threads'
+import { startBackgroundThread } from '@celeriac/runtime/threads'
+import { sendHeartbeats } from './heartbeat-thread-body.ts'
 
 /** Indexes into the shared memory. */
 const [lock, writeCount, wakeUp] = [0, 1, 2]
 /** Values of the lock. */
 const [free, writing, beating, closed] = [0, 1, 2, 3]
 
-/** Plain JavaScript, so that it runs the same from sources, compiled files and bundles. */
-const threadSource = `
-const { writeSync } = require('node:fs')
-const { shared, fd, intervalMs } = require('node:worker_threads').workerData
-const frame = Buffer.from([8, 0, 0, 0, 0, 0, 0, 206])
-for (let seen = 0; Atomics.wait(shared, ${wakeUp}, 0, intervalMs) === 'timed-out'; ) {
-  const count = Atomics.load(shared, ${writeCount})
-  if (count === seen && Atomics.compareExchange(shared, ${lock}, ${free}, ${beating}) === ${free}) {
-    for (let sent = 0, tries = 0; sent < frame.length && tries < 1000; tries++) {
-      try {
-        sent += writeSync(fd, frame, sent)
-      } catch {
-        // The socket is full or broken. Only a frame that was begun has to be finished.
-        if (sent === 0) break
-      }
-    }
-    Atomics.store(shared, ${lock}, ${free})
-  }
-  seen = count
-}`
-
 /** The thread cannot write into a TLS stream, and sockets on Windows have no file descriptor. */
 export const supportsHeartbeatThread = ({ isSecure }: { readonly isSecure: boolean }): boolean =>
   !isSecure && hasSocketDescriptors
 
 /** Starts the thread for an open connection on which no write is pending. It ends with the socket. */
-export function startHeartbeatThread(socket: Socket, heartbeatS: number): void {
+export function startHeartbeatThread(socket: Socket, heartbeatS: number, logger: Logger): void {
+  if (heartbeatS === 0) return
+  // Without the thread the connection still has the heartbeats of the event loop.
+  const warn = (error: unknown): void =>
+    logger.warn(
+      { reason: messageOf(error) },
+      "heartbeats cannot be sent while a handler blocks the event loop; give such tasks isolation: 'process'",
+    )
   const fd = (Reflect.get(socket, '_handle') as { readonly fd?: number } | null)?.fd ?? -1
-  if (fd < 0 || heartbeatS === 0) return
+  if (fd < 0) return warn('the socket has no file descriptor')
   const shared = new Int32Array(new SharedArrayBuffer(3 * Int32Array.BYTES_PER_ELEMENT))
   const acquire = (): void => {
     while (Atomics.compareExchange(shared, lock, free, writing) === beating);
@@ -73,9 +62,16 @@ export function startHeartbeatThread(socket: Socket, heartbeatS: number): void {
     Atomics.notify(shared, wakeUp)
     destroy(error, done)
   }
-  const workerData = { shared, fd, intervalMs: heartbeatS * 500 }
-  new Worker(threadSource, { eval: true, workerData, execArgv: [], env: {}, name: 'amqp-heartbeat' })
-    // Without the thread the connection still has the heartbeats of the event loop.
-    .on('error', () => {})
-    .unref()
+  startBackgroundThread(sendHeartbeats, {
+    name: 'amqp-heartbeat',
+    env: {},
+    workerData: {
+      shared,
+      slots: { lock, writeCount, wakeUp },
+      states: { free, beating },
+      fd,
+      intervalMs: heartbeatS * 500,
+    },
+    onFailure: warn,
+  })
 }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type { Logger } from '@celeriac/runtime'
 import type { Channel, ChannelModel, ConfirmChannel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
 import { readPlainFrames, receiveOnArrival } from './frame-reader.ts'
@@ -13,6 +14,7 @@ export interface SessionOptions {
   /** For the TCP connection and the handshake. */
   readonly timeoutMs: number
   readonly signal: AbortSignal
+  readonly logger: Logger
 }
 
 /** The peer said nothing for as long as it had. */
@@ -51,7 +53,7 @@ export class Session {
     })
   }
 
-  static async open({ address, name, timeoutMs, signal }: SessionOptions): Promise<Session> {
+  static async open({ address, name, timeoutMs, signal, logger }: SessionOptions): Promise<Session> {
     const socket = new AbortController()
     const abort = (): void => socket.abort()
     const timer = setTimeout(abort, timeoutMs)
@@ -67,7 +69,7 @@ export class Session {
           readonly stream: Socket
           readonly heartbeat: number
         }
-        startHeartbeatThread(negotiated.stream, negotiated.heartbeat)
+        startHeartbeatThread(negotiated.stream, negotiated.heartbeat, logger)
       }
       return session
     } catch (error) {

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
-import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads'
+import { MessageChannel, receiveMessageOnPort, type MessagePort, type Worker } from 'node:worker_threads'
 import type { Instant, LeaseRequest } from '@celeriac/core'
 import { ChurnMap, type Logger } from '@celeriac/runtime'
+import { startBackgroundThread } from '@celeriac/runtime/threads'
 import type { StoreAddress } from './store-address.ts'
 
 export interface LeaseThreadData {
@@ -93,9 +94,8 @@ export class LeaseThread {
       if (!existsSync(entry)) throw new Error('a bundle does not contain the thread')
       const { port1, port2: port } = new MessageChannel()
       const workerData: LeaseThreadData = { ...this.#settings, port }
-      this.#thread = new Worker(entry, { workerData, transferList: [port] }).on('error', onError)
-      this.#thread.unref()
       this.#port = port1
+      this.#thread = startBackgroundThread(entry, { workerData, transferList: [port], onFailure: onError })
     } catch (error) {
       onError(error)
     }

@@ -1,9 +1,10 @@
 /** Entry of a child process or thread of a pool: loads the modules with the tasks, then runs one handler at a time. */
 import process from 'node:process'
-import { parentPort, Worker } from 'node:worker_threads'
+import { parentPort } from 'node:worker_threads'
 import { NotRegistered, wordsOf, type ResultTuple } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { activeTracer, startChildTracing } from '@celeriac/runtime'
+import { startWatchdog } from '@celeriac/runtime/threads'
 import { containHandlerErrors, type RunningHandler } from '../plain/current-task.ts'
 import { failureOf, runHandler, type HandlerOutcome } from '../plain/handler-outcome.ts'
 import { loadTaskApp } from '../plain/load-task-app.ts'
@@ -124,20 +125,10 @@ if (parentPort === null) {
   process.on('message', (text) => onFrame(decodeFrame(String(text))))
   // The worker is gone: nobody waits for what runs here.
   process.once('disconnect', () => process.exit(0))
-  endWithParent()
+  // A child that only computes never sees its channel close.
+  startWatchdog({ intervalMs: 1_000 })
   // The worker decides when its children end: a signal to the whole group is meant for it.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, () => undefined)
 } else {
   parentPort.on('message', (text) => onFrame(decodeFrame(String(text))))
-}
-
-/**
- * Ends this process when its parent is gone. An idle child hears so by its channel; one that only computes hears nothing,
- * and would go on for nobody. Hence a thread: the handler may keep the main one busy for ever.
- */
-function endWithParent(): void {
-  const watch = `setInterval(() => {
-    if (process.ppid !== ${process.ppid}) process.kill(process.pid, 'SIGKILL')
-  }, 1_000)`
-  new Worker(watch, { eval: true, execArgv: [], env: {}, name: 'parent-watch' }).unref()
 }
