@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { Broker, Delivery } from '@celeriac/core'
+import { backoffMs, type Broker, type Delivery } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 
 /** The second return of a message waits this long, and each further one twice as long, up to the longest. */
@@ -45,7 +45,7 @@ export function returnUnparked(broker: Broker, delivery: Delivery, logger?: Logg
   const [oldest = key] = counts.keys()
   if (counts.size > mostRemembered) counts.delete(oldest)
   if (returns === 0) return delivery.requeue()
-  const delayMs = Math.min(pauseMs.second * 2 ** (returns - 1), pauseMs.longest)
+  const delayMs = backoffMs({ firstMs: pauseMs.second, longestMs: pauseMs.longest }, returns - 1)
   setTimeout(() => delivery.requeue(), delayMs).unref()
 }
 

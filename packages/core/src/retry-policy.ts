@@ -1,3 +1,4 @@
+import { backoffMs } from './backoff.ts'
 import type { JsonObject } from './json.ts'
 
 /** How often and how fast a failed attempt is tried again. */
@@ -26,7 +27,7 @@ export const defaultRetryPolicy: RetryPolicy = {
  */
 export function retryDelayMs(policy: RetryPolicy, retry: number, draw: number): number {
   const exponent = Math.min(Math.max(retry - 1, 0), 52)
-  const delay = Math.min(policy.backoffMaxMs, policy.backoffMs * 2 ** exponent)
+  const delay = backoffMs({ firstMs: policy.backoffMs, longestMs: policy.backoffMaxMs }, exponent)
   return Math.max(1, Math.round(policy.jitter ? delay * (1 - draw) : delay))
 }
 

@@ -1,14 +1,10 @@
-import type { Clock } from '@celeriac/core'
+import { backoffMs, type Backoff, type Clock } from '@celeriac/core'
 
-/** Pauses that double from `firstMs` up to `longestMs`. */
-export interface Backoff {
-  readonly firstMs: number
-  readonly longestMs: number
-}
+export { backoffMs, type Backoff }
 
-/** The length of the pause that follows `earlier` other pauses. */
-export const backoffMs = ({ firstMs, longestMs }: Backoff, earlier: number): number =>
-  Math.min(longestMs, firstMs * 2 ** earlier)
+/** A random pause between half of `backoffMs` and all of it, so that processes do not retry in step. */
+export const jitteredBackoffMs = (backoff: Backoff, earlier: number): number =>
+  backoffMs(backoff, earlier) * (0.5 + Math.random() / 2)
 
 export const sleep = (delayMs: number, clock: Clock): Promise<void> =>
   new Promise((resolve) => void clock.after(delayMs, resolve))

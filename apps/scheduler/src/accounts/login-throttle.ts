@@ -1,5 +1,5 @@
 import { isIPv6 } from 'node:net'
-import { AppError, type Clock, type Instant } from '@celeriac/core'
+import { AppError, backoffMs, type Clock, type Instant } from '@celeriac/core'
 import { RecentMap } from '@celeriac/runtime'
 
 interface Limit {
@@ -76,8 +76,8 @@ export class LoginThrottle {
     const failures = this.#failures.get(key)
     const now = this.#clock.now()
     if (failures === undefined || now - failures.lastAt > forgetMs || failures.count < free) return 0
-    const backOffMs = Math.min(1_000 * 2 ** Math.min(failures.count - free, 30), maxMs)
-    return Math.max(0, failures.lastAt + backOffMs - now)
+    const pauseMs = backoffMs({ firstMs: 1_000, longestMs: maxMs }, failures.count - free)
+    return Math.max(0, failures.lastAt + pauseMs - now)
   }
 
   #add(key: string): void {

@@ -1,3 +1,4 @@
+import { backoffMs } from '@celeriac/core'
 import { pause } from '@celeriac/client'
 import type { RunEventView } from '@celeriac/contracts/http'
 import { api, ApiError } from '../api/client.ts'
@@ -47,7 +48,7 @@ export async function followRun(
       if (error instanceof ApiError && [401, 403, 404].includes(error.status)) return
       failures += 1
       const isFull = error instanceof ApiError && error.code === 'STREAM_LIMIT'
-      pauseMs = isFull ? askEveryMs : Math.min(longestPauseMs, 500 * 2 ** failures)
+      pauseMs = isFull ? askEveryMs : backoffMs({ firstMs: 500, longestMs: longestPauseMs }, failures)
     }
     await pause(pauseMs, signal)
     if (!isOver()) onGap()

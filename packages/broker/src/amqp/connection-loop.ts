@@ -13,7 +13,7 @@
  *   that is in its `setup`, leaves channels, consumers and confirms to its user anyway, and has no end to a connection
  *   attempt that hangs; this loop is small beside what would have to be built around it.
  */
-import { AppError, isAppError, messageOf, retryDelayMs, type RetryPolicy } from '@celeriac/core'
+import { AppError, backoffMs, isAppError, messageOf, retryDelayMs, type RetryPolicy } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { stoppedError, type StateCell } from '../state-cell.ts'
 import type { BrokerAddress } from './broker-url.ts'
@@ -121,7 +121,8 @@ export class ConnectionLoop {
     const { signal } = this.#stopping
     const timeoutMs = Math.max(1, Math.min(connectTimeoutMs, this.#deadline - performance.now()))
     const startedAt = performance.now()
-    const handshakeMs = addressCount > 1 ? Math.min(timeoutMs, firstHandshakeMs * 2 ** round) : timeoutMs
+    const handshakeMs =
+      addressCount > 1 ? backoffMs({ firstMs: firstHandshakeMs, longestMs: timeoutMs }, round) : timeoutMs
     const session = await Session.open({ address, name, timeoutMs: handshakeMs, signal, logger })
     const abort = (): void => session.abort()
     if (!this.#wasLetIn) this.#deadline = startedAt + timeoutsOfBusyBroker * connectTimeoutMs

@@ -1,3 +1,4 @@
+import { jitteredBackoffMs } from '@celeriac/runtime'
 import type { Redis, RedisOptions } from 'ioredis'
 import { isReplyError, toConnectError, type RedisUnavailableCode } from './redis-errors.ts'
 import { loadRedisTls, type RedisCertificates } from './redis-tls.ts'
@@ -41,8 +42,7 @@ export interface RedisClientOptions {
 /** A frozen sentinel delays the question to the next one by this long. */
 const sentinelTimeoutMs = 2_000
 
-const backoff = (tries: number): number =>
-  Math.min(2_000, 50 * 2 ** Math.min(tries, 6)) * (0.5 + Math.random() / 2)
+const backoff = (tries: number): number => jitteredBackoffMs({ firstMs: 50, longestMs: 2_000 }, tries)
 
 /**
  * Makes a client, which `connectRedis` connects. It fails fast: no command waits for a connection or is sent twice. It

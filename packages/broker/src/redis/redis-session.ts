@@ -1,5 +1,5 @@
 import { AppError, isAppError, messageOf } from '@celeriac/core'
-import { backoffMs, type Logger } from '@celeriac/runtime'
+import { jitteredBackoffMs, type Logger } from '@celeriac/runtime'
 import { pause } from '../amqp/pause.ts'
 import { stoppedError, type StateCell } from '../state-cell.ts'
 import { publishScript, transferScript } from './message-scripts.ts'
@@ -72,7 +72,7 @@ export class RedisSession {
       } catch (error) {
         this.#link?.fail(error)
         if (signal.aborted) break
-        const delayMs = backoffMs(reconnectBackoff, tries) * (0.5 + Math.random() / 2)
+        const delayMs = jitteredBackoffMs(reconnectBackoff, tries)
         if (!this.#wasOpen && (isPermanent(error) || performance.now() + delayMs > giveUpAt)) throw error
         if (tries % 30 === 0)
           this.#options.logger.warn({ reason: messageOf(error) }, 'cannot connect to redis')

@@ -1,5 +1,5 @@
 import { headersSentAgain, headersWithDeaths, sentAgain } from '@celeriac/broker'
-import type { Delivery, JsonObject, OutgoingMessage } from '@celeriac/core'
+import { backoffMs, type Delivery, type JsonObject, type OutgoingMessage } from '@celeriac/core'
 
 /** How often a message of an event queue was returned to it. */
 const returnsHeader = 'x-celeriac-returns'
@@ -56,5 +56,5 @@ function returnsOf({ headers }: Delivery): number {
 export function pauseBefore(delivery: Delivery): number {
   const returns = returnsOf(delivery)
   if (returns === 0 || delivery.redelivered) return 0
-  return Math.min(returnPauseMs.second * 2 ** (returns - 1), returnPauseMs.longest)
+  return backoffMs({ firstMs: returnPauseMs.second, longestMs: returnPauseMs.longest }, returns - 1)
 }

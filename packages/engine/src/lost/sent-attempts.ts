@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   executedOperator,
   isInFlightTaskState,
   type Instant,
@@ -13,7 +14,7 @@ const missesForLoss = 2
 /** A stock worker is silent during its warm shutdown. After this time RabbitMQ takes its deliveries back in any case. */
 const warmShutdownMs = 1_800_000
 /** A message that is lost again and again, by a policy of the broker for example, is sent at growing intervals. */
-const resendPauseMs = { first: 30_000, longest: 3_600_000 } as const
+const resendBackoff = { firstMs: 30_000, longestMs: 3_600_000 } as const
 
 /** An attempt whose message the broker has confirmed, and of which nothing new has been heard. */
 export interface SentAttempt {
@@ -114,7 +115,7 @@ export class SentAttempts {
 
   resent(sent: SentAttempt, now: Instant): void {
     sent.misses = 0
-    sent.notBefore = now + Math.min(resendPauseMs.first * 2 ** sent.resends++, resendPauseMs.longest)
+    sent.notBefore = now + backoffMs(resendBackoff, sent.resends++)
   }
 
   #notePassed(): void {

@@ -1,6 +1,13 @@
 import { passingRefusalOf, refusalOf } from '@celeriac/broker'
 import type { CanvasStep, PublishStep } from '@celeriac/celery'
-import { AppError, type Broker, type Clock, type OutgoingMessage, type QueueSpec } from '@celeriac/core'
+import {
+  AppError,
+  backoffMs,
+  type Broker,
+  type Clock,
+  type OutgoingMessage,
+  type QueueSpec,
+} from '@celeriac/core'
 import { activeTracer, tracePublishing } from '@celeriac/runtime'
 import { Destinations } from '../destinations.ts'
 import type { CallerHistory } from '../history/caller-history.ts'
@@ -20,7 +27,7 @@ export interface CallPublisherOptions {
   readonly history?: CallerHistory
 }
 
-const backoffMs = { first: 50, max: 1_000 }
+const retryBackoff = { firstMs: 50, longestMs: 1_000 }
 
 /**
  * Carries out what a client plans: steps in order, consecutive publications together. A call counts as made when the broker
@@ -113,7 +120,7 @@ export class CallPublisher {
       // The broker will never take any of these, so another try is pointless.
       if (waiting.every((message) => refusalOf(message) !== null)) throw notPublished('rejected', waiting)
       if (fault === undefined && tries === 0) continue
-      const delayMs = Math.min(backoffMs.max, backoffMs.first * 2 ** tries)
+      const delayMs = backoffMs(retryBackoff, tries)
       if (clock.now() + delayMs > giveUpAt) throw notPublished(fault ?? 'unroutable', waiting)
       await new Promise<void>((resolve) => void clock.after(delayMs, resolve))
     }

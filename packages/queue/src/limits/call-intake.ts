@@ -1,6 +1,6 @@
 import { rescuesHeader, returnsHeader } from '@celeriac/celery'
 import { isAppError, type CallPlace } from '@celeriac/core'
-import { backoffMs } from '@celeriac/runtime'
+import { jitteredBackoffMs } from '@celeriac/runtime'
 import { notedReturns } from '../worker/delivery/redelivery.ts'
 import { noteHeader } from './call-note.ts'
 import { decodeOutcome } from './key-records.ts'
@@ -143,7 +143,7 @@ export class CallIntake {
     const { task, note, entryId: id } = call
     const { delays, metrics, patience } = this.#host
     const [delivery] = task.deliveries
-    const delayMs = backoffMs(storeBackoff, note.waits) * (0.5 + Math.random() / 2)
+    const delayMs = jitteredBackoffMs(storeBackoff, note.waits)
     // The copy is not marked as redelivered, so without these headers it would never reach the quarantine.
     const isSuspect = task.returns >= suspiciousReturns && notedReturns(delivery, rescuesHeader) === 0
     const entry = note.entry ?? { id, generation: 0 }

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { Delivery, Instant } from '@celeriac/core'
+import { backoffMs, type Delivery, type Instant } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
 import { copyOf } from '../worker/delivery/redelivery.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
@@ -56,7 +56,7 @@ export class QueueMarkers {
     if (checks % checksPerProbe === 0)
       await this.#node.publisher.send(copyOf(call.task.deliveries[0], { [markerHeader]: `probe ${token}` }))
     call.note = { ...call.note, probe: { token, checks: checks + 1 } }
-    return Math.min(longestCheckMs, 250 * 2 ** checks)
+    return backoffMs({ firstMs: 250, longestMs: longestCheckMs }, checks)
   }
 
   /** The token is used once, so that the message runs if somebody replays it from the dead letters. */

@@ -1,6 +1,6 @@
 import { refusalOf, refuseForGood } from '@celeriac/broker'
 import { isAppError, partitionCount, type OutgoingMessage, type PublishOutcome } from '@celeriac/core'
-import { backoffMs, sleep } from '@celeriac/runtime'
+import { jitteredBackoffMs, sleep } from '@celeriac/runtime'
 import { retryBackoff, type Patience } from './patience.ts'
 import type { ConsumerOptions } from './task-consumer.ts'
 
@@ -105,4 +105,4 @@ export class ResultPublisher {
   }
 }
 
-const jitteredMs = (tries: number): number => backoffMs(retryBackoff, tries) * (0.5 + Math.random() / 2)
+const jitteredMs = (tries: number): number => jitteredBackoffMs(retryBackoff, tries)
