@@ -1,9 +1,7 @@
-import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { createSecureContext, type ConnectionOptions } from 'node:tls'
-import { decodeTextFile } from '@celeriac/runtime/config'
-import { AppError, messageOf } from '@celeriac/core'
+import type { ConnectionOptions } from 'node:tls'
+import { AppError } from '@celeriac/core'
+import { loadUrlCertificates } from '../url-certificates.ts'
 
 /** The TLS parameters of a broker URL. It may hold a passphrase: never log it. */
 export interface TlsSettings {
@@ -36,8 +34,7 @@ const looksLikeTls =
 const verifying = /^(verify_peer|(cert_)?required)$/i
 const notVerifying = /^(verify_none|(cert_)?none)$/i
 
-const invalid = (message: string, cause?: unknown): AppError =>
-  new AppError('CONFIG_INVALID', message, { cause })
+const invalid = (message: string): AppError => new AppError('CONFIG_INVALID', message)
 
 /** Throws CONFIG_INVALID for a TLS parameter that would have no effect. */
 export function parseTlsSettings(url: URL): TlsSettings {
@@ -74,37 +71,15 @@ type TlsOptions = Pick<
 /** Reads the files, so that each connection uses the latest certificates. Throws CONFIG_INVALID with the file and the cause. */
 export function loadTlsOptions(host: string, settings: TlsSettings): TlsOptions {
   const { cacertfile, certfile, keyfile = certfile, password, verify = '' } = settings
-  const ca = readPem('cacertfile', cacertfile)
-  const cert = readPem('certfile', certfile)
-  const key = readPem('keyfile', keyfile)
   const servername = settings.server_name_indication ?? host
-  try {
-    return {
-      secureContext: createSecureContext({ ca, cert, key, passphrase: password }),
-      rejectUnauthorized: !notVerifying.test(verify),
-      ...(/^false$/i.test(settings.ssl_check_hostname ?? '') ? { checkServerIdentity: () => undefined } : {}),
-      ...(isIP(servername) === 0 ? { servername } : {}),
-    }
-  } catch (cause) {
-    throw invalid(
-      `the client certificate ${certfile} cannot be used with the key in ${keyfile} (${messageOf(cause)}); check keyfile and password in the broker URL`,
-      cause,
-    )
-  }
-}
-
-function readPem(parameter: string, file: string | undefined): string | undefined {
-  if (file === undefined) return undefined
-  try {
-    const text = decodeTextFile(readFileSync(file))
-    // Node would take a file without certificates as an empty list of authorities.
-    if (parameter !== 'keyfile') void new X509Certificate(text)
-    return text
-  } catch (cause) {
-    throw invalid(
-      `${parameter} in the broker URL must be a readable PEM file, but ${file} is not (${messageOf(cause)})`,
-      cause,
-    )
+  return {
+    secureContext: loadUrlCertificates(
+      { ca: cacertfile, cert: certfile, key: keyfile, passphrase: password },
+      { url: 'the broker URL', ca: 'cacertfile', cert: 'certfile', key: 'keyfile', passphrase: 'password' },
+    ),
+    rejectUnauthorized: !notVerifying.test(verify),
+    ...(/^false$/i.test(settings.ssl_check_hostname ?? '') ? { checkServerIdentity: () => undefined } : {}),
+    ...(isIP(servername) === 0 ? { servername } : {}),
   }
 }
 

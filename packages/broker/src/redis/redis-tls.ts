@@ -1,9 +1,6 @@
-import { X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
-import { createSecureContext, type ConnectionOptions } from 'node:tls'
-import { decodeTextFile } from '@celeriac/runtime/config'
-import { AppError, messageOf } from '@celeriac/core'
+import type { ConnectionOptions } from 'node:tls'
+import { loadUrlCertificates } from '../url-certificates.ts'
 
 /** The `ssl_*` parameters of a Redis URL. */
 export interface RedisCertificates {
@@ -32,36 +29,18 @@ export function loadRedisTls({ tls, host, certificates }: SecuredServer): Connec
   const named = { ...(host !== undefined && isIP(host) === 0 && { servername: host }), ...tls }
   if (certificates === undefined) return named
   const { caFile, certFile, keyFile = certFile, passphrase, checksHostname } = certificates
-  const ca = readPem('ssl_ca_certs', caFile)
-  const cert = readPem('ssl_certfile', certFile)
-  const key = readPem('ssl_keyfile', keyFile)
-  try {
-    return {
-      ...named,
-      secureContext: createSecureContext({ ca, cert, key, passphrase }),
-      ...(checksHostname === false && { checkServerIdentity: () => undefined }),
-    }
-  } catch (cause) {
-    throw new AppError(
-      'CONFIG_INVALID',
-      `the client certificate ${certFile} cannot be used with the key in ${keyFile} (${messageOf(cause)}); check ssl_keyfile and ssl_password in the Redis URL`,
-      { cause },
-    )
-  }
-}
-
-function readPem(parameter: string, file: string | undefined): string | undefined {
-  if (file === undefined) return undefined
-  try {
-    const text = decodeTextFile(readFileSync(file))
-    // Node would take a file without certificates as an empty list of authorities.
-    if (parameter !== 'ssl_keyfile') void new X509Certificate(text)
-    return text
-  } catch (cause) {
-    throw new AppError(
-      'CONFIG_INVALID',
-      `${parameter} in the Redis URL must be a readable PEM file, but ${file} is not (${messageOf(cause)})`,
-      { cause },
-    )
+  return {
+    ...named,
+    secureContext: loadUrlCertificates(
+      { ca: caFile, cert: certFile, key: keyFile, passphrase },
+      {
+        url: 'the Redis URL',
+        ca: 'ssl_ca_certs',
+        cert: 'ssl_certfile',
+        key: 'ssl_keyfile',
+        passphrase: 'ssl_password',
+      },
+    ),
+    ...(checksHostname === false && { checkServerIdentity: () => undefined }),
   }
 }

@@ -1,8 +1,7 @@
 /** TLS with libpq's meaning of `sslmode`. The driver alone verifies the certificate in every mode. */
-import { readFileSync } from 'node:fs'
-import { createSecureContext, type ConnectionOptions } from 'node:tls'
+import type { ConnectionOptions, SecureContext } from 'node:tls'
 import { AppError, messageOf } from '@celeriac/core'
-import { decodeTextFile, readUrlParameter, type PostgresUrl } from '@celeriac/runtime'
+import { loadSecureContext, readUrlParameter, type PostgresUrl, type TlsFiles } from '@celeriac/runtime'
 
 /** Whether each try to connect is encrypted, in order. `no-verify` is the driver's own mode. */
 const triesByMode = {
@@ -17,7 +16,8 @@ const triesByMode = {
 
 type SslMode = keyof typeof triesByMode
 
-const fileParameters = ['sslrootcert', 'sslcert', 'sslkey', 'sslcrl'] as const
+const parameterOf = { ca: 'sslrootcert', cert: 'sslcert', key: 'sslkey', crl: 'sslcrl' } as const
+const fileParameters = Object.values(parameterOf)
 export const tlsParameters = [...fileParameters, 'sslpassword', 'sslmode', 'ssl', 'uselibpqcompat']
 
 /** The values of the driver's parameter `ssl`. */
@@ -54,19 +54,15 @@ export function readTlsSettings(url: PostgresUrl, env = process.env): TlsSetting
   function loadOptions(): ConnectionOptions {
     const isSystem = read('sslrootcert') === 'system'
     const [ca, cert, key, crl] = fileParameters.map((name) =>
-      name === 'sslrootcert' && isSystem ? undefined : readPem(name, read(name)),
+      name === 'sslrootcert' && isSystem ? undefined : read(name),
     )
     const verifies = mode !== 'no-verify' && (mode.startsWith('verify') || isSystem || ca !== undefined)
     // Anybody can get a certificate from a public authority, so without a root certificate the name must match.
     const checksName = mode === 'verify-full' || ca === undefined
-    try {
-      return {
-        secureContext: createSecureContext({ ca, cert, key, crl, passphrase: inUrl('sslpassword') }),
-        rejectUnauthorized: verifies,
-        ...(!checksName && { checkServerIdentity: () => undefined }),
-      }
-    } catch (cause) {
-      throw unusable(`sslcert, sslkey or sslcrl of the database cannot be used: ${messageOf(cause)}`)
+    return {
+      secureContext: loadFiles({ ca, cert, key, crl, passphrase: inUrl('sslpassword') }),
+      rejectUnauthorized: verifies,
+      ...(!checksName && { checkServerIdentity: () => undefined }),
     }
   }
   return { mode, tries: triesByMode[mode], loadOptions }
@@ -74,17 +70,17 @@ export function readTlsSettings(url: PostgresUrl, env = process.env): TlsSetting
 
 const isSslMode = (text: string): text is SslMode => Object.hasOwn(triesByMode, text)
 
-function readPem(name: string, path: string | undefined): string | undefined {
-  if (path === undefined) return undefined
-  let text: string
-  try {
-    text = decodeTextFile(readFileSync(path))
-  } catch (cause) {
-    throw unusable(`${name} of the database cannot be read: ${messageOf(cause)}`)
-  }
-  if (!text.includes('-----BEGIN ')) throw unusable(`${name} of the database is not a PEM file: ${path}`)
-  return text
-}
+const loadFiles = (files: TlsFiles): SecureContext =>
+  loadSecureContext(files, {
+    check(role, text) {
+      if (!text.includes('-----BEGIN '))
+        throw unusable(`${parameterOf[role]} of the database is not a PEM file: ${files[role]}`)
+    },
+    unreadable: (role, cause) =>
+      unusable(`${parameterOf[role]} of the database cannot be read: ${messageOf(cause)}`),
+    unusable: (cause) =>
+      unusable(`sslcert, sslkey or sslcrl of the database cannot be used: ${messageOf(cause)}`),
+  })
 
 /** Not CONFIG_INVALID: a file can also be missing for a moment while it is renewed, and then work must wait. */
 const unusable = (message: string): AppError => new AppError('STORE_UNAVAILABLE', message)
