@@ -1,6 +1,5 @@
 import { parseResultTuples, readyStates, taskIdsOf, type ResultTuple, type TaskMeta } from '@celeriac/celery'
 import {
-  AppError,
   messageOf,
   type Clock,
   type DjangoChordCount,
@@ -43,9 +42,8 @@ export class DjangoBackend implements ResultBackend {
   readonly replyTo = null
   readonly #options: DjangoBackendOptions
   readonly #id = newId()
-  readonly #results: PolledResults<DjangoResultRow, DjangoResultVersion>
+  readonly #results: PolledResults<DjangoResultRow, DjangoResultVersion, DjangoResultStore>
   readonly #members = new CallBatcher((members: readonly EndedMember[]) => this.#count(members), batchSize)
-  #store: DjangoResultStore | null = null
 
   constructor(options: DjangoBackendOptions) {
     this.#options = options
@@ -61,19 +59,12 @@ export class DjangoBackend implements ResultBackend {
     )
   }
 
-  async start(): Promise<void> {
-    if (this.#store !== null) return
-    const store = await this.#options.openStore()
-    await store.start()
-    this.#store = store
-    this.#results.start()
+  start(): Promise<void> {
+    return this.#results.start()
   }
 
-  async stop(): Promise<void> {
-    const store = this.#store
-    this.#store = null
-    this.#results.stop()
-    await store?.stop()
+  stop(): Promise<void> {
+    return this.#results.stop()
   }
 
   async store(results: readonly StoredResult[]): Promise<void> {
@@ -190,8 +181,7 @@ export class DjangoBackend implements ResultBackend {
   }
 
   #started(): DjangoResultStore {
-    if (this.#store === null) throw new AppError('STORE_UNAVAILABLE', 'the result backend is not started')
-    return this.#store
+    return this.#results.requireStore()
   }
 }
 

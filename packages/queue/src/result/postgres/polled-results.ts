@@ -1,5 +1,5 @@
 import { readyStates, replacesState, type TaskMeta } from '@celeriac/celery'
-import { messageOf, type Clock } from '@celeriac/core'
+import { AppError, messageOf, type Clock } from '@celeriac/core'
 import { systemClock, type Logger } from '@celeriac/runtime'
 import { Watchers, type OnMeta, type OnUnreadable } from '../watchers.ts'
 import { CallBatcher } from './call-batcher.ts'
@@ -25,27 +25,44 @@ export interface ResultTable<Row, Version> {
   readonly merge?: (earlier: Row, later: Row) => Row
 }
 
+interface StartableStore {
+  start(): Promise<void>
+  stop(): Promise<void>
+}
+
+interface PolledResultsOptions<Store> {
+  readonly openStore: () => Store | Promise<Store>
+  readonly clock?: Clock
+  readonly logger?: Logger
+}
+
 /**
  * Task states in a database table. Concurrent reads and writes share statements. Watches poll for rows
  * (result-poller.ts), at once for those that this process has stored itself.
  */
-export class PolledResults<Row extends StateRow, Version extends StateRow & SeenResult> {
+export class PolledResults<
+  Row extends StateRow,
+  Version extends StateRow & SeenResult,
+  Store extends StartableStore,
+> {
   readonly #table: ResultTable<Row, Version>
-  readonly #options: { readonly clock?: Clock; readonly logger?: Logger }
+  readonly #options: PolledResultsOptions<Store>
   readonly #watchers = new Watchers((taskId) => this.#poller?.remove(taskId))
   readonly #writes = new CallBatcher((rows: readonly Row[]) => this.#write(rows), batchSize)
   readonly #reads = new CallBatcher((lists: readonly (readonly string[])[]) => this.#read(lists), batchSize)
   #poller: ResultPoller<Version> | null = null
+  #store: Store | null = null
 
-  constructor(
-    table: ResultTable<Row, Version>,
-    options: { readonly clock?: Clock; readonly logger?: Logger },
-  ) {
+  constructor(table: ResultTable<Row, Version>, options: PolledResultsOptions<Store>) {
     this.#table = table
     this.#options = options
   }
 
-  start(): void {
+  async start(): Promise<void> {
+    if (this.#store !== null) return
+    const store = await this.#options.openStore()
+    await store.start()
+    this.#store = store
     this.#poller = new ResultPoller({
       clock: this.#options.clock ?? systemClock,
       find: this.#table.findChanged,
@@ -53,10 +70,19 @@ export class PolledResults<Row extends StateRow, Version extends StateRow & Seen
     })
   }
 
-  stop(): void {
+  async stop(): Promise<void> {
+    const store = this.#store
+    this.#store = null
     this.#watchers.clear()
     this.#poller?.stop()
     this.#poller = null
+    await store?.stop()
+  }
+
+  /** @throws AppError STORE_UNAVAILABLE before `start` and after `stop` */
+  requireStore(): Store {
+    if (this.#store === null) throw new AppError('STORE_UNAVAILABLE', 'the result backend is not started')
+    return this.#store
   }
 
   store(row: Row): Promise<void> {

@@ -8,14 +8,13 @@ import {
   type ResultTuple,
   type TaskMeta,
 } from '@celeriac/celery'
-import {
-  AppError,
-  type Clock,
-  type TaskChordCount,
-  type TaskChordPart,
-  type TaskResultRow,
-  type TaskResultStore,
-  type TaskResultVersion,
+import type {
+  Clock,
+  TaskChordCount,
+  TaskChordPart,
+  TaskResultRow,
+  TaskResultStore,
+  TaskResultVersion,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
 import type {
@@ -47,16 +46,13 @@ export class PostgresBackend implements ResultBackend {
   readonly name = 'postgres'
   readonly hasChords = true
   readonly replyTo = null
-  readonly #options: PostgresBackendOptions
   readonly #expiresMs: number | null
   readonly #leaseMs: number
   readonly #holder = newId()
-  readonly #results: PolledResults<TaskResultRow, TaskResultVersion>
+  readonly #results: PolledResults<TaskResultRow, TaskResultVersion, TaskResultStore>
   readonly #parts = new CallBatcher((parts: readonly TaskChordPart[]) => this.#addParts(parts), batchSize)
-  #store: TaskResultStore | null = null
 
   constructor(options: PostgresBackendOptions) {
-    this.#options = options
     this.#expiresMs = resultExpiresMs(options)
     this.#leaseMs = chordLeaseMs(options)
     this.#results = new PolledResults(
@@ -70,19 +66,12 @@ export class PostgresBackend implements ResultBackend {
     )
   }
 
-  async start(): Promise<void> {
-    if (this.#store !== null) return
-    const store = await this.#options.openStore()
-    await store.start()
-    this.#store = store
-    this.#results.start()
+  start(): Promise<void> {
+    return this.#results.start()
   }
 
-  async stop(): Promise<void> {
-    const store = this.#store
-    this.#store = null
-    this.#results.stop()
-    await store?.stop()
+  stop(): Promise<void> {
+    return this.#results.stop()
   }
 
   async store(results: readonly StoredResult[]): Promise<void> {
@@ -159,7 +148,6 @@ export class PostgresBackend implements ResultBackend {
   }
 
   #started(): TaskResultStore {
-    if (this.#store === null) throw new AppError('STORE_UNAVAILABLE', 'the result backend is not started')
-    return this.#store
+    return this.#results.requireStore()
   }
 }
