@@ -4,6 +4,10 @@ export interface JsonObject {
   readonly [key: string]: JsonValue
 }
 
+/** True for any object but an array. It does not check the members. */
+export const isMapping = (value: unknown): value is JsonObject =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
 /** A moment as milliseconds since the Unix epoch. Core never reads a clock: instants come in from outside. */
 export type Instant = number
 

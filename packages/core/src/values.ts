@@ -1,5 +1,5 @@
 import { AppError } from './app-error.ts'
-import type { JsonObject, JsonValue } from './json.ts'
+import { isMapping, type JsonObject, type JsonValue } from './json.ts'
 import type { PlanOperator } from './plan.ts'
 import { referenceName } from './run-context.ts'
 import type { OperatorTask, TaskItem, TaskResult } from './run.ts'
@@ -23,9 +23,6 @@ export function showBytes(bytes: number): string {
   const power = units.findLastIndex((_, each) => each === 0 || (bytes > 0 && bytes % 1_024 ** each === 0))
   return `${grouped(bytes / 1_024 ** power)} ${units[power]}`
 }
-
-const isMapping = (value: JsonValue | undefined): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 export const metricsOf = (result: TaskResult | null): TaskResult['metrics'] =>
   result?.hiddenMetrics ?? result?.metrics ?? {}

@@ -1,3 +1,4 @@
+import { isMapping } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, jsonObjectSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
@@ -61,7 +62,7 @@ export type PredictBody = z.output<typeof predictBodySchema>
  * prediction. What it does not know may fit all the same; the schema says so, or what is wrong.
  */
 export function isPlainPredictBody(body: unknown): boolean {
-  if (!isObject(body)) return false
+  if (!isMapping(body)) return false
   const { rows, columns, timeout } = body
   for (const key in body) if (key !== 'rows' && key !== 'columns' && key !== 'timeout') return false
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout >= 0.001 && timeout <= 60))
@@ -69,12 +70,9 @@ export function isPlainPredictBody(body: unknown): boolean {
   if (columns !== undefined && !(Array.isArray(columns) && columns.every(isColumnName))) return false
   if (!Array.isArray(rows) || rows.length === 0 || rows.length > maxPredictRows) return false
   return (rows as readonly unknown[]).every((row) =>
-    Array.isArray(row) ? columns !== undefined && row.every(isCell) : isObject(row) && hasPlainCells(row),
+    Array.isArray(row) ? columns !== undefined && row.every(isCell) : isMapping(row) && hasPlainCells(row),
   )
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const isColumnName = (value: unknown): boolean => typeof value === 'string' && value !== ''
 

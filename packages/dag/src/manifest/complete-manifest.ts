@@ -1,5 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import { isMapping } from './param-names.ts'
+import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 
 const oneTable = [{ name: 'table', type: 'Table' }]
 

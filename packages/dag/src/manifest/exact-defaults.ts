@@ -1,5 +1,6 @@
 /** Keeps what `JSON.parse` loses from the defaults of a custom algorithm. See ADR 0039. */
 import {
+  isMapping,
   needsForm,
   parseExact,
   partOf,
@@ -11,7 +12,6 @@ import {
   type ValueForm,
 } from '@celeriac/core'
 import type { AlgorithmManifest } from './manifest.ts'
-import { isMapping } from './param-names.ts'
 
 /** @param texts the JSON of the manifest, then that of the manifest which it extends */
 export function withExactDefaults(manifest: AlgorithmManifest, texts: readonly string[]): AlgorithmManifest {

@@ -1,5 +1,5 @@
 /** The names of a parameter. Documents may use any of them; plans, messages and cache keys hold the canonical one. */
-import { complementOf, type JsonObject, type JsonValue } from '@celeriac/core'
+import { complementOf, isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { AlgorithmCatalog } from './algorithm-catalog.ts'
 import type { AlgorithmManifest, ParamSpec } from './manifest.ts'
 
@@ -54,9 +54,6 @@ export function nestedAlgorithm(
   const algoName = params[source] ?? params[plainParamName(manifest, source)]
   return typeof algoName === 'string' ? algorithms.get(algoName) : undefined
 }
-
-export const isMapping = (value: JsonValue | undefined): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** Parameters under their canonical names, unchecked. With `algorithms`, nested names are resolved too. */
 export function canonicalParams(

@@ -1,7 +1,7 @@
-import type { JsonObject } from '@celeriac/core'
+import { isMapping, type JsonObject } from '@celeriac/core'
 import type { AlgorithmCatalog } from './algorithm-catalog.ts'
 import type { AlgorithmManifest } from './manifest.ts'
-import { aliasesOf, isMapping, nestedAlgorithm } from './param-names.ts'
+import { aliasesOf, nestedAlgorithm } from './param-names.ts'
 import { type ParamViolation, unknownParam } from './param-violations.ts'
 
 /** Checks a search or a cross-validation against the trainer that it names. `params` have canonical names. */

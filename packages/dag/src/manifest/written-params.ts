@@ -1,5 +1,5 @@
 /** Checks parameters in whichever spelling they were written, and reports problems in that spelling. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import { show } from '../values/show-value.ts'
 import { yaml11Value } from '../values/yaml11-values.ts'
 import type { AlgorithmCatalog } from './algorithm-catalog.ts'
@@ -9,7 +9,6 @@ import {
   aliasesOf,
   canonicalParamName,
   canonicalParams,
-  isMapping,
   nestedAlgorithm,
   plainParamName,
 } from './param-names.ts'

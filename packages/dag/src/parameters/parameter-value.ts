@@ -1,6 +1,7 @@
 import {
   exactItems,
   isLongInteger,
+  isMapping,
   listForm,
   looksRounded,
   needsForm,
@@ -14,7 +15,6 @@ import {
   type ValueForm,
 } from '@celeriac/core'
 import { z } from 'zod'
-import { isMapping } from '../manifest/param-names.ts'
 import { show } from '../values/show-value.ts'
 
 /** Every message of a run carries all of its values. */

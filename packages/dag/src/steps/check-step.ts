@@ -1,6 +1,5 @@
 /** The rules for the parameters of a Python step that its manifest cannot express. */
-import type { JsonObject, JsonValue } from '@celeriac/core'
-import { isMapping } from '../manifest/param-names.ts'
+import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 import { bundlePathFault } from '../names/bundle-paths.ts'
 import { show } from '../values/show-value.ts'

@@ -1,7 +1,6 @@
 /** A Python step is the one algorithm whose ports and parameters are declared by each operator. */
-import type { DagPlan, JsonObject, JsonValue } from '@celeriac/core'
+import { isMapping, type DagPlan, type JsonObject, type JsonValue } from '@celeriac/core'
 import { type AlgorithmManifest, portTypes } from '../manifest/manifest.ts'
-import { isMapping } from '../manifest/param-names.ts'
 import { describeGrant } from './step-connections.ts'
 
 export const pythonStepAlgorithm = 'algo_local_python'

@@ -1,7 +1,6 @@
 /** A Python operator names connections in its `connections`, and in the values that its schema marks with `x-connection`. */
-import { isConnectionName, isLateTemplate } from '@celeriac/core'
+import { isConnectionName, isLateTemplate, isMapping } from '@celeriac/core'
 import type { JsonObject, JsonValue, Template } from '@celeriac/core'
-import { isMapping } from '../manifest/param-names.ts'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 
 /** It quotes no value, because that may be a URL with a password. */

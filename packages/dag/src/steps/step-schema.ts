@@ -2,8 +2,7 @@
  * The subset of JSON Schema in which a Python step describes its `params`. Any viewer can send a schema, so it is
  * interpreted and never compiled, and it has no patterns or references.
  */
-import { hasLongDigits, type JsonObject, type JsonValue } from '@celeriac/core'
-import { isMapping } from '../manifest/param-names.ts'
+import { hasLongDigits, isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 import { nearestName } from '../names/nearest-name.ts'
 import { show, typeNameOf } from '../values/show-value.ts'

@@ -1,3 +1,4 @@
+import { isMapping } from '@celeriac/core'
 import { platformNameSchema } from '@celeriac/dag/names'
 import { z } from 'zod'
 
@@ -79,7 +80,7 @@ export const platformsSetting = (): z.ZodType<readonly Platform[]> =>
         context.addIssue(`the name of platform ${index + 1} ${named.error.issues[0]?.message}`)
         return []
       }
-      const parsed = platformSchema.safeParse({ kind: name, ...(isObject(given) ? given : { url: given }) })
+      const parsed = platformSchema.safeParse({ kind: name, ...(isMapping(given) ? given : { url: given }) })
       if (parsed.success) return [{ name, ...parsed.data }]
       for (const { path, message } of parsed.error.issues)
         context.addIssue(`${[name, ...path].join('.')}: ${message}`)
@@ -88,7 +89,7 @@ export const platformsSetting = (): z.ZodType<readonly Platform[]> =>
   })
 
 function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
-  if (typeof value !== 'string') return isObject(value) ? Object.entries(value) : []
+  if (typeof value !== 'string') return isMapping(value) ? Object.entries(value) : []
   if (/^\s*[\w-]+=/.test(value))
     return value.split(',').map((pair) => {
       const [kind = '', ...url] = pair.trim().split('=')
@@ -101,6 +102,3 @@ function entriesOf(value: unknown): readonly (readonly [string, unknown])[] {
     return []
   }
 }
-
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

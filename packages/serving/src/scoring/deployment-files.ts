@@ -1,5 +1,5 @@
 import { modelSignatureSchema, type Cell, type Prediction } from '@celeriac/contracts'
-import { AppError, type JsonObject } from '@celeriac/core'
+import { AppError, isMapping, type JsonObject } from '@celeriac/core'
 import { isCommitted, isStoreFailure, objectAt, readBounded } from '@celeriac/artifacts'
 import { setImmediate } from 'node:timers/promises'
 import { z } from 'zod'
@@ -51,19 +51,17 @@ export interface SampleRow {
 }
 
 const isFlat = (value: unknown): value is Readonly<Record<string, Cell>> =>
-  isObject(value) && Object.values(value).every(isCell)
+  isMapping(value) && Object.values(value).every(isCell)
 const isCell = (value: unknown): boolean => value === null || typeof value !== 'object'
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** By hand: a wide table has a hundred thousand cells, and `z.json` takes microseconds for each. */
 function isSampleRow(value: unknown): value is SampleRow {
-  if (!isObject(value)) return false
+  if (!isMapping(value)) return false
   const { input, output } = value as Readonly<Record<string, unknown>>
   // A `python_function` model may answer any JSON value.
   const isPart = ([name, part]: [string, unknown]): boolean =>
     name === 'predict_result' || isCell(part) || isFlat(part)
-  return isFlat(input) && isObject(output) && Object.entries(output).every(isPart)
+  return isFlat(input) && isMapping(output) && Object.entries(output).every(isPart)
 }
 
 const sampleRowsSchema = z

@@ -1,5 +1,5 @@
 import type { CheckedRow, Prediction } from '@celeriac/contracts'
-import { messageOf, type JsonValue } from '@celeriac/core'
+import { isMapping, messageOf, type JsonValue } from '@celeriac/core'
 import type { Scorer, ServingReport } from './scorer.ts'
 
 /** A row of the sample, and what Python answered. */
@@ -46,7 +46,7 @@ export function verifyScorer(
 function differenceOf(given: JsonValue | undefined, expected: JsonValue | undefined): number | null {
   if (typeof given === 'number' && typeof expected === 'number')
     return Math.abs(given - expected) / Math.max(1, Math.abs(expected))
-  if (!isObject(given) || !isObject(expected)) return given === expected ? 0 : null
+  if (!isMapping(given) || !isMapping(expected)) return given === expected ? 0 : null
   const names = Object.keys(expected)
   if (names.length !== Object.keys(given).length) return null
   let greatest = 0
@@ -58,6 +58,3 @@ function differenceOf(given: JsonValue | undefined, expected: JsonValue | undefi
   }
   return greatest
 }
-
-const isObject = (value: JsonValue | undefined): value is { readonly [name: string]: JsonValue } =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -1,8 +1,16 @@
 /** Finds the form of an operator's params or arguments, under the names that the plan has for them. */
-import { joinParts, mappingForm, needsForm, partOf, replaceParts, type ValueForm } from '@celeriac/core'
+import {
+  isMapping,
+  joinParts,
+  mappingForm,
+  needsForm,
+  partOf,
+  replaceParts,
+  type ValueForm,
+} from '@celeriac/core'
 import { listDefaultForms } from '../../manifest/exact-defaults.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
-import { canonicalParamName, isMapping, nestedAlgorithm } from '../../manifest/param-names.ts'
+import { canonicalParamName, nestedAlgorithm } from '../../manifest/param-names.ts'
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { exactOf, formOf, nodeAt } from '../yaml/node-form.ts'
 import type { YamlMapping, YamlNode } from '../yaml/yaml-tree.ts'

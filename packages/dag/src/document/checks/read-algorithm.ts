@@ -1,8 +1,7 @@
 /** Operators that a worker runs as an algorithm: `algo_name`, and the kinds that are short for one. */
-import type { JsonObject } from '@celeriac/core'
+import { isMapping, type JsonObject } from '@celeriac/core'
 import { namesLike } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
-import { isMapping } from '../../manifest/param-names.ts'
 import { manifestForOperator, pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { findReferenceFault } from '../../steps/step-connections.ts'
 import { withSchemaDefaults } from '../../steps/step-schema.ts'

@@ -1,6 +1,5 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import { z } from 'zod'
-import { isMapping } from '../../manifest/param-names.ts'
 import { dagNameFault, operatorIdFault } from '../../names/name-faults.ts'
 import { show } from '../../values/show-value.ts'
 import { refuseUnknownKeys } from '../document-keys.ts'

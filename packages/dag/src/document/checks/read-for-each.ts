@@ -1,5 +1,6 @@
 import {
   isLateReference,
+  isMapping,
   maxItems,
   parseItemId,
   placeholdersOf,
@@ -8,7 +9,6 @@ import {
 } from '@celeriac/core'
 import type { JsonValue, Placeholder, Template } from '@celeriac/core'
 import { z } from 'zod'
-import { isMapping } from '../../manifest/param-names.ts'
 import { operatorIdFault } from '../../names/name-faults.ts'
 import { show } from '../../values/show-value.ts'
 import type { DocumentPath } from '../problems/document-path.ts'

@@ -1,6 +1,5 @@
 /** Where the references of an HTTP text body stand, given its content type. */
-import type { JsonValue, Placeholder } from '@celeriac/core'
-import { isMapping } from '../../manifest/param-names.ts'
+import { isMapping, type JsonValue, type Placeholder } from '@celeriac/core'
 import { braces } from './references.ts'
 import { mark, markReferences, placesInText } from './text-places.ts'
 

@@ -1,4 +1,4 @@
-import { isLateReference, placeholdersOf, referenceName } from '@celeriac/core'
+import { isLateReference, isMapping, placeholdersOf, referenceName } from '@celeriac/core'
 import type { JsonObject, JsonValue, Template } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
@@ -11,13 +11,10 @@ import type { TemplateSite } from './parameter-scope.ts'
 import { type Language, languageOf, leftAsWritten, readTemplate } from './read-template.ts'
 import { earlyBraces, lateBraces } from './references.ts'
 
-const isObject = (value: JsonValue | undefined): value is JsonObject =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** The schemas together with their branches: a text is code if any of them says so. */
 const withBranches = (schemas: readonly (JsonValue | undefined)[]): JsonObject[] =>
   schemas
-    .filter(isObject)
+    .filter(isMapping)
     .flatMap((schema) => [
       schema,
       ...withBranches(['anyOf', 'oneOf', 'allOf', 'then', 'else'].flatMap((key) => schema[key] ?? [])),
@@ -27,7 +24,9 @@ const below = (schemas: readonly JsonObject[], step: string | number): JsonObjec
   withBranches(
     schemas.map(({ items, properties, additionalProperties }) => {
       if (typeof step === 'number') return items
-      return isObject(properties) && Object.hasOwn(properties, step) ? properties[step] : additionalProperties
+      return isMapping(properties) && Object.hasOwn(properties, step)
+        ? properties[step]
+        : additionalProperties
     }),
   )
 
@@ -35,7 +34,7 @@ const below = (schemas: readonly JsonObject[], step: string | number): JsonObjec
 const mayHoldCode = (schema: JsonValue): boolean =>
   typeof schema === 'object' &&
   schema !== null &&
-  ((isObject(schema) && languageOf([schema]) !== 'text') || Object.values(schema).some(mayHoldCode))
+  ((isMapping(schema) && languageOf([schema]) !== 'text') || Object.values(schema).some(mayHoldCode))
 
 /** The part of an operator that may hold references. */
 export interface TemplateSource {
@@ -98,7 +97,7 @@ function readText(
     else if (language !== 'code' && lateBraces.test(text)) warn(leftAsWritten(text))
     return null
   }
-  const params = isObject(values['params']) ? values['params'] : {}
+  const params = isMapping(values['params']) ? values['params'] : {}
   if (manifest?.algo_name === 'algo_local_http' && steps.length === 1 && steps[0] === 'body')
     return { language, parts: readBody(text, readMediaType(params['headers']), site) }
   const parts = readTemplate(text, language, site)

@@ -1,5 +1,4 @@
-import { partsOfType, type JsonValue, type Reference } from '@celeriac/core'
-import { isMapping } from '../../manifest/param-names.ts'
+import { isMapping, partsOfType, type JsonValue, type Reference } from '@celeriac/core'
 import { isPythonStep } from '../../steps/python-step.ts'
 import { parseTimeoutMs } from '../checks/operator-settings.ts'
 import type { DagShape } from '../read-shape.ts'

@@ -1,7 +1,8 @@
 /** Finds the place in a document's text for a failure that an operator has reported by its canonical parameters. */
+import { isMapping } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
-import { canonicalParamName, isMapping, nestedAlgorithm, plainParamName } from '../../manifest/param-names.ts'
+import { canonicalParamName, nestedAlgorithm, plainParamName } from '../../manifest/param-names.ts'
 import { defaultDagLimits } from '../limits.ts'
 import { readYaml } from '../yaml/read-yaml.ts'
 import { offsetOf } from '../yaml/yaml-tree.ts'
