@@ -1,6 +1,7 @@
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { titleIn } from '../forms/value-shape.ts'
 import { Select, TextField } from '../ui/fields.tsx'
 import styles from './params-fields.module.css'
 import { findRoundedParams, paramsOf, type ParamTexts } from './params.ts'
@@ -34,10 +35,10 @@ export function ParamsFields({ manifest, texts, onChange, faultAt: serverFaultAt
     >
       <summary>{t('train.params', { count: params.length })}</summary>
       <div>
-        {params.map(({ name, title, cnTitle, description, usual, choices }) => {
+        {params.map(({ name, schema, usual, choices }) => {
           const field = {
-            label: i18n.language === 'zh' ? cnTitle : title,
-            hint: description,
+            label: titleIn(schema, i18n.language) ?? name,
+            hint: schema.description,
             fault: faultAt(name),
             onChange: (text: string) => onChange({ ...texts, [name]: text }),
           }
