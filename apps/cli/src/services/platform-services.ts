@@ -67,7 +67,7 @@ export async function buildPlatformServices(
   const scheduler = schedulerService({ ...config, brokerUrl }, { ...parts, hasWorker: true })
   const workerParts = { logger, clock, metrics, version: cliVersion }
   const services: Service[] = [
-    { name: 'store', start: () => withLateOptimizing(() => store.start()), stop: () => store.stop() },
+    { name: 'store', start: () => withLateOptimizing(() => store.start(), logger), stop: () => store.stop() },
     { name: 'scheduler-broker', start: () => schedulerBroker.start(), stop: () => schedulerBroker.stop() },
     { name: 'worker-broker', start: () => workerBroker.start(), stop: () => workerBroker.stop() },
     scheduler,
