@@ -99,8 +99,13 @@ class AmqpBroker implements RabbitBroker {
       onReturned: (exchange, routingKey) =>
         this.#declarations.onReturned(this.#connections.session, exchange, routingKey),
     })
+    const addresses = parseBrokerUrls(url, heartbeatS, options.mayBlockEventLoop)
+    if (options.mayBlockEventLoop === true && addresses.some((each) => each.hasHeartbeatThread !== true))
+      this.#logger.info(
+        'the heartbeat thread is off with TLS and on Windows; heartbeats pause while a handler blocks',
+      )
     this.#connections = new ConnectionPair({
-      addresses: parseBrokerUrls(url, heartbeatS, options.mayBlockEventLoop),
+      addresses,
       name,
       connectTimeoutMs,
       backoff: this.#backoff,

@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module'
 import { connect as connectTcp, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import type { Logger } from '@celeriac/runtime'
 import { connect, credentials, type ChannelModel } from 'amqplib'
 import type { BrokerAddress } from './broker-url.ts'
 import { loadTlsOptions } from './tls-options.ts'
@@ -73,9 +74,15 @@ export async function openConnection(
   address: BrokerAddress,
   name: string,
   signal: AbortSignal,
+  logger: Logger,
 ): Promise<ChannelModel> {
   const driver = loadDriverClasses()
-  if (driver === null) return openWithPublicApi(address, name, signal)
+  if (driver === null) {
+    logger.info(
+      "amqplib's files were not found, as in a bundle; a refused connection may lack the broker's reason",
+    )
+    return openWithPublicApi(address, name, signal)
+  }
   const socket = await connectedSocket(address, signal)
   const connection = new driver.Connection(socket)
   const refusal = watchForRefusal(connection)

@@ -59,7 +59,7 @@ export class Session {
     const timer = setTimeout(abort, timeoutMs)
     signal.addEventListener('abort', abort)
     try {
-      const model = await openConnection(address, name, socket.signal)
+      const model = await openConnection(address, name, socket.signal, logger)
       readAnyHeaders(model.connection)
       readPlainFrames(model.connection, receiveOnArrival(model.connection))
       const session = new Session(address, model, socket)
