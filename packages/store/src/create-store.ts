@@ -1,5 +1,6 @@
 import type { Store, TaskHistoryStore, TaskResultStore } from '@celeriac/core'
 import type { AttentionStore } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import { bindAttentionStore } from './attention-store.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 import { PgliteDatabase } from './pglite-database.ts'
@@ -28,6 +29,7 @@ export interface PgliteStoreOptions extends Pick<BindStoreOptions, 'onOperation'
   readonly dataDir: string
   /** Called during `start` on a folder, when PostgreSQL's code is loaded but has not been started. */
   readonly onLoaded?: () => void
+  readonly logger?: Logger
 }
 
 /** A store on PostgreSQL inside this process (PGlite). `start` migrates by itself. */
@@ -40,7 +42,7 @@ export function createPgliteStores(options: PgliteStoreOptions): {
   readonly attentionStore: AttentionStore
   readonly taskResults: TaskResultStore
 } {
-  const database = new PgliteDatabase(options.dataDir, options.onLoaded)
+  const database = new PgliteDatabase(options.dataDir, options.onLoaded, options.logger)
   const store = bindStore(database, { ...options, isMigratedOnStart: true })
   return {
     store,

@@ -1,4 +1,5 @@
-import { AppError } from '@celeriac/core'
+import { AppError, messageOf } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import { execFile, type ExecFileException } from 'node:child_process'
 import { mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
@@ -19,7 +20,7 @@ const stopSignals: ReadonlySet<unknown> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP'
  * hundreds of megabytes that a process never returns. If the child fails, the folder stays empty: PGlite then runs initdb
  * itself, and reports the cause. Returns whether it has created the database.
  */
-export async function initializeInChild(dataDir: string): Promise<boolean> {
+export async function initializeInChild(dataDir: string, logger?: Logger): Promise<boolean> {
   const names = await readdir(dataDir)
   const drafts = names.filter((name) => name.startsWith(draftPrefix))
   for (const name of drafts) await removeDraft(join(dataDir, name))
@@ -27,7 +28,7 @@ export async function initializeInChild(dataDir: string): Promise<boolean> {
   // The child outlives a parent that is killed, so it must not write where the next start opens the database.
   const draft = await mkdtemp(join(dataDir, draftPrefix))
   try {
-    if (!(await runInitdb(draft))) return false
+    if (!(await runInitdb(draft, logger))) return false
     const made = (await readdir(draft)).filter((name) => name !== versionFile)
     for (const name of [...made, versionFile]) await rename(join(draft, name), join(dataDir, name))
     return true
@@ -40,7 +41,7 @@ export async function initializeInChild(dataDir: string): Promise<boolean> {
 const removeDraft = (draft: string): Promise<void> =>
   rm(draft, { recursive: true, force: true }).catch(() => undefined)
 
-async function runInitdb(dataDir: string): Promise<boolean> {
+async function runInitdb(dataDir: string, logger?: Logger): Promise<boolean> {
   // The CommonJS build fails in a folder with # or % in its path.
   const folder = dirname(createRequire(import.meta.url).resolve('@electric-sql/pglite'))
   const library = pathToFileURL(join(folder, 'index.js')).href
@@ -53,6 +54,10 @@ async function runInitdb(dataDir: string): Promise<boolean> {
     // Ctrl-C reaches the child too. Starting over in this process would delay the exit by seconds.
     if (stopSignals.has((error as ExecFileException).signal))
       throw new AppError('STORE_UNAVAILABLE', 'the creation of the database was interrupted')
+    logger?.warn(
+      { reason: messageOf(error) },
+      'a child process could not create the database; creating it here needs more memory',
+    )
     return false
   }
 }

@@ -1,6 +1,6 @@
 import { isAbsolute, resolve } from 'node:path'
 import { PGlite } from '@electric-sql/pglite'
-import { closeToOthers, makeOwnDirectory } from '@celeriac/runtime'
+import { closeToOthers, makeOwnDirectory, type Logger } from '@celeriac/runtime'
 import { drizzle } from 'drizzle-orm/pglite'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
@@ -24,6 +24,7 @@ const startParams = [...PGlite.defaultStartParams, '-c', 'shared_memory_type=sys
 export class PgliteDatabase implements Database {
   readonly #dataDir: string
   readonly #onLoaded: (() => void) | undefined
+  readonly #logger: Logger | undefined
   #lock: DataDirLock | null = null
   #client: PGlite | null = null
   #builder: Queryable | null = null
@@ -31,8 +32,9 @@ export class PgliteDatabase implements Database {
   #vacuuming: Promise<void> | null = null
 
   /** @param dataDir a folder, made when it does not exist, or {@link memoryDataDir} */
-  constructor(dataDir: string, onLoaded?: () => void) {
+  constructor(dataDir: string, onLoaded?: () => void, logger?: Logger) {
     this.#onLoaded = onLoaded
+    this.#logger = logger
     this.#dataDir = dataDir === memoryDataDir || isAbsolute(dataDir) ? dataDir : resolve(dataDir)
   }
 
@@ -42,7 +44,7 @@ export class PgliteDatabase implements Database {
       this.#lock = await lockDataDir(this.#dataDir)
     }
     try {
-      this.#client = await openClient(this.#dataDir, this.#onLoaded)
+      this.#client = await openClient(this.#dataDir, this.#onLoaded, this.#logger)
     } catch (error) {
       await this.#unlock()
       throw error
@@ -109,12 +111,12 @@ export class PgliteDatabase implements Database {
   }
 }
 
-async function openClient(dataDir: string, onLoaded?: () => void): Promise<PGlite> {
-  if (dataDir === memoryDataDir) return PGlite.create(dataDir, await loadModuleOption())
+async function openClient(dataDir: string, onLoaded?: () => void, logger?: Logger): Promise<PGlite> {
+  if (dataDir === memoryDataDir) return PGlite.create(dataDir, await loadModuleOption(logger))
   // It compiles on other threads while the folder is prepared.
-  const compiling = loadModuleOption()
+  const compiling = loadModuleOption(logger)
   await makeOwnDirectory(dataDir)
-  const isNew = await initializeInChild(dataDir)
+  const isNew = await initializeInChild(dataDir, logger)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
   // Nobody else can enter a closed folder, so its thousand files are not checked at every start.
   await closeToOthers(dataDir, { skipsClosed: !isNew })

@@ -1,6 +1,8 @@
 import { open } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { messageOf } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 
 /**
  * Once glibc has freed a block of up to 32 MiB, it keeps up to twice that size in each thread's heap. PGlite's own 9 MB
@@ -11,14 +13,23 @@ const bufferBytes = 33 * 2 ** 20
 // TypeScript declares it only for browsers.
 declare const WebAssembly: { compile(bytes: Uint8Array): Promise<object> }
 
-let compiled: Promise<{ pgliteWasmModule?: object }> | undefined
+let compiled: Promise<object> | undefined
 
 /** PGlite's option with PostgreSQL's code, compiled once per process. If that fails, PGlite loads it and reports the cause. */
-export const loadModuleOption = (): NonNullable<typeof compiled> =>
-  (compiled ??= compileModule().then(
+export const loadModuleOption = (
+  logger?: Logger,
+  compiling = (compiled ??= compileModule()),
+): Promise<{ pgliteWasmModule?: object }> =>
+  compiling.then(
     (pgliteWasmModule) => ({ pgliteWasmModule }),
-    () => ({}),
-  ))
+    (error: unknown) => {
+      logger?.warn(
+        { reason: messageOf(error) },
+        'pglite.wasm was not precompiled; the embedded database needs more memory',
+      )
+      return {}
+    },
+  )
 
 async function compileModule(): Promise<object> {
   const library = createRequire(import.meta.url).resolve('@electric-sql/pglite')

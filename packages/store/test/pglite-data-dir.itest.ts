@@ -66,6 +66,13 @@ test("PostgreSQL's code is found in the installed library", async () => {
   expect(await loadModuleOption()).toHaveProperty('pgliteWasmModule')
 })
 
+test('code that cannot be precompiled is left to PGlite, with a warning', async () => {
+  const reasons = []
+  const logger = { warn: ({ reason }) => reasons.push(reason) }
+  expect(await loadModuleOption(logger, Promise.reject(new Error('moved')))).toEqual({})
+  expect(reasons).toEqual(['moved'])
+})
+
 test('a child process creates the database, and a folder with other files is left alone', async () => {
   await initializeInChild(folder)
   const made = await readdir(folder)
@@ -73,6 +80,19 @@ test('a child process creates the database, and a folder with other files is lef
   await rm(join(folder, 'PG_VERSION'))
   await initializeInChild(folder)
   expect(await readdir(folder)).toEqual(made.filter((name) => name !== 'PG_VERSION'))
+})
+
+test('a child that fails leaves the folder empty, with a warning', async () => {
+  const { execPath } = process
+  const warnings = []
+  process.execPath = join(folder, 'missing')
+  try {
+    expect(await initializeInChild(folder, { warn: (_, text) => warnings.push(text) })).toBe(false)
+  } finally {
+    process.execPath = execPath
+  }
+  expect(warnings).toEqual([expect.stringContaining('could not create the database')])
+  expect(await readdir(folder)).toEqual([])
 })
 
 test('an interrupted creation is not started over, and leaves the folder empty', async () => {

@@ -81,7 +81,7 @@ export async function buildPlatformServices(
         startDistributedWorker({ ...config, queues: null, executor: {}, platforms: null }, workerParts),
       ),
     )
-  services.push(idleCollectionService(clock))
+  services.push(idleCollectionService(clock, logger))
   return { services, entrance: scheduler.entrance }
 }
 
@@ -106,6 +106,7 @@ function openStores(
         dataDir: join(config.dataDir, 'pglite'),
         onOperation,
         onLoaded: limitOptimizingCharges,
+        logger,
       })
     : createPgStores({ url: config.databaseUrl, logger, onOperation })
 }
