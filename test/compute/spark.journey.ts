@@ -153,6 +153,13 @@ test('compute check passes on Spark and on the stand-in for Livy, and says what 
   expect(code).toBe(1)
 })
 
+test('PySpark has the private names that the job program and the check use', async () => {
+  const program =
+    'from pyspark import SparkContext as C; print(callable(C._ensure_initialized), hasattr(C, "_jvm"))'
+  const { stdout } = await promisify(execFile)(cluster.env.PYSPARK_PYTHON, ['-c', program])
+  expect(stdout).toBe('True True\n')
+})
+
 test('the Livy client from PyPI can work with the stand-in', async () => {
   const program = join(platform.scratchDir, 'sum.py')
   await writeFile(program, 'print(6 * 7)')
