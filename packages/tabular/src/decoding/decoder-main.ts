@@ -1,18 +1,13 @@
 /** Entry point of a decoder process. Its argument is the memory limit in MiB. */
 import { isAppError, messageOf } from '@celeriac/core'
-import type { ThreadAnswer } from '@celeriac/runtime/threads'
-import { Worker } from 'node:worker_threads'
+import { startWatchdog, type ThreadAnswer } from '@celeriac/runtime/threads'
 import { decoderJobs, type DecoderJobs } from './decoder-jobs.ts'
 import type { DecoderAnswer } from './decoder.ts'
 
 const mib = 1_048_576
 
 // Decoding blocks the main thread, so another thread watches the memory and the parent.
-const watch = `setInterval(() => {
-  if (process.memoryUsage.rss() > ${Number(process.argv[2]) * mib} || process.ppid !== ${process.ppid})
-    process.kill(process.pid, 'SIGKILL')
-}, 25)`
-new Worker(watch, { eval: true, execArgv: [], name: 'memory-watch' }).unref()
+startWatchdog({ intervalMs: 25, maxRssBytes: Number(process.argv[2]) * mib })
 
 // Ctrl-C and systemd signal the whole process group. The parent still needs the current answer while it drains.
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => undefined)

@@ -1,4 +1,5 @@
 /** JSON lines or a JSON array as records. The file is read twice, because its last line may bring a new column. */
+import { isMapping } from '@celeriac/core'
 import { bare, formOf } from '../cells/cell-form.ts'
 import type { CsvRecord } from '../csv/record-splitter.ts'
 import { textPieces } from '../csv/records.ts'
@@ -97,9 +98,6 @@ async function* linesOf(file: Bytes): AsyncGenerator<JsonText[]> {
   if (rest !== '') yield [{ text: rest, line }]
 }
 
-const isObject = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-
 /** Null for an empty line. */
 function fieldsOf({ text, line }: JsonText): Map<string, unknown> | null {
   if (text.trim() === '') return null
@@ -109,7 +107,7 @@ function fieldsOf({ text, line }: JsonText): Map<string, unknown> | null {
     if (depth > maxDepth || prefix.length > 1_000) throw fault(line, 'the objects are nested too deeply')
     for (const [key, value] of Object.entries(object) as [string, unknown][]) {
       const name = prefix + key
-      if (isObject(value)) flatten(value, `${name}.`, depth + 1)
+      if (isMapping(value)) flatten(value, `${name}.`, depth + 1)
       else if (fields.has(name)) throw fault(line, `two values belong to the column ${shownName(name)}`)
       else
         fields.set(
@@ -124,7 +122,7 @@ function fieldsOf({ text, line }: JsonText): Map<string, unknown> | null {
         number === undefined ? token : `"\\u0000${number}"`,
       ),
     )
-    if (isObject(value)) {
+    if (isMapping(value)) {
       flatten(value, '', 1)
       return fields
     }
