@@ -28,13 +28,8 @@ from .tables import SIDECAR_FILE, read_sidecar
 MODEL_FILE = "model.joblib"
 PLAIN_FILE = "model.json"
 SCORER_LIMIT_BYTES = 32 * 1024 * 1024
-_FLOAT32_MODULES = (
-    "sklearn.tree.",
-    "sklearn.ensemble._forest",
-    "sklearn.ensemble._gb",
-    "sklearn.ensemble._iforest",
-    "xgboost.",
-)
+_FLOAT32_MODULES = ("sklearn.tree.", "xgboost.")
+_FLOAT32_ENSEMBLES = ("RandomForest", "ExtraTrees", "GradientBoosting", "IsolationForest")
 
 
 class Scores(NamedTuple):
@@ -86,7 +81,10 @@ class ModelArtifact:
         """Whether the estimator compares float32, as trees do: greater numbers are refused by it."""
         if isinstance(self.estimator, PlainModel):
             return self.estimator.has_trees
-        return type(getattr(self.estimator, "wrapped", self.estimator)).__module__.startswith(_FLOAT32_MODULES)
+        kind = type(getattr(self.estimator, "wrapped", self.estimator))
+        if kind.__module__.startswith("sklearn.ensemble."):
+            return kind.__name__.startswith(_FLOAT32_ENSEMBLES)
+        return kind.__module__.startswith(_FLOAT32_MODULES)
 
     @property
     def file(self) -> str:

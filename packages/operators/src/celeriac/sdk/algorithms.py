@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 import keyword
-import sys
+import traceback
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -46,7 +46,7 @@ class Algorithm:
                 bare = key.removesuffix("_")
                 params[bare if keyword.iskeyword(bare) else key] = to_json(value, f"the parameter {key} of {name}")
         if self._file_of and params.get("file") is not None and params.get(self._file_of) is None:
-            params[self._file_of] = _read_beside(sys._getframe(1).f_code.co_filename, str(params["file"]))
+            params[self._file_of] = _read_beside(traceback.extract_stack(limit=2)[0].filename, str(params["file"]))
         details = {"algo_name": name, **({"params": params} if params else {})}
         return graph.add(name.removeprefix("algo_"), Node(details, self._inputs, self._outputs), inputs, id, when)
 

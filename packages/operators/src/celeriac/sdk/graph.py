@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+import inspect
 import itertools
 import re
-import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, field
@@ -189,7 +189,7 @@ class Graph:
         for found in re.finditer(r"<step ([^>]+)>", str(node.details)):
             if found[1] in self.nodes:
                 raise DagError(f"a text holds the whole step {found[1]}; pick one of its values, as in {{step.rows}}")
-        frame: Any = sys._getframe()
+        frame: Any = inspect.currentframe()
         while frame is not None and frame.f_code.co_filename != self._filename:
             frame = frame.f_back
         node.line = frame and frame.f_lineno

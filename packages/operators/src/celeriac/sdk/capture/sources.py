@@ -40,7 +40,7 @@ class Unit:
             child: node
             for node in ast.walk(self.tree)
             for child in ast.iter_child_nodes(node)
-            if child._fields or child._attributes
+            if child._fields or hasattr(child, "lineno")
         }
 
     @functools.cached_property

@@ -149,7 +149,7 @@ def _list_sent_values(bundle: Bundle, node: Node, reach: Reach, entry: Scope) ->
 def _list_past_changes(scopes: list[Scope]) -> Iterator[Change]:
     """The changes of these scopes and of the code that is compiling the DAG, up to the line that it has reached."""
     project, reached = scopes[0].project, {}
-    for frame, line in traceback.walk_stack(sys._getframe()):
+    for frame, line in traceback.walk_stack(inspect.currentframe()):
         if module := project.open_module(frame.f_globals):
             scopes = [*scopes, project.open_code(frame.f_code, frame.f_globals) or module, module]
             reached[read_unit(frame.f_code.co_filename).label, frame.f_code.co_name] = line
