@@ -48,12 +48,14 @@ _SIGNED_HEADERS = (
 def sign_tasks(app: Celery, key_id: str, secret: str) -> None:
     """Have all tasks of the app signed from now on. Call it once, where the app is made.
 
-    Raises ValueError for a key that the other side would refuse.
+    Raises ValueError for a key that the other side would refuse, and RuntimeError for an unsupported kombu.
     """
     if not re.fullmatch(r"[A-Za-z0-9_-]{1,64}", key_id):
         raise ValueError("the key id must be made of letters, digits, - and _")
     if len(secret) < MIN_SECRET_LENGTH:
         raise ValueError(f"the secret must have at least {MIN_SECRET_LENGTH} characters")
+    if not hasattr(Producer, "_publish"):
+        raise RuntimeError("tasks cannot be signed with this version of kombu: it has no Producer._publish")
 
     class SigningProducer(Producer):
         def _publish(self, body, priority, content_type, content_encoding, headers, properties, *args, **kwargs):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import re
+import warnings
 
 from sklearn.ensemble import HistGradientBoostingClassifier, HistGradientBoostingRegressor
 
@@ -20,9 +21,11 @@ class RoundLines(io.TextIOBase):
 
     def __init__(self, ctx: Context) -> None:
         self._ctx = ctx
+        self.has_matched = False
 
     def write(self, text: str) -> int:
         if found := re.match(r"\[(\d+)/", text):
+            self.has_matched = True
             report_round(self._ctx, int(found[1]))
         return len(text)
 
@@ -43,8 +46,10 @@ def fit(ctx: Context, data: TrainingSet) -> Fitted:
         n_iter_no_change=patience or 1,
         verbose=2,
     )
-    with contextlib.redirect_stdout(RoundLines(ctx)):
+    with contextlib.redirect_stdout(RoundLines(ctx)) as lines:
         model.fit(data.x, data.y, sample_weight=data.weights)
+    if not lines.has_matched:
+        warnings.warn("rounds are not reported: this scikit-learn prints them in an unknown format", stacklevel=1)
     charts = []
     if patience is not None:
         rounds = range(len(model.train_score_))

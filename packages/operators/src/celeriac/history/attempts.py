@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import uuid
+import warnings
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
@@ -135,6 +136,8 @@ class AttemptRecorder:
         info = message.delivery_info
         exchange, key = info.get("exchange"), info.get("routing_key")
         consumer = self._consumer.task_consumer
+        if consumer is not None and not hasattr(consumer, "_active_tags"):
+            warnings.warn("the history infers queues from routes: this kombu has no _active_tags", stacklevel=1)
         for queue, tag in list(getattr(consumer, "_active_tags", {}).items()):
             if tag == info.get("consumer_tag"):
                 return to_name(queue)

@@ -17,7 +17,7 @@ from celery.utils.serialization import get_pickled_exception
 from .attempts import Attempt, AttemptRecorder, Outcome
 from .find_secrets import Call
 from .policies import Policies
-from .records import never_raises
+from .records import logger, never_raises
 from .sender import Sender
 
 
@@ -25,12 +25,22 @@ def create_worker_step(policies: Policies, sender: Sender) -> type:
     class HistoryStep(bootsteps.Step):  # type: ignore[misc]
         def __init__(self, consumer: Any, **options: Any) -> None:
             super().__init__(consumer, **options)
+            _warn_of_missing_hooks()
             recorder = AttemptRecorder(consumer, policies, sender)
             _hook_refusals(consumer, recorder)
             for task in consumer.app.tasks.values():
                 task.Request = _extend_request(symbol_by_name(task.Request), recorder)
 
     return HistoryStep
+
+
+def _warn_of_missing_hooks() -> None:
+    """An override of a private method that Celery has dropped would never be called."""
+    from celery.worker.request import Request  # A process that only sends tasks never needs this module.
+
+    for event in ("revoked", "cancelled"):
+        if not hasattr(Request, f"_announce_{event}"):
+            logger.warning("the history will miss %s tasks: this Celery has no Request._announce_%s", event, event)
 
 
 def _hook_refusals(consumer: Any, recorder: AttemptRecorder) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import warnings
 from collections.abc import Iterator
 from typing import Any
 
@@ -70,9 +71,20 @@ def input_columns(estimator: Any, names: list[str], *, keep_dropped: bool) -> li
     return [known.get(name, Column(name)) for name in names]
 
 
+def hides_category_encoder(estimator: Any) -> bool:
+    """Since scikit-learn 1.4, histogram boosting keeps the encoder of its categories in the private `_preprocessor`."""
+    if getattr(estimator, "is_categorical_", None) is None or hasattr(estimator, "_preprocessor"):
+        return False
+    import sklearn
+
+    return not sklearn.__version__.startswith("1.3.")
+
+
 def _encoded(estimator: Any, names: list[str]) -> Iterator[Column]:
     """The columns that reach an encoder or a vectorizer unchanged, but for imputed values."""
     for step in steps_of(estimator):
+        if hides_category_encoder(step):
+            warnings.warn("the model's categories are unknown: this scikit-learn has no _preprocessor", stacklevel=1)
         # Histogram boosting encodes categories with a ColumnTransformer of its own.
         step = getattr(step, "_preprocessor", None) or step
         if members := _members(step):

@@ -13,6 +13,7 @@ import contextlib
 import io
 import re
 import sys
+import warnings
 from collections.abc import Callable, Iterator
 from typing import Optional, TextIO
 
@@ -30,6 +31,7 @@ class IterationLines(io.TextIOBase):
         self._on_iteration = on_iteration
         self._passed_to = passed_to
         self._line = ""
+        self.has_matched = False
 
     def writable(self) -> bool:
         return True
@@ -51,10 +53,13 @@ class IterationLines(io.TextIOBase):
             self._on_iteration(int(found[1]) + 1, None, found[2])
         elif found := _STEP.match(line):
             self._on_iteration(int(found[1]), int(found[2]), found[3])
+        self.has_matched |= found is not None
 
 
 @contextlib.contextmanager
 def iterations_heard(on_iteration: Listener, *, shown: bool) -> Iterator[None]:
     """Hears the iterations of a verbose fit in the block. `shown`: the printed lines also go to the log."""
-    with contextlib.redirect_stdout(IterationLines(on_iteration, sys.stdout if shown else None)):
+    with contextlib.redirect_stdout(IterationLines(on_iteration, sys.stdout if shown else None)) as lines:
         yield
+    if not lines.has_matched:
+        warnings.warn("iterations are not reported: this scikit-learn prints them in an unknown format", stacklevel=1)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+import warnings
 from collections.abc import Iterator, Sequence
 
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError, PlatformUnavailable, StoreRefused
@@ -56,6 +57,8 @@ def is_from_spark(error: BaseException) -> bool:
 def _find_sql_states(error: BaseException) -> list[str]:
     """Spark 3.5 does not put the SQL state into an error's text, so it is read from the Java causes."""
     states = [_STATEMENT_FAULT] if _is_statement_fault(error) else []
+    if type(error).__module__ == "pyspark.errors.exceptions.captured" and not hasattr(error, "_origin"):
+        warnings.warn("a permanent error may be retried: this PySpark's exceptions have no _origin", stacklevel=1)
     java = getattr(error, "_origin", None) or getattr(error, "java_exception", None)
     for _ in range(CAUSE_DEPTH):
         with contextlib.suppress(Exception):  # Only Spark's own exceptions have a state.

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import itertools
 import re
+import warnings
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 from functools import cached_property
@@ -80,6 +81,8 @@ class Mysql(Database):
             self._session = pymysql.connect(**self._settings, conv=ENCODERS, read_timeout=timeout_s, autocommit=True)
         except RuntimeError as error:
             raise pymysql.OperationalError(0, f"{error}; or connect with TLS") from None
+        if not hasattr(self._session, "_read_timeout"):
+            warnings.warn(f"statements time out after {timeout_s:g} s: this PyMySQL has no _read_timeout", stacklevel=1)
         self._session._read_timeout = None
         self._thread = self._session.thread_id()
         self._modes = modes = self.execute("SELECT @@sql_mode")[0][0]

@@ -13,6 +13,7 @@ from sklearn import ensemble, svm, tree
 from ...artifacts.plain_model import NotNative, PlainModel
 from ...artifacts.scorer_models import describe_estimator
 from ...errors import NotExplainable
+from ...imported.pipeline_columns import hides_category_encoder
 from ...learning.estimators import Relabelled, Scorecard
 from ...runtime.compat import zip
 from ...runtime.extras import import_extra
@@ -136,6 +137,8 @@ def _boosted(model: Any) -> Method:
 
 
 def _histogram_boosted(model: Any) -> Method:
+    if hides_category_encoder(model):  # The contributions would go to the wrong features.
+        raise NotExplainable("histogram boosting with categories cannot be explained with this version of scikit-learn")
     sums = [TreeSum(map(read_histogram_tree, parts)) for parts in zip(*model._predictors, strict=True)]
     encoder = getattr(model, "_preprocessor", None)
 
