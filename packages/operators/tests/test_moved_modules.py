@@ -71,3 +71,38 @@ def test_a_misspelt_name_is_reported_as_it_was_written():
 def test_no_source_file_takes_the_name_of_a_moved_module():
     places = [PACKAGE / name.replace(".", "/") for name in moved.MODULES]
     assert [each for each in places if each.with_suffix(".py").exists() or (each / "__init__.py").exists()] == []
+
+
+def test_a_package_still_has_the_modules_that_left_it():
+    names = run_python("""
+import celeriac.artifacts
+from celeriac.serving_check import changes
+print(celeriac.artifacts.uris.__name__, changes.__name__)
+""")
+    assert names == ["celeriac.storage.uris", "celeriac.artifacts.changes"]
+
+
+def test_threads_can_import_an_old_name_at_once():
+    names = run_python("""
+from concurrent.futures import ThreadPoolExecutor
+import celeriac.artifacts
+def load(_):
+    from celeriac.artifacts.deployments import Deployment
+    return Deployment.__name__
+print(*ThreadPoolExecutor(8).map(load, range(8)))
+""")
+    assert names == ["Deployment"] * 8
+
+
+def test_an_older_package_that_takes_over_a_spark_executor_keeps_its_modules(tmp_path):
+    (tmp_path / "celeriac").mkdir()
+    for name in ("__init__", "reading"):
+        (tmp_path / f"celeriac/{name}.py").touch()
+    names = run_python(f"""
+import sys, celeriac
+earlier = [sys.modules.pop(name) for name in list(sys.modules) if name.startswith("celeriac")]
+sys.path.insert(0, {str(tmp_path)!r})
+import celeriac.reading
+print(celeriac.reading.__name__)
+""")
+    assert names == ["celeriac.reading"]

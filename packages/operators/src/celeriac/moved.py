@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Sequence
+from functools import cache
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from importlib.util import find_spec
@@ -166,20 +167,38 @@ def find_current_name(name: str) -> str:
     return name
 
 
+@cache
+def _list_former_children() -> dict[str, dict[str, str]]:
+    """For each package, the modules that left it and their current names."""
+    children: dict[str, dict[str, str]] = {}
+    for released, current in MODULES.items():
+        package, _, child = (PREFIX + released).rpartition(".")
+        children.setdefault(find_current_name(package), {})[child] = PREFIX + current
+    return children
+
+
 class _Finder:
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        if not name.startswith(PREFIX):
+        # A Spark executor may have replaced this package with that of another release.
+        if not name.startswith(PREFIX) or getattr(sys.modules.get(__name__), "_Finder", None) is not type(self):
             return None
         if (current := find_current_name(name)) != name:
             found = find_spec(current)
             return found and ModuleSpec(name, _AliasLoader(name, found.origin or ""), origin=found.origin)
-        spec = PathFinder.find_spec(name, path) if name.removeprefix(PREFIX) in NAMES else None
+        is_split = name.removeprefix(PREFIX) in NAMES or name in _list_former_children()
+        spec = PathFinder.find_spec(name, path) if is_split else None
         if spec is not None and isinstance(spec.loader, SourceFileLoader):
             spec.loader = _SplitLoader(name, spec.loader.path)
         return spec
 
 
 class _AliasLoader(SourceFileLoader):
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        """Another thread can get this placeholder before `exec_module` replaces it."""
+        current, placeholder = import_module(find_current_name(self.name)), ModuleType(self.name)
+        vars(placeholder)["__getattr__"] = lambda name: getattr(current, name)
+        return placeholder
+
     def exec_module(self, module: ModuleType) -> None:
         # An import returns whatever `sys.modules` then holds, so both names share one module with its classes.
         sys.modules[self.name] = import_module(find_current_name(self.name))
@@ -191,7 +210,9 @@ class _SplitLoader(SourceFileLoader):
         super().exec_module(module)
 
     def _find_moved_name(self, name: str) -> object:
-        for part, names in NAMES[self.name.removeprefix(PREFIX)].items():
+        if child := _list_former_children().get(self.name, {}).get(name):
+            return import_module(child)
+        for part, names in NAMES.get(self.name.removeprefix(PREFIX), {}).items():
             if name in names:
                 return getattr(import_module(PREFIX + part), name)
         raise AttributeError(f"module {self.name!r} has no attribute {name!r}")
