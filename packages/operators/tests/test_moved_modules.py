@@ -106,3 +106,18 @@ import celeriac.reading
 print(celeriac.reading.__name__)
 """)
     assert names == ["celeriac.reading"]
+
+
+def test_the_deprecated_names_work():
+    lines = run_python("""
+import pyarrow as pa
+from celeriac.files.column_types import TextSurvey
+from celeriac.learning.logistic_loss import share_logistic_loss
+survey = TextSurvey(["NA"])
+with share_logistic_loss(1_000_000):
+    for cells in (["1", "NA"], ["2.5"], ["many"]):
+        survey.add(pa.chunked_array([cells]))
+        print(survey.column().type)
+print(survey.column().example)
+""")
+    assert lines == ["int64", "double", "string", "many"]
