@@ -198,8 +198,9 @@ def test_a_row_that_the_code_cannot_take_is_refused_with_its_line(workspace):
     code = "def make(rows):\n    return rows.assign(made=[len(city) + 'BG'.index(city[0]) for city in rows.city])"
     deployed = train(workspace, {"code": code, "function": "make", "row_wise": True}, ["made"])[3]
     deployment = Deployment.load(deployed.out()["uri"])
-    with pytest.raises(InvalidInput, match=r"^<code>, line 2 .*ValueError"):
+    with pytest.raises(InvalidInput, match=r"^<code>, line 2 .*ValueError") as caught:
         deployment.predict([{"city": "Wien"}])
+    assert 'File "<code>", line 2, in make' in caught.value.user_traceback
     with pytest.raises(InvalidParams, match=r"rows\[0\].city: expected string, got null"):
         deployment.predict([{"city": None}])
 

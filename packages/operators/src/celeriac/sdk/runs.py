@@ -263,7 +263,8 @@ class Run(Displayed):
             items = self._transport.get(path, state="failed", limit=20)["items"]
             first, others = (items or [first])[0], items[1:] + others
         name, error = first["id"], first["error"]
-        message = f"{name} failed in {title}: {self._relocate(name, error['message'])}"
+        kind = "KeyError: " if error.get("exc_type") == "KeyError" else ""  # Its text is only the key.
+        message = f"{name} failed in {title}: {kind}{self._relocate(name, error['message'])}"
         if others:
             message += f"\nAlso failed: {', '.join(each['id'] for each in others[:20])}"
         traceback = error["traceback"] and self._relocate(name, error["traceback"])

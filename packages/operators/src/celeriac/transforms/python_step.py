@@ -50,7 +50,9 @@ class PythonStep(Transform):
             if not serving or type(error) is not OperatorError or error.code != OperatorError.code:
                 raise
             # The code worked in training, so these rows are what it cannot take.
-            raise InvalidInput(error.message) from None
+            refusal = InvalidInput(error.message)
+            refusal.user_traceback = error.user_traceback
+            raise refusal from None
         return self._complete(output, table, given, serving)
 
     def apply_noted(self, table: pa.Table, notes: Notes) -> tuple[pa.Table, Notes]:

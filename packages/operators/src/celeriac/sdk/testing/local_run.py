@@ -108,8 +108,8 @@ class LocalRun(Run):
         """The failure has the frames of the user's exception, so that a post-mortem debugger stops in their code."""
         failure = super()._describe_failure()
         cause = self._outcomes[failure.operator or ""].error
-        if cause is not None and getattr(cause, "user_traceback", None):
-            cause = cause.__context__ or cause
+        while cause is not None and getattr(cause, "user_traceback", None) and cause.__context__:
+            cause = cause.__context__
         failure.args = (str(failure).partition("\n\nOn the worker:")[0],)
         failure.__cause__ = cause
         return failure.with_traceback(cause.__traceback__ if cause else None)
