@@ -196,6 +196,22 @@ def test_a_warm_process_stores_nothing_for_an_edited_module(workspace: Workspace
     assert (differing(restarted), restarted.metrics) == (["code.cached_rates.py"], {"value": 22})
 
 
+def test_an_edited_helper_in_the_folder_of_an_algorithm_misses(workspace, monkeypatch):
+    own_algorithm(workspace, "__import__('importlib').import_module('.rates', __package__).RATE")
+
+    def run(name, rate):
+        (workspace.root / "rates.py").write_text(f"RATE = {rate}")
+        registry.forget_user_algorithms()  # On a worker, each attempt has a new process.
+        try:
+            return Run(workspace, name)("own", {})
+        finally:
+            registry.forget_user_algorithms()
+
+    results = [run("a", 1), run("b", 22), run("c", 22)]
+    assert [each.metrics["value"] for each in results] == [1, 22, 22]
+    assert (kinds(*results), differing(results[1])) == (["miss", "miss", "hit"], ["code.rates.py"])
+
+
 def test_another_version_of_a_library_misses(workspace: Workspace, monkeypatch: pytest.MonkeyPatch) -> None:
     Run(workspace, "a").read()
     (workspace.root / "numpy-99.0.dist-info").mkdir()

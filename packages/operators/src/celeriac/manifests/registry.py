@@ -142,6 +142,15 @@ def user_directories() -> list[Path]:
     return [Path(part) for part in parts if part and Path(part).is_dir()]
 
 
+def forget_user_algorithms() -> None:
+    """Unloads users' algorithms and the modules that they imported from their folders, so that edits take effect."""
+    _from_files.cache_clear()
+    user_modules.clear()
+    for name in [name for name in sys.modules if name.startswith(user_code.ALGORITHMS_PACKAGE)]:
+        del sys.modules[name]
+    importlib.invalidate_caches()
+
+
 def import_builtins() -> None:
     """Imports every built-in algorithm, so that a forked child finds it loaded."""
     for path in sorted(BUILTIN_DIR.glob("algo_*.json")):

@@ -17,6 +17,7 @@ import time
 from importlib.machinery import PathFinder
 from pathlib import Path
 
+from ...manifests import registry
 from ...runtime.user_code import ALGORITHMS_PACKAGE
 from .contents import digest, file_digest
 
@@ -57,7 +58,7 @@ def installed() -> dict[str, str]:
     if _libraries() != _LIBRARIES_AT_START:
         raise ChangedCode("the installed libraries")
     for path in _package_files():
-        _require_unchanged(path)
+        _require_unchanged(path, _STARTED_AT)
     return {"python": platform.python_version(), "celeriac": digest_package(), **_LIBRARIES_AT_START}
 
 
@@ -69,7 +70,8 @@ def loose_modules(folder: Path) -> Modules:
         file = _loaded_from(name)
         if (
             file is None
-            or name.startswith(("__", ALGORITHMS_PACKAGE))
+            or name.startswith("__")
+            or name in registry.user_modules
             or any(part in file for part in _LIBRARY_FOLDERS)
         ):
             continue
@@ -78,9 +80,11 @@ def loose_modules(folder: Path) -> Modules:
         path = _holder(file)
         found[name] = {"path": os.path.relpath(file, folder), "digest": file_digest(path) if path else _ABSENT}
         if path:
+            # The warm parent never imports from an algorithm's folder, so an edit there needs no restart.
+            since = sys.modules[ALGORITHMS_PACKAGE].IMPORTED_AT if name.startswith(ALGORITHMS_PACKAGE) else _STARTED_AT
             # A release is often put in place by turning a link to files that are older than this process.
             for each in (path.resolve(), *filter(Path.is_symlink, (path, *path.parents))):
-                _require_unchanged(each)
+                _require_unchanged(each, since)
     return found
 
 
@@ -122,9 +126,9 @@ def _holder(file: str) -> Path | None:
     return next(filter(Path.is_file, (Path(file), *Path(file).parents)), None)
 
 
-def _require_unchanged(path: Path) -> None:
+def _require_unchanged(path: Path, since: float) -> None:
     # Installers and rsync set the time of modification, but cannot set the time of the last change of status.
-    if path.lstat().st_ctime > _STARTED_AT:
+    if path.lstat().st_ctime > since:
         raise ChangedCode(path.name)
 
 

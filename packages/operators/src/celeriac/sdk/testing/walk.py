@@ -44,6 +44,7 @@ class Walk:
         interval: tuple[dt.datetime, dt.datetime] | None,
         connections: Mapping[str, Definition],
     ) -> None:
+        registry.forget_user_algorithms()
         content = yaml.safe_load(document.source)
         self._document, self._name, self._nodes = document, content["name"], document.nodes
         supplied = Inputs(self._nodes, content.get("parameters", {}), parameters, inputs)
