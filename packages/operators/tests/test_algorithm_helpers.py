@@ -9,6 +9,7 @@ from celeriac import RunFailed, dag, ops
 
 @pytest.fixture
 def helper(tmp_path, monkeypatch):
+    assert "rate" not in dir(ops)  # The SDK has listed the algorithms before this one exists.
     manifest = {"deterministic": True, "effects": [], "inputs": [], "outputs": []}
     (tmp_path / "algo_local_rate.json").write_text(json.dumps(manifest))
     code = "from .rates import RATES\ndef run(ctx):\n    ctx.metric('rate', RATES['eur'])\n"

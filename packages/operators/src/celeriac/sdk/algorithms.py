@@ -87,9 +87,17 @@ class Ops(BuiltinOps):
 ops = Ops()
 
 
-@functools.cache
 def load_manifests() -> dict[str, Json]:
     """The built-in algorithms and those of CELERIAC_ALGORITHMS_DIR, by their plain names."""
+    from ..manifests import registry
+
+    # A notebook may add or edit an algorithm after its first DAG.
+    files = [file for folder in registry.user_directories() for file in sorted(folder.glob("algo_*")) if file.is_file()]
+    return _read_manifests(*((file, file.stat().st_mtime_ns) for file in files))
+
+
+@functools.lru_cache(maxsize=4)
+def _read_manifests(*_versions: tuple[Path, int]) -> dict[str, Json]:
     from ..manifests import registry
 
     # As on the server, a plain name takes precedence over a short one.
