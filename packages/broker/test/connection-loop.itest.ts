@@ -48,3 +48,33 @@ test('a reconnect outlasts the connect timeout too, instead of declaring everyth
   await reopened
   expect(loop.session).not.toBeNull()
 })
+
+test('a connection that is lost while a channel of its declarations closes is replaced', async () => {
+  const url = testAmqpUrl()
+  let connections = 0
+  const loop = new ConnectionLoop({
+    nextAddress: () => parseBrokerUrl(url, 0),
+    name: 'cut',
+    connectTimeoutMs: 60_000,
+    backoff: { ...defaultRetryPolicy, backoffMs: 1 },
+    logger: silentLogger(),
+    state: new StateCell(),
+    async prepare(session) {
+      await session.onChannel(async (channel) => {
+        if (++connections > 1) return
+        const close = channel.close.bind(channel)
+        channel.close = () => {
+          const closing = close()
+          session.abort()
+          return closing
+        }
+      })
+      await session.openChannel()
+    },
+    onOpen: () => {},
+    onBlocked: () => {},
+  })
+  onTestFinished(() => loop.stop(1_000))
+  await loop.start()
+  expect(connections).toBe(2)
+})

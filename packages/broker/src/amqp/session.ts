@@ -150,7 +150,8 @@ function watched<C extends Channel>(channel: C): C {
 /** Closes the channel unless it is closed already. */
 export async function closeQuietly(channel: Channel): Promise<void> {
   try {
-    await channel.close()
+    // amqplib's promise never settles if the connection ends before the server has answered.
+    await Promise.race([channel.close(), new Promise((resolve) => channel.once('close', resolve))])
   } catch {
     // Closed by the server or with its connection.
   }
