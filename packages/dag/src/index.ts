@@ -5,11 +5,18 @@ export {
   type DagParseResult,
 } from './document/check-dag-document.ts'
 export { portCoercions, portFit, type PortFit, shortEdgePorts } from './document/checks/ports.ts'
-export { type ColumnGraph, columnsAfter, type Trail, trailTo } from './document/columns/column-trail.ts'
+export {
+  type ColumnGraph,
+  columnsAfter,
+  type Trail,
+  trailBack,
+  trailTo,
+} from './document/columns/column-trail.ts'
 export type { PortColumn } from './document/columns/port-columns.ts'
 export { type OperatorTrails, readTrails } from './document/columns/read-trails.ts'
 export { renameInCondition } from './document/context/condition-names.ts'
 export { braces, leadingId, parseReference, renameInReferences } from './document/context/references.ts'
+export { sqlTokens } from './document/context/sql-tokens.ts'
 export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
 export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
@@ -29,12 +36,13 @@ export {
   type ProblemSeverity,
   unreadableText,
 } from './document/problems/problem.ts'
+export { type DagMetadata, formerSourceOf, metadataOf } from './document/settings/read-metadata.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
 export { usualSchedule } from './document/settings/usual-schedule.ts'
 export { composeYaml } from './document/yaml/compose-yaml.ts'
 export { mapChildren } from './document/yaml/map-children.ts'
 export { readYaml } from './document/yaml/read-yaml.ts'
-export { exactOf } from './document/yaml/node-form.ts'
+export { exactOf, nodeAt } from './document/yaml/node-form.ts'
 export { scalarValue } from './document/yaml/scalars.ts'
 export type {
   Punctuation,
@@ -106,6 +114,9 @@ export {
   listStepCode,
   manifestForOperator,
   pythonStepAlgorithm,
+  tableContainers,
 } from './steps/python-step.ts'
+export { defaultPortPath } from './steps/script-step.ts'
+export { logsToMlflow } from './steps/step-connections.ts'
 export { show } from './values/show-value.ts'
 export { type DecodedText, decodeText } from './document/text-encoding.ts'

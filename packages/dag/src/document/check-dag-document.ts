@@ -23,6 +23,7 @@ import type { Problem } from './problems/problem.ts'
 import { ProblemList } from './problems/problem-list.ts'
 import { cachedOperators } from './settings/read-cache.ts'
 import { withFrames } from './settings/read-frames.ts'
+import type { DagMetadata } from './settings/read-metadata.ts'
 import { withPools } from './settings/read-pools.ts'
 import { readNotify } from './settings/read-notify.ts'
 import { readRunTimeout } from './settings/read-run-timeout.ts'
@@ -51,6 +52,9 @@ export type DagParseResult =
       readonly plan: DagPlan
       /** The document's `name`; null when it has none. */
       readonly name: string | null
+      readonly metadata: DagMetadata
+      /** Release 0.3 ignored `operator_defaults`, and made another plan of the same source. */
+      readonly hasOperatorDefaults?: true
       /** When the DAG runs by itself; null: only when asked to. */
       readonly schedule: DocumentSchedule | null
       /** Runs of the DAG that may be active at a time; null: no limit. */
@@ -144,6 +148,8 @@ function checkParts(
       operators: withGuards(withFrames(plan.operators, shape.frames), conditions),
     },
     name: shape.name,
+    metadata: shape.metadata,
+    ...(shape.operatorDefaults !== null && { hasOperatorDefaults: true }),
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,
     ...(bundleUses.length > 0 && { bundleUses }),

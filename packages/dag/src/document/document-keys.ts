@@ -1,5 +1,6 @@
 import type { DocumentPath } from './problems/document-path.ts'
 import type { ProblemList } from './problems/problem-list.ts'
+import { metadataKeys } from './settings/read-metadata.ts'
 import type { YamlMapping } from './yaml/yaml-tree.ts'
 
 /** The keys of one kind of mapping. */
@@ -15,6 +16,8 @@ export const documentKeys: KnownKeys = {
     'dag',
     'name',
     'params',
+    ...metadataKeys,
+    'operator_defaults',
     'parameters',
     'schedule',
     'timezone',
@@ -22,6 +25,7 @@ export const documentKeys: KnownKeys = {
     'cache',
     'frames',
     'notify',
+    'callers',
     'max_active_runs',
     'timeout',
     'pool',
@@ -36,6 +40,8 @@ export const dagKeys: KnownKeys = {
     'operator_details',
     'params',
     'name',
+    ...metadataKeys,
+    'operator_defaults',
     'cache',
     'frames',
     'schedule',
@@ -137,6 +143,12 @@ const spellings: Readonly<Record<string, string>> = {
   bash_command: 'command: { connection: NAME, args: [a, b] }',
   onExit: 'trigger_rule: finally',
   is_teardown: 'trigger_rule: finally',
+  defaults: 'operator_defaults: { retries: 2 }',
+  default_args: 'operator_defaults: { retries: 2 }',
+  retries: 'operator_defaults: { retries: 2 }',
+  doc_md: 'description: TEXT',
+  paused: "schedule: { cron: '0 2 * * *', start_paused: true }",
+  is_paused_upon_creation: "schedule: { cron: '0 2 * * *', start_paused: true }",
   catchup: "schedule: { cron: '0 2 * * *', catch_up: none }",
 }
 
@@ -169,9 +181,9 @@ export function refuseUnknownKeys(
   for (const key of unknown) {
     const spelt = Object.hasOwn(innerSpellings, key) ? innerSpellings[key] : undefined
     const suggestion = used.find((each) => each === spelt) ?? problems.nearest(key, used)
-    const outer = Object.hasOwn(spellings, key)
-      ? spellings[key]
-      : operatorKeys.used.find((each) => each === key)
+    const outer =
+      operatorKeys.used.find((each) => each === key) ??
+      (Object.hasOwn(spellings, key) ? spellings[key] : undefined)
     const isOuter = outer !== undefined && !used.includes(spelt ?? '')
     const hint = isOuter
       ? `write ${outer} on the operator itself`
@@ -197,10 +209,12 @@ export function checkKeys(
   known: KnownKeys,
   problems: ProblemList,
 ): void {
-  for (const key of mapping.entries.keys()) {
+  for (const [key, { node }] of mapping.entries) {
     if (known.used.includes(key) || key.startsWith('x-')) continue
     const keyPath = [...path, key]
-    const spelling = Object.hasOwn(spellings, key) ? spellings[key] : undefined
+    // A key with an anchor has an effect wherever it is merged, so it needs no other name.
+    const isAnchor = key.startsWith('default') && node.outer < node.start
+    const spelling = Object.hasOwn(spellings, key) && !isAnchor ? spellings[key] : undefined
     const [name = ''] = spelling?.split(':') ?? []
     const suggestion = known.used.includes(name) ? name : problems.nearest(key, known.used)
     const spelt = spelling !== undefined && suggestion === name

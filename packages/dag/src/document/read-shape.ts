@@ -8,14 +8,19 @@ import type { DagLimits } from './limits.ts'
 import type { ProblemList } from './problems/problem-list.ts'
 import { readCache } from './settings/read-cache.ts'
 import { listDescribedOperators, readOperatorList } from './read-operator-list.ts'
+import { type DagMetadata, metadataOf } from './settings/read-metadata.ts'
+import { type OperatorDefaults, readOperatorDefaults } from './settings/read-operator-defaults.ts'
 import { readPools, type PoolChoices } from './settings/read-pools.ts'
 import { readSchedule } from './settings/read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 import { type Frames, readFrames } from './settings/read-frames.ts'
+import { checkCallers } from './settings/check-callers.ts'
 
 /** The parts of a document, each with a sound outer type. */
 export interface DagShape {
   readonly name: string | null
+  readonly metadata: DagMetadata
+  readonly operatorDefaults: OperatorDefaults | null
   readonly schedule: DocumentSchedule | null
   /** `parameters` and `schedule` as they are written. */
   readonly parameters: DagSetting | undefined
@@ -57,6 +62,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   if (dag === null) return null
   checkKeys(dag, ['dag'], dagKeys, problems)
   checkCanvas(document, [], problems)
+  checkCallers(document, problems)
   checkCanvas(dag, ['dag'], problems)
 
   const details = sectionOf(dag, 'operator_details', problems)
@@ -69,6 +75,8 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   const parameters = document.entries.get('parameters')?.node
   return {
     name: readName(setting('name'), problems),
+    metadata: metadataOf(document.value, problems),
+    operatorDefaults: readOperatorDefaults(listSettings('operator_defaults', document, dag), problems),
     parameters: parameters?.value == null ? undefined : { node: parameters, path: ['parameters'] },
     writtenSchedule,
     timeouts: listSettings('timeout', document, dag),

@@ -2,7 +2,7 @@ import { effectKinds, type JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
 /** What may flow through a port. A Model wired to a Table port stands for the table it was fitted on. */
-export const portTypes = ['Table', 'Model', 'Transform', 'Report', 'Deployment'] as const
+export const portTypes = ['Table', 'Model', 'Transform', 'Report', 'Deployment', 'Files', 'Object'] as const
 export type PortType = (typeof portTypes)[number]
 
 export const algorithmCategories = [

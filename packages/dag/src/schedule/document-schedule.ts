@@ -1,4 +1,6 @@
 import { z } from 'zod'
+import type { JsonValue } from '@celeriac/core'
+import { yaml11Value } from '../values/yaml11-values.ts'
 import { eventWhenSchema, scheduleWhenSchema, type ScheduleWhen } from './schedule-spec.ts'
 import { findAfterConflict, scheduleSettingsWithDefaults } from './schedule-settings.ts'
 
@@ -11,6 +13,8 @@ export type ScheduleSettingsInput = z.output<typeof settingsSchema>
 export interface DocumentSchedule {
   readonly spec: ScheduleWhen
   readonly settings: ScheduleSettingsInput
+  /** The schedule is paused when it is created. Later versions leave it as people have set it. */
+  readonly startsPaused?: true
   /** Where the list of sources stands in the document, for problems that only the database can show. */
   readonly afterPath?: readonly (string | number)[]
 }
@@ -27,8 +31,22 @@ export function readDocumentSchedule(
   const given = typeof value === 'string' ? { cron: value } : value
   if (typeof given !== 'object' || given === null || Array.isArray(given))
     return { problems: [[[], 'expected a cron expression, or a mapping with cron, every, solar or after']] }
+  const pausing = ['paused', 'enabled'].find((key) => key in given)
+  if (pausing !== undefined)
+    return {
+      problems: [
+        [
+          [],
+          `a document cannot set ${pausing}; write start_paused: true, and resume the schedule when it should fire`,
+        ],
+      ],
+    }
+  const startsPaused =
+    'start_paused' in given && yaml11Value((given.start_paused ?? false) as JsonValue, ['boolean'])
+  if (typeof startsPaused !== 'boolean')
+    return { problems: [[['start_paused'], 'start_paused must be true or false']] }
   // Its `parameters` are read together with those of the document.
-  const entries = Object.entries(given).filter(([key]) => key !== 'parameters')
+  const entries = Object.entries(given).filter(([key]) => key !== 'parameters' && key !== 'start_paused')
   const pick = (isSetting: boolean): object =>
     Object.fromEntries(entries.filter(([key]) => settingNames.has(key) === isSetting))
   // Without the union, a problem keeps the place of its source.
@@ -38,7 +56,7 @@ export function readDocumentSchedule(
   if (spec.success && settings.success) {
     const conflict = findAfterConflict(spec.data, settings.data)
     return conflict === null
-      ? { spec: spec.data, settings: settings.data }
+      ? { spec: spec.data, settings: settings.data, ...(startsPaused && { startsPaused }) }
       : { problems: [[[conflict[0]], conflict[1]]] }
   }
   const issues = [...(spec.error?.issues ?? []), ...(settings.error?.issues ?? [])]

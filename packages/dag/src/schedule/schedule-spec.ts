@@ -58,7 +58,7 @@ export const scheduleSpecSchema = z.union([cronSpec, intervalSpec, solarSpec], {
 export type ScheduleSpec = z.output<typeof scheduleSpecSchema>
 
 const notBoth =
-  'beside cron, every or solar it can only be `previous`; a list of sources stands in place of them'
+  "beside cron, every or solar it can only be `previous`; a list of sources stands in place of them. To start no earlier than a time, begin the DAG with wait: { until: '${{ run.due_date }} 06:00' }"
 const previous = z
   .literal('previous', { error: notBoth })
   .optional()

@@ -3,7 +3,8 @@ import { isMapping, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ParamViolation } from '../manifest/param-violations.ts'
 import { bundlePathFault } from '../names/bundle-paths.ts'
 import { show } from '../values/show-value.ts'
-import { listOrNull } from './python-step.ts'
+import { listOrNull, tableContainers } from './python-step.ts'
+import { checkScript } from './script-step.ts'
 import { checkStepConnections } from './step-connections.ts'
 import { checkStepSchema, checkStepValues, violation, withSchemaDefaults } from './step-schema.ts'
 
@@ -32,6 +33,7 @@ export function addStepViolations(
 
 function* checkStep(step: JsonObject): Generator<ParamViolation> {
   yield* checkSource(step)
+  yield* checkScript(step)
   yield* checkPorts(step, 'inputs')
   yield* checkPorts(step, 'outputs')
   const { schema } = step
@@ -51,7 +53,9 @@ const holdsBraces = (value: JsonValue | undefined): boolean =>
 function* checkSource(step: JsonObject): Generator<ParamViolation> {
   // Anyone who may start a run chooses its values, so a value must never choose the code.
   const message = 'cannot hold ${{ … }}; a Python step takes the values of a run only under its params'
-  const braced = ['file', 'bundle', 'function', 'requirements', 'target'].filter((n) => holdsBraces(step[n]))
+  const braced = ['file', 'bundle', 'function', 'requirements', 'target', 'env'].filter((n) =>
+    holdsBraces(step[n]),
+  )
   for (const name of braced) yield violation('value', [name], `${name} ${message}`)
   const { file, bundle = null } = step
   if (typeof file !== 'string' || braced.includes('file')) return
@@ -72,5 +76,17 @@ function* checkPorts(step: JsonObject, side: 'inputs' | 'outputs'): Generator<Pa
     if (typeof name !== 'string') continue
     if (names.has(name)) yield violation('value', [side, index], `two ${side} are named ${show(name)}`)
     names.add(name)
+    const fault = isMapping(port) ? containerFault(step, side, port) : null
+    if (fault !== null) yield violation('value', [side, index, 'as'], fault)
   }
+}
+
+function containerFault(step: JsonObject, side: string, { type = 'Table', as }: JsonObject): string | null {
+  if (as === undefined) return null
+  if (side !== 'inputs' || type !== 'Table') return 'only an input of the type Table can have as; remove it'
+  if (!tableContainers.some((each) => each === as))
+    return `as must be one of ${tableContainers.join(', ')}; got ${show(as)}`
+  return step['row_wise'] === true && as !== 'pandas'
+    ? 'a row-wise operator takes a pandas DataFrame; convert it in the code'
+    : null
 }

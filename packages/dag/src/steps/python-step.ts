@@ -1,6 +1,7 @@
 /** A Python step is the one algorithm whose ports and parameters are declared by each operator. */
 import { isMapping, type DagPlan, type JsonObject, type JsonValue } from '@celeriac/core'
 import { type AlgorithmManifest, portTypes } from '../manifest/manifest.ts'
+import { describeInvocation } from './script-step.ts'
 import { describeGrant } from './step-connections.ts'
 
 export const pythonStepAlgorithm = 'algo_local_python'
@@ -22,6 +23,9 @@ export const submitsCode = (algoName: string | undefined, params: JsonObject): b
 
 /** These parameters decide which code runs. Changing one of them submits code. */
 export const codeParams = ['code', 'file', 'bundle', 'function', 'requirements'] as const
+
+/** The containers for a table: the `as` of an input port. The first is the default. */
+export const tableContainers = ['pandas', 'series', 'numpy', 'polars', 'polars_lazy', 'polars_series']
 
 export const listOrNull = (value: JsonValue | undefined): readonly JsonValue[] | null =>
   Array.isArray(value) ? value : null
@@ -56,6 +60,10 @@ export const listStepCode = ({ operators }: Pick<DagPlan, 'operators'>): Readonl
       .filter(({ algoName, params }) => submitsCode(algoName, params))
       .map(({ id, params }) => [
         id,
-        JSON.stringify([...codeParams.map((name) => params[name] ?? null), describeGrant(params)]),
+        JSON.stringify([
+          ...codeParams.map((name) => params[name] ?? null),
+          describeGrant(params),
+          ...describeInvocation(params),
+        ]),
       ]),
   )

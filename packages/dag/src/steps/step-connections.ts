@@ -1,4 +1,4 @@
-/** A Python operator names connections in its `connections`, and in the values that its schema marks with `x-connection`. */
+/** A Python operator names connections in its `connections` and `mlflow`, and in the values that its schema marks with `x-connection`. */
 import { isConnectionName, isLateTemplate, isMapping } from '@celeriac/core'
 import type { JsonObject, JsonValue, Template } from '@celeriac/core'
 import type { ParamViolation } from '../manifest/param-violations.ts'
@@ -25,9 +25,12 @@ function listMarkedValues(step: JsonObject): MarkedValue[] {
   })
 }
 
+export const logsToMlflow = (step: JsonObject): boolean => (step['mlflow'] ?? null) !== null
+
 /** The operator's `connectionParams`. */
 export const listStepConnectionParams = (step: JsonObject): string[] => [
   ...(listIn(step['connections']).length > 0 ? ['connections'] : []),
+  ...(logsToMlflow(step) ? ['mlflow'] : []),
   ...listMarkedValues(step).flatMap(({ name, value }) => (value === null ? [] : `params.${name}`)),
 ]
 
@@ -35,11 +38,13 @@ export const listStepConnectionParams = (step: JsonObject): string[] => [
 export const describeGrant = (step: JsonObject): JsonValue => [
   listIn(step['connections']),
   listMarkedValues(step).map(({ name, value, choices }) => [name, choices ?? value]),
+  step['mlflow'] ?? null,
 ]
 
 export function* checkStepConnections(step: JsonObject): Generator<ParamViolation> {
   const named = [
     ...listIn(step['connections']).map((value, index) => ({ value, path: ['connections', index] })),
+    ...(logsToMlflow(step) ? [{ value: step['mlflow'], path: ['mlflow'] }] : []),
     ...listMarkedValues(step).flatMap(({ name, value }) =>
       value === null ? [] : { value, path: ['params', name] },
     ),

@@ -61,8 +61,14 @@ const coveredElsewhere: readonly ProblemCode[] = [
   // These need the server, and are tested in apps/scheduler/test/starts.
   'unknown_pool',
   'priority_too_late',
+  'approval_bypassed',
   'unknown_connection',
   'failing_schedule',
+  'recreated_schedule',
+  'broken_dependent',
+  'managed_dag',
+  'restored_dag',
+  'dag_conflict',
   // See apps/scheduler/test/schedules/due-times.itest.ts.
   'dropped_intervals',
   'uneven_interval',
@@ -83,6 +89,12 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unpackable_file',
   'differs_in_run',
   'file_left_out',
+  'code_syntax',
+  'doubtful_sql',
+  'unchecked_code',
+  'unloadable_file',
+  'duplicate_dag',
+  'unknown_variable',
 ]
 
 test('every problem code is shown by a broken document', () => {

@@ -148,7 +148,7 @@ dag:
   operator_rels: { read: [train, predict], train: [predict] }`
     const result = parse(source)
     expect(result.ok || result.problems.map(({ message }) => message).join()).toContain(
-      'only the tables of its items can be passed on',
+      'only the tables and files of its items can be passed on',
     )
   })
 })
@@ -226,7 +226,7 @@ describe('a misuse', () => {
     [{ wait: '1m', run: 'x' }, 'a.run: an operator has wait or run, not both'],
     [{ wait: 'soon' }, 'a.wait: wait must be a duration'],
     [{ wait: '${{ run.id }}' }, 'a.wait: wait must be a fixed duration'],
-    [{ wait: {} }, 'a.wait: wait needs one of file, sql, approval, until, for'],
+    [{ wait: {} }, 'a.wait: wait needs one of file, sql, http, approval, until, for'],
     [{ wait: { fiel: '/a' } }, 'a.wait.fiel: this wait has no key "fiel"; did you mean file?'],
     [{ wait: { file: '/a', for: '1h' } }, 'to limit the wait, set timeout on the operator'],
     [{ wait: { file: '/a', timeout: '1h' } }, 'write timeout on the operator itself'],

@@ -6,6 +6,7 @@ import type { DocumentPath } from '../problems/document-path.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { checkSchema } from '../problems/schema-problems.ts'
 import { asMapping, type DagShape } from '../read-shape.ts'
+import { withDefaults } from '../settings/read-operator-defaults.ts'
 import { present, type YamlMapping, type YamlNode } from '../yaml/yaml-tree.ts'
 import type { CheckedOperator, OperatorKind } from './operator.ts'
 import { readOperatorForm } from './operator-form.ts'
@@ -96,7 +97,14 @@ function checkOperator(
   const kind = readKind(site)
   const work = readers[kind](site)
   const wait = work.wait ?? null
-  const settings = readOperatorSettings(details, path, problems, wait?.kind === 'poll' ? pollRetries : null)
+  // A limit that suits one piece of work would cut short an approval or a whole child run.
+  const defaults = wait === null ? context.shape.operatorDefaults : null
+  const settings = readOperatorSettings(
+    withDefaults(details, defaults),
+    path,
+    problems,
+    wait?.kind === 'poll' ? pollRetries : null,
+  )
   refuseIdleSettings(kind, wait, site)
   const named = kind === 'algo_name' ? settings.executor : null
   if (named !== null && !context.executors.includes(named)) {
@@ -129,7 +137,10 @@ function checkOperator(
     retry: settings.retry,
     timeoutMs: settings.timeoutMs,
     forEach: readForEach(kind, work.templates ?? [], site),
-    resources: readResources(details, path, executor, problems),
+    resources:
+      defaults !== null && executor === 'local' && !present(details, 'resources')
+        ? defaults.resources
+        : readResources(details, path, executor, problems),
     conf: readConf(details, path, executor, problems),
     platform: readPlatform(details, path, executor, problems),
   }

@@ -1,5 +1,6 @@
 import type { PlanInput } from '@celeriac/core'
 import type { InputPort, OutputPort } from '../../manifest/manifest.ts'
+import { objectEdgeFault } from '../../steps/object-edges.ts'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import { type CheckedEdge, type CheckedEdges, type CheckedOperator, isPortless } from './operator.ts'
@@ -71,14 +72,17 @@ function checkPorts(edge: CheckedEdge, problems: ProblemList): void {
       suggestion: onlyIndex(to.manifest.inputs),
     })
   }
-  if (from.forEach !== null && output !== undefined && output.type !== 'Table') {
+  if (from.forEach !== null && output !== undefined && output.type !== 'Table' && output.type !== 'Files') {
     problems.add({
       code: 'port_type_mismatch',
-      message: `${show(from.id)} has a for_each, and only the tables of its items can be passed on, not output ${nameOf(output)}; put the operators that need it into a DAG of their own, and repeat that with run${bareHint(edge)}`,
+      message: `${show(from.id)} has a for_each, and only the tables and files of its items can be passed on, not output ${nameOf(output)}; put the operators that need it into a DAG of their own, and repeat that with run${bareHint(edge)}`,
       path: [...edge.path, 'source_index'],
     })
   } else if (output !== undefined && input !== undefined && !fits(from, output, input)) {
     reportMismatch(edge, output, input, problems)
+  } else if (output?.type === 'Object') {
+    const message = objectEdgeFault(from, to)
+    if (message !== null) problems.add({ code: 'port_type_mismatch', message, path: edge.path })
   }
 }
 

@@ -77,5 +77,8 @@ function listPythonParts(params: YamlMapping, site: OperatorSite): Part[] {
   return [
     ['params', mappingForm([...parts])],
     ['schema', schema !== undefined && needsForm(exactOf(schema)) ? formOf(schema) : null],
+    ...entriesOf(params)
+      .filter(({ name, node }) => ['args', 'env'].includes(name) && needsForm(exactOf(node)))
+      .map(({ name, node }): Part => [name, formOf(node)]),
   ]
 }

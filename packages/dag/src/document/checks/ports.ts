@@ -50,7 +50,10 @@ export function shortEdgePorts(
     target.inputs.filter(({ type }) => type.includes(output.type)).map((input) => ({ output, input })),
   )
   const required = pairs.filter(({ input }) => input.required)
-  return required.length > 0 ? required : pairs
+  if (required.length > 0) return required
+  // The tables of a query are all optional, and a single one is t1.
+  const first = pairs.filter(({ input }) => input.name === 't1')
+  return first.length > 0 ? first : pairs
 }
 
 /** A port as problems name it: `1 (model: Model)`. */

@@ -25,8 +25,9 @@ const decidingRole = z.enum(['editor', 'admin'])
 const polls = {
   file: { algoName: 'algo_local_wait_file', param: 'path' },
   sql: { algoName: 'algo_local_wait_sql', param: 'query' },
+  http: { algoName: 'algo_local_wait_http', param: 'path' },
 } as const
-const subjects = ['file', 'sql', 'approval', 'until', 'for'] as const
+const subjects = ['file', 'sql', 'http', 'approval', 'until', 'for'] as const
 
 export function readWait(site: OperatorSite): OperatorWork {
   const { details, problems } = site
@@ -58,7 +59,7 @@ export function readWait(site: OperatorSite): OperatorWork {
     problems.add({ code: 'invalid_value', message, path: [...path, other], atKey: true })
     return {}
   }
-  if (subject === 'file' || subject === 'sql') return readPoll(subject, node, site)
+  if (subject === 'file' || subject === 'sql' || subject === 'http') return readPoll(subject, node, site)
   return subject === 'approval' ? readApproval(node, site) : readTime(node, site)
 }
 

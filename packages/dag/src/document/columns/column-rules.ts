@@ -93,6 +93,8 @@ const rules = new Map<string, ColumnRule>([
   ['dbscan', adding('cluster')],
   ['isolation_forest', adding('anomaly', 'anomaly_score')],
   ['sample', keepColumns],
+  ['sort', keepColumns],
+  ['deduplicate', keepColumns],
   ['scale', transform],
   ['binning', transform],
   ['target_encode', targetEncode],

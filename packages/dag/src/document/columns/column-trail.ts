@@ -32,6 +32,28 @@ const mostSteps = 200
 
 /** Follows an output back to the data set that is read. Null: it leads to none. */
 export function trailTo(graph: ColumnGraph, output: PortOf | undefined): Trail | null {
+  for (const { datasetId, step, later } of walkBack(graph, output))
+    if (datasetId !== null) return { datasetId, ...later, steps: [...step, ...later.steps] }
+  return null
+}
+
+/** Follows an output back to the nearest one that `lookUp` knows, which may be the output itself. */
+export function trailBack<Start>(
+  graph: ColumnGraph,
+  output: PortOf | undefined,
+  lookUp: (output: PortOf) => Start | null,
+): (Way & { readonly start: Start }) | null {
+  for (const { at, later } of walkBack(graph, output)) {
+    const start = lookUp(at)
+    if (start !== null) return { start, ...later }
+  }
+  return null
+}
+
+type Way = Omit<Trail, 'datasetId'>
+
+/** Yields each output on the way up, with the step that writes it and those that follow. */
+function* walkBack(graph: ColumnGraph, output: PortOf | undefined) {
   const steps: Trail['steps'][number][] = []
   const seen = new Set<string>()
   let hasTransform = false
@@ -39,24 +61,23 @@ export function trailTo(graph: ColumnGraph, output: PortOf | undefined): Trail |
     const { operator, port } = at
     const manifest = graph.manifestOf(operator)
     const type = manifest?.outputs[port]?.type
-    if (manifest === undefined || seen.has(operator) || (type !== 'Table' && type !== 'Model')) return null
+    if (manifest === undefined || seen.has(operator) || (type !== 'Table' && type !== 'Model')) return
     seen.add(operator)
     const { algo_name: algoName, inputs } = manifest
     const params = withDefaults(manifest, canonicalParams(manifest, graph.paramsOf(operator)))
     // A model stands for the table that it was fitted on.
-    if (type === 'Table' && columnRuleOf(algoName) !== keepColumns) steps.push({ algoName, params })
-    const datasetId = datasetIn(manifest, params)
-    if (datasetId !== null) return { datasetId, steps: steps.toReversed(), hasTransform }
+    const step = type === 'Table' && columnRuleOf(algoName) !== keepColumns ? [{ algoName, params }] : []
+    yield { at, datasetId: datasetIn(manifest, params), step, later: { steps, hasTransform } }
+    steps.unshift(...step)
     const sourceOf = (wanted: 'Table' | 'Transform'): PortOf | undefined =>
       graph.sourceOf({ operator, port: inputs.findIndex((input) => input.type.includes(wanted)) })
     hasTransform ||= sourceOf('Transform') !== undefined
     at = sourceOf('Table')
   }
-  return null
 }
 
 /** What has become of the columns of the trail's data set at its end. Items and values from upstream may change that. */
-export const columnsAfter = ({ steps, hasTransform }: Trail, columns: readonly PortColumn[]): PortColumns =>
+export const columnsAfter = ({ steps, hasTransform }: Way, columns: readonly PortColumn[]): PortColumns =>
   steps.reduce<PortColumns>(
     (before, { algoName, params }) => {
       const after = columnRuleOf(algoName)(before.columns, params)

@@ -93,5 +93,6 @@ export const preparationRules: Readonly<Record<string, ColumnRule>> = {
   join: (columns, { how }) => ({ columns, isExact: how === 'semi' || how === 'anti' }),
   one_hot: expandText,
   pca,
+  pivot: (before, { keys }) => ({ columns: picked(before, namesIn(keys) ?? []), isExact: false }),
   tfidf: expandText,
 }

@@ -56,7 +56,10 @@ export function warnOfNearMisses(text: string, site: TemplateSite): void {
     if (problems.isFull) return
     const suggestion = intendedReference(written, site)
     if (suggestion === null) continue
-    const message = `${written} is not a reference and is left as written; did you mean ${suggestion}?`
+    const ofProject = /^\$\{\{\s*vars\./.test(written)
+      ? ' A variable is filled in only by the command line, for a file in a project.'
+      : ''
+    const message = `${written} is not a reference and is left as written; did you mean ${suggestion}?${ofProject}`
     problems.add({ code: 'plain_braces', message, path, suggestion })
   }
 }

@@ -72,7 +72,7 @@ function readText(
 ): { readonly language: Language; readonly parts: Template['parts'] } | null {
   const { scope, problems } = site
   const warn = (message: string): void => problems.add({ code: 'plain_braces', message, path: site.path })
-  if (manifest?.algo_name === pythonStepAlgorithm && path[1] !== 'params') {
+  if (manifest?.algo_name === pythonStepAlgorithm && path[1] !== 'params' && path[1] !== 'args') {
     if (path[1] === 'code' && scope.opensReference(text))
       warn('${{ … }} stays text in code; put it under params, and read the value from there')
     return null
@@ -106,7 +106,7 @@ function readText(
   const fault = late === undefined || language !== 'text' ? null : lateFault(schemas, isLoaded)
   if (late !== undefined && fault !== null)
     problems.add({ code: 'invalid_value', message: `${referenceName(late)} ${fault}`, path: site.path })
-  if (manifest?.algo_name === 'algo_local_http' && steps[0] === 'path')
+  if (/^algo_local_(wait_)?http$/.test(manifest?.algo_name ?? '') && steps[0] === 'path')
     return { language, parts: placeInUrlPath(parts, site) }
   if (manifest?.algo_name === 'algo_local_write_sql' && steps[0] === 'table')
     return { language, parts: keepInQuotes(parts) }

@@ -1,5 +1,6 @@
 import {
   isRunFact,
+  parseDateShift,
   partsOfType,
   referenceName,
   runFactTypes,
@@ -104,7 +105,12 @@ export class ParameterScope {
     const [whole, part] = splitPart(name)
     if (part !== undefined) {
       const type = this.find({ scope, name: whole })?.type
-      return type !== undefined && partsOfType(type).includes(part)
+      const shift = parseDateShift(part)
+      if (shift !== null) {
+        if (type !== 'datetime' && (type !== 'date' || shift.ms % 86_400_000 !== 0)) return null
+        if (shift.part === undefined) return { name, type }
+      }
+      return type !== undefined && partsOfType(type).includes(shift?.part ?? part)
         ? { name, type: 'string', isDigits: true }
         : null
     }
@@ -161,7 +167,9 @@ export class ParameterScope {
     const parts = partsOfType(type)
     const suggestion = this.#problems.nearest(part, parts)
     const hint =
-      parts.length === 0 ? 'only dates and datetimes have parts' : `a ${type} has ${parts.join(', ')}`
+      parts.length === 0
+        ? 'only dates and datetimes have parts'
+        : `a ${type} has ${parts.join(', ')}, and shifts such as minus_3d or ${type === 'date' ? 'plus_1w' : 'plus_6h'}`
     this.#problems.add({
       code: 'invalid_value',
       message: `${name} has no part ${show(part)}; ${hint}`,

@@ -12,7 +12,7 @@ import { type BodyLanguage, placesInBody } from './body-places.ts'
 import type { ValueTerms } from './declared-parameters.ts'
 import { intendedReference } from './near-misses.ts'
 import type { TemplateSite } from './parameter-scope.ts'
-import { braces, lateBraces, parseReference } from './references.ts'
+import { braces, lateBraces, parseReference, suggestShift } from './references.ts'
 import { type SqlToken, sqlTokens } from './sql-tokens.ts'
 import { placesInText } from './text-places.ts'
 
@@ -130,7 +130,7 @@ function split(
     const written = parseReference(piece)
     if (written === null) {
       refuse(
-        `${show(piece)} is not a reference; write one name between the braces, as in \${{ parameters.day }}`,
+        `${show(piece)} is not a reference; write one name between the braces, as in ${suggestShift(piece) ?? '${{ parameters.day }}'}`,
       )
       return piece
     }

@@ -5,13 +5,22 @@ export const braces = /(\$?\$\{\{[^{}\n]{0,200}\}\})/
 export const earlyBraces = /\$\{\{\s*(?:parameters|run)\./
 export const lateBraces = /\$\{\{\s*(?:operators\.|item\b)/
 
-const early = /^\$\{\{\s*(parameters|run)\.(\w+(?:\.\w+)?)\s*\}\}$/
+const early = /^\$\{\{\s*(parameters|run)\.(\w+(?:\.(?:minus|plus)_\w+)?(?:\.\w+)?)\s*\}\}$/
 const late = /^\$\{\{\s*(operators(?=\.)|item)(?:\.([^{}]*[^{}\s]))?\s*\}\}$/
 
 /** Returns null unless the whole text is one reference. */
 export function parseReference(text: string): Reference | null {
   const [, scope, name = ''] = early.exec(text) ?? late.exec(text) ?? []
   return scope === undefined ? null : referenceTo(scope as Reference['scope'], name)
+}
+
+/** The reference that arithmetic such as `${{ run.due_date - 3 days }}` stands for. */
+export function suggestShift(text: string): string | undefined {
+  const [, name, sign, count, unit = 'd'] =
+    /^\$\{\{\s*(run\.\w+|parameters\.\w+(?=.*[a-z]\s*\}))\s*([-+])\s*(\d+)\s*(?:([wdhm])(?:(?:eek|ay|our|inute)s?)?\s*)?\}\}$/.exec(
+      text,
+    ) ?? []
+  return name && `\${{ ${name}.${sign === '-' ? 'minus' : 'plus'}_${count}${unit} }}`
 }
 
 /** The names of parameters and of a run's values have no dots, so a dot there begins a part of a date. */

@@ -37,7 +37,8 @@ export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, 
     const { algo_name: algoName, params = null, args = null, kwargs = null, when = null } = value
     // The code of a Python step takes no references.
     const isStep = typeof algoName === 'string' && isPythonStep(algoName)
-    const filled: JsonValue = isStep && isMapping(params) ? (params['params'] ?? null) : params
+    const filled: JsonValue =
+      isStep && isMapping(params) ? [params['params'] ?? null, params['args'] ?? null] : params
     if (holdsReference([filled, args, kwargs, when], isNew)) return true
   }
   return false

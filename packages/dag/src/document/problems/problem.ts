@@ -54,12 +54,22 @@ export const problemCodes = {
   priority_too_late: warning(
     'The run has a priority, but no pool is defined and other operators are queued already.',
   ),
+  approval_bypassed: warning(
+    "Somebody who may not give the DAG's approval changes the DAG, or runs another version of it.",
+  ),
   unknown_pool: warning('The document names a pool that is not defined, so no limit applies to it.'),
   unknown_connection: warning('No live worker has the connection, so the operator will wait for one.'),
   stored_secret: warning('The document or a file of its code seems to hold a secret. Viewers do not get it.'),
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
+  recreated_schedule: warning('Somebody had removed the schedule, and the document has created it again.'),
+  broken_dependent: warning(
+    'The change breaks a DAG or schedule that calls or follows this DAG. `celeriac apply` treats it as an error.',
+  ),
+  managed_dag: warning('A project applies this DAG, and will replace this version.'),
+  restored_dag: warning('Somebody has archived the DAG, and applying its project restores it.'),
+  dag_conflict: error('The project cannot publish a DAG under this name.'),
   dropped_intervals: warning('The DAG reads its interval, and its schedule can drop due times.'),
   uneven_interval: warning(
     'The DAG reads `run.interval_date`, and new times make its next interval shorter or longer.',
@@ -99,6 +109,15 @@ export const problemCodes = {
   ),
   differs_in_run: warning('A line of a Python file behaves differently in a run than on your machine.'),
   file_left_out: warning('The command line did not pack a file that a Python operator names.'),
+  code_syntax: error('The command line found a syntax error in Python or SQL.'),
+  doubtful_sql: warning(
+    "SQL for a connection seems to have a syntax error, unless it is that database's dialect.",
+  ),
+  unchecked_code: warning('The command line has no parser for this Python or SQL, so it was not checked.'),
+  // Projects
+  unloadable_file: error('A file of a folder cannot be read, or its Python does not compile to DAGs.'),
+  duplicate_dag: error('Two DAGs of a folder have the same name.'),
+  unknown_variable: error('The project file defines no such variable.'),
   // Edges
   too_many_edges: error('There are more edges than the limit.'),
   missing_target: error('An edge has no target.'),

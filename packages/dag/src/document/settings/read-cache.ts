@@ -1,5 +1,5 @@
 import { pythonStepAlgorithm } from '../../steps/python-step.ts'
-import { listStepConnectionParams } from '../../steps/step-connections.ts'
+import { listStepConnectionParams, logsToMlflow } from '../../steps/step-connections.ts'
 import { show } from '../../values/show-value.ts'
 import type { CheckedOperator } from '../checks/operator.ts'
 import type { DagSetting } from './dag-setting.ts'
@@ -50,9 +50,11 @@ export function cachedOperators(
 }
 
 /** The worker has the last word, since it knows the manifest and the parameters at the time of the run. */
-function obstacleOf({ kind, manifest }: CheckedOperator): string | null {
+function obstacleOf({ kind, manifest, params }: CheckedOperator): string | null {
   if (kind === 'task') return 'a Celery task may have side effects'
   if (kind !== 'algo_name') return `${kind} has no outputs to reuse`
   if (manifest?.category === 'deploy') return 'deploying or writing is a side effect'
+  if (manifest?.algo_name === pythonStepAlgorithm && logsToMlflow(params))
+    return 'logging to MLflow is a side effect'
   return manifest?.deterministic === false ? `${manifest.algo_name} is not deterministic` : null
 }

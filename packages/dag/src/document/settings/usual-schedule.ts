@@ -25,7 +25,13 @@ export function usualSchedule(value: JsonValue, timezone: JsonValue): JsonValue 
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
   const { every, catchup, ...given } = value as JsonObject
   const fields: Record<string, JsonValue> = { ...given }
-  if (typeof fields['cron'] === 'string') {
+  // The SDK puts any text under `cron` when it adds a setting to a schedule.
+  const interval =
+    typeof fields['cron'] === 'string' && every === undefined ? usualInterval(fields['cron']) : null
+  if (interval !== null) {
+    delete fields['cron']
+    fields['every'] = interval
+  } else if (typeof fields['cron'] === 'string') {
     const spec = usualCron(fields['cron'])
     fields['cron'] = spec.cron
     const zoneKey = zoneKeys.slice(1).find((key) => Object.hasOwn(fields, key))

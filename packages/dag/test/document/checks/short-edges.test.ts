@@ -79,3 +79,11 @@ test('occupied ports and circles are found', () => {
   ])
   expect(problemsOf({ deploy: ['read'] })).toMatchObject([{ code: 'cycle' }])
 })
+
+test('a short edge into a query is t1, and a second one is refused', () => {
+  const scale = { algo_name: 'sql', params: { query: 'FROM t1' } }
+  expect(problemsOf({}, { scale })).toEqual([])
+  expect(problemsOf({ read: ['fill', 'scale'] }, { scale }).map(({ code }) => code)).toEqual([
+    'port_occupied',
+  ])
+})

@@ -43,6 +43,7 @@ test.each([
   ['binning', { y_col: 'c', keep_original: true }, 0, 'a b c a_bin b_bin', false],
   ['target_encode', { columns: ['a'] }, 0, 'a b c', false],
   ['tfidf', { columns: ['a'] }, 0, 'b c', false],
+  ['pivot', { keys: ['c'], names_from: 'a' }, 0, 'c', false],
   ['group_by', { keys: ['c'], aggregates: { b: ['sum'], a: ['max'] } }, 0, 'c rows a_max b_sum', true],
   ['append', { source_col: 'from' }, 0, 'a b c from', true],
   ['join', { how: 'anti' }, 0, 'a b c', true],
