@@ -3,7 +3,7 @@
  * so no message of such an operator exists that a worker could carry out.
  */
 import { isAppError } from './app-error.ts'
-import type { DryOutcome, SkippedEffect } from './effects.ts'
+import { listSkippedEffects, type DryOutcome, type SkippedEffect } from './effects.ts'
 import type { PlanOperator } from './plan.ts'
 import { filledOperator, valuesIn, withRunValues } from './resolved-operator.ts'
 import type { OperatorTask, TaskResult } from './run.ts'
@@ -27,11 +27,8 @@ const actions: Readonly<Record<SkippedEffect, string>> = {
   undeclared: 'run an algorithm that does not declare its effects',
 }
 
-function effectsOf({ ctx }: RunDraft, operator: PlanOperator): readonly SkippedEffect[] {
-  // A wait only reads, and a child run is dry itself.
-  if (operator.wait !== undefined) return []
-  return operator.task === undefined ? (ctx.dryRun?.effectsOf(operator) ?? ['undeclared']) : ['task']
-}
+const effectsOf = ({ ctx }: RunDraft, operator: PlanOperator): readonly SkippedEffect[] =>
+  listSkippedEffects(operator, ctx.dryRun)
 
 /** Ends the task in place of its attempt if it has effects, and says whether it did. */
 export function skipEffects(draft: RunDraft, task: OperatorTask): boolean {

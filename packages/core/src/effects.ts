@@ -45,3 +45,13 @@ export interface DryRunRules {
   /** `referred` has the values that were filled in, by the names of their references. */
   showParams(operator: PlanOperator, referred: readonly (readonly [string, JsonValue])[]): JsonObject
 }
+
+/** The effects for which a dry run skips the operator. */
+export function listSkippedEffects(
+  operator: PlanOperator,
+  rules: DryRunRules | undefined,
+): readonly SkippedEffect[] {
+  // A wait only reads, and a child run is dry itself.
+  if (operator.wait !== undefined) return []
+  return operator.task === undefined ? (rules?.effectsOf(operator) ?? ['undeclared']) : ['task']
+}

@@ -36,6 +36,12 @@ export const errorCodes = {
     false,
     'Decoding the file takes more memory or time than the server allows.',
   ),
+  VALIDATION_TABLE_QUERY: code(422, false, 'The sort, filter or chart does not fit the table.'),
+  VALIDATION_EXCEL_LIMIT: code(
+    422,
+    false,
+    'The table is too large for Excel; download it as CSV or Parquet.',
+  ),
   VALIDATION_DATASET_MISSING: code(422, false, 'The DAG names a data set that does not exist.'),
   VALIDATION_PARAMETERS_INVALID: code(422, false, "The values are not valid for the DAG's parameters."),
   VALIDATION_TRAINING_INVALID: code(
@@ -77,6 +83,8 @@ export const errorCodes = {
   NOT_FOUND_TASK: code(404, false, 'No such task.'),
   NOT_FOUND_IRIS: code(404, false, 'No such row of the iris table.'),
   NOT_FOUND_SCHEDULE: code(404, false, 'No such schedule.'),
+  NOT_FOUND_ATTENTION_ITEM: code(404, false, 'No such item on the attention list. It may have changed.'),
+  NOT_FOUND_TEAM: code(404, false, 'No such team.'),
   NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
   NOT_FOUND_CONNECTION: code(404, false, 'No live worker has a connection of this name.'),
   NOT_FOUND_QUEUE: code(404, false, 'No such queue on this broker.'),
@@ -89,6 +97,9 @@ export const errorCodes = {
     false,
     'Another version of the DAG was registered after the one that this document is based on.',
   ),
+  CONFLICT_DAG_ARCHIVED: code(409, false, 'The DAG is archived, so it cannot be run or changed.'),
+  CONFLICT_DAG_IN_USE: code(409, false, 'Other DAGs, schedules or runs still need the DAG.'),
+  CONFLICT_DAG_NAME: code(409, false, 'Another DAG has this name, or had it before it was renamed.'),
   CONFLICT_DAG_SETTINGS: code(
     409,
     false,
@@ -136,10 +147,16 @@ export const errorCodes = {
     false,
     'The task is a plain task, not a run, so only its worker can handle this request (`celeriac control`).',
   ),
+  CONFLICT_TEAM_IN_USE: code(409, false, 'The team still owns something, or is the default team.'),
   CONFLICT_DATASET_CHANGED: code(
     409,
     false,
     'The data set was replaced after the run read it, so the run did not overwrite it.',
+  ),
+  CONFLICT_DATASET_COLUMNS: code(
+    409,
+    false,
+    'The new file lacks a column of the data set, or changes its type.',
   ),
   CONFLICT_DATASET_EXISTS: code(409, false, 'A data set with this id or name already exists.'),
   CONFLICT_MODEL_ARCHIVED: code(
@@ -214,7 +231,7 @@ export const errorCodes = {
   STORE_FENCED: code(409, true, 'Another scheduler owns this partition now.'),
   STORE_CONFLICT: code(409, true, 'A row was changed by someone else in the meantime.'),
   EXECUTOR_UNAVAILABLE: code(503, true, 'The executor cannot start tasks.'),
-  TABLE_PREPARING: code(503, true, 'The table is a view, and a worker is still writing its file; try again.'),
+  TABLE_PREPARING: code(503, true, 'A worker is still preparing the table; repeat the request.'),
   EXECUTOR_PROTOCOL: code(500, true, 'A process of the executor broke the frame protocol.'),
   TASK_FAILED: code(500, true, 'The operator raised an error.'),
   TASK_INVALID_PARAMS: code(422, false, 'A parameter of the operator is not valid.'),

@@ -1,3 +1,5 @@
+import { parseDateShift } from './date-shift.ts'
+import { isMapping } from './json.ts'
 import type { DagPlan, PlanOperator } from './plan.ts'
 import { isLateReference } from './run-context.ts'
 import { placeholdersIn, type Placeholder } from './template.ts'
@@ -16,7 +18,17 @@ const needsFormat3 = (operator: PlanOperator): boolean =>
   operator.sensitivity !== undefined ||
   operator.forEach?.allowsItemFailure === true ||
   operator.algoName === 'algo_local_execute_sql' ||
+  hasStoredOutput(operator) ||
+  [...placeholdersIn(operator), ...(operator.condition?.references ?? [])].some(
+    ({ part }) => parseDateShift(part) !== null,
+  ) ||
   placeholdersIn(operator).some(({ encoding }) => encoding !== undefined)
+
+/** Release 0.3 takes a result with these types for malformed. */
+const hasStoredOutput = ({ algoName, params: { outputs } }: PlanOperator): boolean =>
+  algoName === 'algo_local_python' &&
+  Array.isArray(outputs) &&
+  outputs.filter(isMapping).some(({ type }) => type === 'Files' || type === 'Object')
 
 const needsFormat2 = (operator: PlanOperator): boolean =>
   (operator.wait ?? operator.forEach ?? operator.allowFailure ?? operator.onTimeout) !== undefined ||

@@ -1,3 +1,4 @@
+import { parseDateShift, shiftDate } from './date-shift.ts'
 import type { JsonObject, JsonValue } from './json.ts'
 import type { RunOrigin } from './run-origin.ts'
 import { partOf, type ValueForm } from './value-form.ts'
@@ -51,7 +52,7 @@ export interface Reference {
   /** Present in the scope `operators`: the ordinal of that operator, and the name of its value. */
   readonly from?: number
   readonly key?: string
-  /** Present for a part of a date, such as `year`. The name ends with it. */
+  /** Present for a part of a date, such as `year` or `minus_3d.year`. The name ends with it. */
   readonly part?: string
 }
 
@@ -99,8 +100,15 @@ export function referredValue(
   const values: JsonObject | undefined = scope === 'run' ? context : context?.parameters
   const whole = part === undefined ? name : name.slice(0, -part.length - 1)
   const value = values !== undefined && Object.hasOwn(values, whole) ? values[whole] : undefined
+  return pickPart(value, part)
+}
+
+function pickPart(value: JsonValue | undefined, part: string | undefined): JsonValue | undefined {
   if (part === undefined) return value
-  if (typeof value !== 'string' || !Object.hasOwn(partRanges, part)) return undefined
+  if (typeof value !== 'string') return undefined
+  const shift = parseDateShift(part)
+  if (shift !== null) return pickPart(shiftDate(value, shift), shift.part)
+  if (!Object.hasOwn(partRanges, part)) return undefined
   return value.slice(...partRanges[part as keyof typeof partRanges]).replaceAll('-', '')
 }
 

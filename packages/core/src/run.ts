@@ -9,6 +9,7 @@ import type { OperatorTaskState, RunState } from './states.ts'
 import type { TraceContext } from './trace-context.ts'
 import type { UpstreamCounts } from './trigger-rules.ts'
 import type { ValueForm } from './value-form.ts'
+import type { RunOwner } from './allow-list.ts'
 
 /** Why an attempt ended badly, as users see it. */
 export interface TaskFailure {
@@ -28,7 +29,7 @@ export type Site = { readonly worker: string; readonly host: string; readonly zo
 export type HeldCopy = Site & { readonly bytes: number }
 
 export interface ArtifactRef {
-  readonly type: 'Table' | 'Model' | 'Transform' | 'Report' | 'Deployment'
+  readonly type: 'Table' | 'Model' | 'Transform' | 'Report' | 'Deployment' | 'Files' | 'Object'
   readonly uri: string
   readonly rows?: number
   readonly held?: HeldCopy
@@ -252,6 +253,8 @@ export interface Run {
   readonly fanOuts: Map<number, FanOut>
   /** Present when any task is sensitive; derived, kept by `applyAdvance`. */
   hasSensitiveTask?: true
+  /** The team and the name of its DAG when the run was loaded. */
+  readonly owner?: RunOwner
 }
 
 /** An operator task before anything happened to it. */

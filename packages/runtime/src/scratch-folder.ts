@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { lstat, mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
+import { lstat, mkdtemp, readdir, readFile, rm, unlink, utimes, writeFile } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { isOwnFile, readBootId } from './system.ts'
@@ -40,7 +40,7 @@ export async function createScratchFolder(root: string): Promise<ScratchFolder> 
     path,
     remove: async () => {
       clearInterval(touching)
-      await rm(path, { recursive: true, force: true }).finally(() => server.close())
+      await removeFolder(path).finally(() => server.close())
     },
   }
 }
@@ -50,11 +50,21 @@ async function removeAbandoned(root: string, boot: string): Promise<void> {
     if (!folderName.test(name)) continue
     const path = join(root, name)
     try {
-      if (await isAbandoned(path, boot)) await rm(path, { recursive: true, force: true })
+      if (await isAbandoned(path, boot)) await removeFolder(path)
     } catch {
       // It names no owner and so is not ours to remove, or another process is removing it at this moment.
     }
   }
+}
+
+/**
+ * Unlinks the sockets first, so that `rm` never examines one. After that, Node.js 20 would stop resolving symbolic links
+ * for a moment, and an import through one would fail.
+ */
+async function removeFolder(path: string): Promise<void> {
+  for (const entry of await readdir(path, { withFileTypes: true }).catch(() => []))
+    if (entry.isSocket()) await unlink(join(path, entry.name)).catch(() => {})
+  await rm(path, { recursive: true, force: true })
 }
 
 async function isAbandoned(path: string, boot: string): Promise<boolean> {

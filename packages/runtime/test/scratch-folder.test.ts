@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rm, symlink, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, realpath, rm, symlink, utimes, writeFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { createScratchFolder } from '../src/scratch-folder.ts'
@@ -50,4 +51,16 @@ test('folders in use, folders that name no owner, and links are left alone', asy
   await (await createScratchFolder(root)).remove()
   expect(await readdir(root)).toHaveLength(3)
   expect(existsSync(elsewhere.path)).toBe(true)
+})
+
+test('a module is still resolved through a link after a folder with sockets is removed', async () => {
+  const { root } = await setup('SIGKILL')
+  await writeFile(join(root, 'real.js'), '')
+  await symlink('real.js', join(root, 'link.js'))
+  const require = createRequire(import.meta.url)
+  require.resolve(join(root, 'real.js'))
+  const folder = await createScratchFolder(root)
+  await rm(join(folder.path, 'owner.boot'))
+  await folder.remove()
+  expect(require.resolve(join(root, 'link.js'))).toBe(await realpath(join(root, 'real.js')))
 })

@@ -1,6 +1,7 @@
 import type { Grant, Role } from '../access.ts'
 import type { Instant, JsonObject } from '../json.ts'
 import type { Page } from './page.ts'
+import type { TeamRole } from '../teams.ts'
 
 export interface UserRecord {
   readonly id: string
@@ -63,6 +64,8 @@ export interface TokenRecord extends Grant {
    * not know this field allows it nothing.
    */
   readonly models?: readonly string[]
+  /** The team of an API token, unless that is the default team. */
+  readonly team?: string
   readonly createdAt: Instant
   readonly expiresAt: Instant | null
   /** To the minute, about. */
@@ -70,7 +73,7 @@ export interface TokenRecord extends Grant {
   readonly revokedAt: Instant | null
 }
 
-export interface NewToken extends Grant, Pick<TokenRecord, 'models'> {
+export interface NewToken extends Grant, Pick<TokenRecord, 'models' | 'team'> {
   readonly id: string
   /** With the credential version that was checked: nothing is made for a user whose password has changed since. */
   readonly owner: { readonly userId: string; readonly credentialVersion: number } | null
@@ -88,6 +91,8 @@ export interface UsableToken {
   readonly token: TokenRecord
   readonly user: UserRecord | null
   readonly credentialVersion: number | null
+  /** Present if the user is in other teams than the default one. */
+  readonly memberships?: readonly TeamRole[]
   /** Until it expires. */
   readonly remainingMs: number | null
   /** Time since the identity provider last granted the owner a role. Null unless the owner is an SSO user. */
@@ -113,6 +118,8 @@ export interface NewAuditEntry {
   readonly target: string | null
   readonly address: string | null
   readonly details: JsonObject
+  /** The team whose object was changed, once there are several teams. */
+  readonly team?: string | undefined
 }
 
 export interface AuditEntry extends NewAuditEntry {

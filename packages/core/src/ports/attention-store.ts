@@ -1,6 +1,25 @@
 import type { Instant } from '../json.ts'
 import type { ScheduleRecord } from '../schedule.ts'
 
+/** One failure, or one episode of a condition. If the same thing fails again, it gets another key. */
+export interface Occurrence {
+  readonly key: string
+  readonly at: Instant | null
+  /** The run or call, if it is about one. */
+  readonly id?: string
+  /** The question of an approval. */
+  readonly message?: string | null
+}
+
+export interface Acknowledgement {
+  readonly id: string
+  readonly by: string
+  readonly note: string | null
+  readonly at: Instant
+  /** The keys of the occurrences that it covers. */
+  readonly keys: readonly string[]
+}
+
 /** Failures that have one cause. */
 export interface FailureGroup {
   /** The name of the DAG, task, schedule or notification target. */
@@ -12,6 +31,8 @@ export interface FailureGroup {
   readonly code: string | null
   /** The message of the latest failure. */
   readonly message: string | null
+  /** Oldest first. Absent where only the latest failure counts. */
+  readonly occurrences?: readonly Occurrence[]
 }
 
 export interface RunFailureGroup extends FailureGroup {
@@ -45,9 +66,22 @@ export interface HeldSchedule {
   readonly waitingFirings: number
 }
 
-/** Read-only queries for what needs a person. All throw STORE_UNAVAILABLE when the database is unreachable. */
+/** Finds what needs a person, and stores what people have seen. All throw STORE_UNAVAILABLE when the database is unreachable. */
 export interface AttentionStore {
-  /** Leaves out trial runs, child runs, and runs whose work another run has taken over. */
+  /** Finds the unexpired acknowledgements of these occurrences. Each lists only the keys that were asked for. */
+  findAcknowledgements(keys: readonly string[]): Promise<readonly Acknowledgement[]>
+  /** Replaces the acknowledgement with the same id, and deletes those that have expired. */
+  putAcknowledgement(
+    given: Acknowledgement & { readonly kind: string; readonly lastsMs: number },
+  ): Promise<void>
+  deleteAcknowledgement(id: string): Promise<void>
+  /** Deletes the acknowledgements of these kinds that were made before `before` and cover none of the keys. */
+  deleteResolvedAcknowledgements(
+    kinds: readonly string[],
+    keys: readonly string[],
+    before: Instant,
+  ): Promise<void>
+  /** Includes runs whose rerun was cancelled. Leaves out rejected runs, draft runs, child runs, and runs whose work another run has taken over. */
   groupFailedRuns(window: FailureWindow): Promise<FailureGroups<RunFailureGroup>>
   /** Groups the runs that succeeded with `allow_failure: items` and failed items, by DAG and operator. */
   groupFailedItems(window: FailureWindow): Promise<FailureGroups<RunFailureGroup>>

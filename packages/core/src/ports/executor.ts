@@ -6,6 +6,7 @@ import type { Resources } from '../placement/resources.ts'
 import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
 import type { StagePlace } from '../stages.ts'
 import type { ValueForm } from '../value-form.ts'
+import type { RunOwner } from '../allow-list.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
 export interface OperatorAttempt {
@@ -43,6 +44,8 @@ export interface OperatorAttempt {
   readonly jobResources?: Resources
   /** The operator's Spark properties. The executor `dc` checks them against what the platform allows. */
   readonly conf?: Readonly<Record<string, string>>
+  /** Decides which connections and write roots it may use. */
+  readonly owner?: RunOwner
   /** The connections that the operator names. */
   readonly connectionNames?: readonly string[]
   /** Their addresses and secrets, by name. A worker adds them; they are in no message. */
@@ -65,6 +68,8 @@ export interface OperatorAttempt {
   readonly spark?: JsonObject
   /** Makes it a step of a preview, which Python runs on a sample. A worker adds it; it is in no message. */
   readonly preview?: JsonObject
+  /** A page, a chart or an export that Python is to make, in place of running an algorithm. It is in no message. */
+  readonly tableQuery?: JsonObject
   /** The URI of a view whose file Python is to write, in place of running an algorithm. It is in no message. */
   readonly materialize?: string
 }

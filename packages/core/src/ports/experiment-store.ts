@@ -22,7 +22,11 @@ export interface RunAnnotationChange {
 export interface RunOutcome {
   readonly head: RunHead
   /** The last operators of its plan, each with the metrics that it has reported. */
-  readonly operators: readonly { readonly operator: PlanOperator; readonly metrics: JsonObject }[]
+  readonly operators: readonly {
+    readonly operator: PlanOperator
+    readonly metrics: JsonObject
+    readonly positiveLabel?: string
+  }[]
   readonly operatorCount: number
   /** The model versions that the run has registered. */
   readonly models: readonly { readonly name: string; readonly version: number }[]

@@ -109,6 +109,7 @@ export interface DriftCounts {
 export interface ModelRegistry {
   /** Newest first; with `runId` those that the run registered. */
   listModelVersions(page: {
+    readonly team?: string | undefined
     readonly name?: string
     readonly runId?: string
     readonly limit: number

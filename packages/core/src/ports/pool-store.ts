@@ -7,7 +7,7 @@ export type PoolChange = Pick<Pool, 'name'> & Partial<Pool>
 export interface PoolStore {
   listPools(): Promise<readonly Pool[]>
   /** Applies all changes or none, and returns the pools as they are afterwards. The names must differ. */
-  savePools(changes: readonly PoolChange[]): Promise<readonly Pool[]>
+  savePools(changes: readonly PoolChange[], teamOfNew?: string): Promise<readonly Pool[]>
   /** Returns false if the pool was not defined. */
   deletePool(name: string): Promise<boolean>
 }

@@ -1,5 +1,5 @@
 import type { RunContext } from '../run-context.ts'
-import type { HoldReason } from '../run-origin.ts'
+import type { HoldReason, RunOrigin } from '../run-origin.ts'
 
 export interface HeldVersion {
   readonly operatorId: string
@@ -14,6 +14,15 @@ export interface HeldVersion {
 export interface DueSpan {
   readonly firstDueAt: string
   readonly lastDueAt: string
+}
+
+/** A stored run, or the facts of one that would be created now. */
+export interface DeployingRun extends RunOrigin {
+  readonly id: string
+  readonly dagId: string | null
+  readonly context?: RunContext | undefined
+  readonly originalId?: string | undefined
+  readonly selection?: object | undefined
 }
 
 /** Queries about earlier runs, for partial runs and backfills. */
@@ -32,4 +41,10 @@ export interface RunHistoryStore {
   findDeletedDueSpan(dagId: string): Promise<DueSpan | null>
   /** The model versions that the run's latest attempts registered without changing what is served, until they get an alias. */
   listHeldVersions(runId: string): Promise<readonly HeldVersion[]>
+  /** Why a version that the run registered now would be held, and whether the model has a champion. */
+  planDeployment(query: {
+    readonly run: DeployingRun
+    readonly model: string | null
+    readonly alias: string | null
+  }): Promise<{ readonly held: HoldReason | null; readonly hasChampion: boolean }>
 }

@@ -1,6 +1,6 @@
 import type { Role } from '../access.ts'
 import type { Instant } from '../json.ts'
-import type { OperatorTask } from '../run.ts'
+import type { OperatorTask, RunHead } from '../run.ts'
 import type { OperatorTaskState } from '../states.ts'
 import type { Page } from './page.ts'
 
@@ -27,6 +27,10 @@ export interface OpenApproval {
   readonly role: Role
   readonly since: Instant
   readonly deadlineAt: Instant | null
+  readonly submittedBy: string | null
+  readonly isDraft: boolean
+  readonly context: NonNullable<RunHead['context']> | null
+  readonly parent: NonNullable<RunHead['parent']> | null
 }
 
 export const waitKinds = ['time', 'poll', 'approval', 'run', 'items'] as const

@@ -15,6 +15,7 @@ import type {
 import type { PendingEvent, ScheduleEvent } from '../schedule-events.ts'
 import type { SubmissionGate } from './admission-store.ts'
 import type { Page } from './page.ts'
+import type { TeamPageQuery } from './team-store.ts'
 
 export interface NewSchedule extends ScheduleSettings {
   readonly name: string
@@ -166,10 +167,10 @@ export interface ScheduleStore {
   readClock(): Promise<Instant>
 
   /** CONFLICT_SCHEDULE_EXISTS. */
-  createSchedule(schedule: NewSchedule): Promise<ScheduleRecord>
+  createSchedule(schedule: NewSchedule & { readonly team?: string | undefined }): Promise<ScheduleRecord>
   findSchedule(name: string): Promise<ScheduleRecord | null>
   /** By name. */
-  listSchedules(page: { readonly limit: number; readonly cursor?: string }): Promise<Page<ScheduleRecord>>
+  listSchedules(page: TeamPageQuery): Promise<Page<ScheduleRecord>>
   /** The schedules that start the DAG, by name. */
   listDagSchedules(dag: { readonly dagId: string; readonly name: string }): Promise<readonly ScheduleRecord[]>
   /** Null, and nothing is written, unless the entry has this version. Disabling it gives up what waits. */

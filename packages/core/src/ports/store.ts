@@ -10,6 +10,7 @@ import type { ScheduleRecord, ScheduleSettings } from '../schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
 import type { ChildRunStore } from './child-run-store.ts'
+import type { DagAuthorship, DagCatalog, DagHead, DagLabels, DagVersionRecord } from './dag-catalog.ts'
 import type { ExperimentStore } from './experiment-store.ts'
 import type { PoolStore } from './pool-store.ts'
 import type { QueueUseStore } from './queue-use-store.ts'
@@ -27,22 +28,13 @@ import type { RunHistoryStore } from './run-history-store.ts'
 import type { ItemCounts, RunViewStore } from './run-view-store.ts'
 import type { TaskResultStore } from './task-result-store.ts'
 import type { UnusedStore } from './unused-store.ts'
+import type { DagClaim, TeamStore, TeamPageQuery } from './team-store.ts'
 
-export interface DagVersionRecord {
-  readonly dagId: string
-  readonly name: string
-  readonly version: number
-  /** The document as it was sent. */
-  readonly source: string
-  readonly document: JsonObject
-  readonly plan: DagPlan
-  readonly contentHash: string
-  readonly createdAt: Instant
-}
-
-export interface NewDag {
+export interface NewDag extends DagAuthorship {
   readonly name: string
   readonly source: string
+  /** Left out: nothing is checked, and a new DAG joins the default team. AUTH_FORBIDDEN. */
+  readonly claim?: DagClaim | undefined
   readonly document: JsonObject
   readonly plan: DagPlan
   readonly contentHash: string
@@ -51,6 +43,11 @@ export interface NewDag {
    * the one that another version brought. Left out: entries stay as they are.
    */
   readonly schedule?: ScheduleSettings | null
+  /** Creates the schedule disabled. One that exists stays as it is. */
+  readonly startsPaused?: boolean
+  /** Left out: the DAG keeps its labels, or its project. */
+  readonly labels?: DagLabels
+  readonly membership?: Pick<DagHead, 'project' | 'target'>
   /** Runs of the DAG that may be active at a time, from this version on; left out or null: no limit. */
   readonly maxActiveRuns?: number | null
   /**
@@ -62,6 +59,10 @@ export interface NewDag {
   readonly formerContentHash?: string | undefined
   /** Stores the version only: the newest version, the schedule and the limit of the DAG stay as they are. */
   readonly isDraft?: boolean
+  /** A draft with new content gets a negative version. Publishing that content later stores it again, under the next number. */
+  readonly isUnnumbered?: boolean
+  /** Recorded with the author if the live version changes. */
+  readonly comment?: string | undefined
   /**
    * The version that its author began with. When another one is the newest by then, nothing is registered:
    * CONFLICT_DAG_CHANGED.
@@ -83,6 +84,10 @@ export interface RegisteredDag {
   readonly isNew: boolean
   /** Present when this registration made the version the newest in place of another. */
   readonly replacedVersion?: number
+  /** The version was stored already, but had never been published. */
+  readonly wasDraft?: true
+  /** The previous document had a schedule too, but somebody had removed it. */
+  readonly isScheduleRecreated?: true
   /** Null: there was none and is none. Left out: nobody looked. */
   readonly schedule?: DocumentScheduleChange | null
 }
@@ -113,6 +118,7 @@ export interface NewRun extends PoolChoice, Pick<RunHead, 'selection'>, Omit<Run
 }
 
 export interface RunListQuery {
+  readonly team?: string | undefined
   readonly limit: number
   readonly cursor?: string
   /** Runs in one of these states; none given: in any. */
@@ -136,6 +142,7 @@ export interface RunListQuery {
 export type DagListItem = Omit<DagVersionRecord, 'plan' | 'document' | 'source'>
 
 export interface ListedDag extends DagListItem {
+  readonly head?: Omit<DagHead, 'formerNames'>
   /** The run of the DAG that was accepted last, of whatever version. */
   readonly lastRun: { readonly id: string; readonly state: RunState; readonly createdAt: Instant } | null
 }
@@ -162,6 +169,8 @@ export interface RunSummary extends Pick<RunHead, 'parent'> {
 }
 
 export interface RunRecord extends RunSummary {
+  /** The team of its DAG, unless that is the default team. */
+  readonly team?: string
   readonly head: RunHead
   /** False: it waits in the database until `admitRuns` lets it through; nobody takes it up before. */
   readonly isAdmitted: boolean
@@ -249,6 +258,7 @@ export interface Store
     ScheduleStore,
     AdmissionStore,
     ChildRunStore,
+    DagCatalog,
     PartitionStore,
     RetentionStore,
     UnusedStore,
@@ -256,6 +266,7 @@ export interface Store
     AccountStore,
     IrisStore,
     PoolStore,
+    TeamStore,
     PlacementStore,
     QueueUseStore,
     RunGridStore,
@@ -275,15 +286,26 @@ export interface Store
    * version. CONFLICT_SCHEDULE_EXISTS, CONFLICT_DAG_SETTINGS, CONFLICT_DAG_CHANGED.
    */
   registerDag(dag: NewDag): Promise<RegisteredDag>
+  /**
+   * Runs `work` in one transaction, which is committed if `shouldCommit` accepts its result. Such transactions run one at
+   * a time. `work` must use only the store that it is given: the embedded database has a single connection.
+   */
+  changeDags<T>(work: (store: Store) => Promise<T>, shouldCommit?: (result: T) => boolean): Promise<T>
   findDagVersion(dag: {
     readonly idOrName: string
     readonly version?: number
   }): Promise<DagVersionRecord | null>
   /** `search`: a part of the name, in any case. */
   listDags(page: {
+    readonly team?: string | undefined
     readonly limit: number
     readonly cursor?: string
     readonly search?: string
+    readonly tag?: string
+    readonly owner?: string
+    readonly project?: string
+    /** Lists the archived DAGs in place of the others. */
+    readonly archived?: boolean
   }): Promise<Page<ListedDag>>
   listDagVersions(page: {
     readonly dagId: string
@@ -348,10 +370,15 @@ export interface Store
 
   /** CONFLICT_DATASET_EXISTS when the id is taken, unless `replace`. Without `id` the next free one is given. */
   createDataset(
-    dataset: Omit<DatasetRecord, 'id' | 'createdAt'> & { readonly id?: number; readonly replace: boolean },
+    dataset: Omit<DatasetRecord, 'id' | 'createdAt'> & {
+      readonly id?: number
+      readonly replace: boolean
+      /** The owner of a new one. One that is replaced must have it too: AUTH_FORBIDDEN. */
+      readonly team?: string | undefined
+    },
   ): Promise<DatasetRecord>
   findDatasets(ids: readonly number[]): Promise<readonly DatasetRecord[]>
-  listDatasets(page: { readonly limit: number; readonly cursor?: string }): Promise<Page<DatasetRecord>>
+  listDatasets(page: TeamPageQuery): Promise<Page<DatasetRecord>>
   /** The data set as it was; null when there was none. Its file stays. */
   deleteDataset(id: number): Promise<DatasetRecord | null>
   /** Whether a data set has this file, or a run was pinned to it when it was made. */

@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant, JsonObject } from '../json.ts'
 import type { Page } from './page.ts'
 
 /**
@@ -233,6 +233,13 @@ export interface TaskHistoryStore {
    */
   listRevocations(limit: number): Promise<readonly string[]>
 
+  /** Stores the report of a bulk change, and deletes those older than a week. Returns whether the change should stop. */
+  saveCallChange(change: Omit<StoredCallChange, 'idleMs'>): Promise<boolean>
+  /** The bulk changes of the last week, the one saved last first. */
+  listCallChanges(limit: number): Promise<readonly StoredCallChange[]>
+  /** Returns false if this owner has no such change. A null owner matches all. */
+  stopCallChange(change: { readonly id: string; readonly owner: string | null }): Promise<boolean>
+
   /**
    * Returns the expiry that also leaves at most `maxCalls` calls (null: any number). The oldest successes expire first, and
    * other calls only when no success is left.
@@ -245,4 +252,13 @@ export interface TaskHistoryStore {
   deleteExpiredCalls(
     batch: CallExpiry & { readonly from: Instant; readonly limit: number },
   ): Promise<{ readonly deleted: number; readonly next: Instant | null }>
+}
+
+export interface StoredCallChange {
+  readonly id: string
+  /** The id of the user or token that started it. */
+  readonly owner: string
+  readonly report: JsonObject
+  /** The time since it was saved, by the database's clock. */
+  readonly idleMs: number
 }
