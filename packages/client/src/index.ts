@@ -1,5 +1,6 @@
 export { ApiError } from './api-error.ts'
 export { createClient, type Client, type Page } from './client.ts'
+export { mergeExperimentPages } from './experiment-pages.ts'
 export { pause } from './follow.ts'
 export type { AnswerOf, BodyOf, FileContent, QueryOf } from './operation-types.ts'
 export { operations, type Operation, type OperationSpec } from './operations.ts'

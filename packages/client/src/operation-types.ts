@@ -59,6 +59,7 @@ interface PathParameters {
   port: [port: number | string]
   alias: [alias: string]
   pool: [pool: string]
+  team: [team: string]
   worker: [worker: string]
 }
 

@@ -6,6 +6,8 @@ export interface ClientOptions {
   /** The scheduler's URL, which may have a path prefix. In a browser, '' is the origin of the page. */
   readonly server: string
   readonly token?: string | null | undefined
+  /** Act only for this team, which then owns whatever is created. */
+  readonly team?: string | null | undefined
   /** Authenticates with the cookie that `openSession` sets. Works only on pages of the scheduler's own origin. */
   readonly session?: boolean
   /** Limit for a call with a JSON answer; uploads have none. Null disables it. @default 30_000 */
@@ -25,6 +27,12 @@ export interface CallOptions {
   readonly timeoutMs?: number | null
   /** Submitting again with the same key starts nothing new. */
   readonly idempotencyKey?: string | undefined
+  /** Where a DAG document comes from. It is recorded with a new version. */
+  readonly origin?: {
+    readonly kind: 'file' | 'sdk'
+    readonly file?: string | undefined
+    readonly commit?: string | undefined
+  }
   readonly headers?: Readonly<Record<string, string>>
   /** Writes the JSON of the body, for example to keep 1.0 a float. @default JSON.stringify */
   readonly stringify?: (body: unknown) => string
@@ -122,14 +130,17 @@ export class Transport {
     // URL parsers resolve `.` and `..` even when they are percent-encoded, so the call would reach another route.
     if (request.operation !== undefined && /\/\.{0,2}(\/|$)/.test(request.path))
       throw new ApiError(404, { code: 'INVALID_PATH', detail: 'a name or id cannot be empty, "." or ".."' })
-    const { token, session } = this.#options
+    const { token, session, team } = this.#options
     // Without revision 2, the server reports a waiting operator as running.
     const headers: Record<string, string> = { accept, 'x-celeriac-api': '3' }
     if (typeof token === 'string') headers['authorization'] = `Bearer ${token}`
+    if (typeof team === 'string') headers['x-celeriac-team'] = team
     // Pages of other sites cannot send this header, so the server requires it for changes made with a cookie.
     if (session === true) headers['x-celeriac-console'] = '1'
     if (request.body !== undefined) headers['content-type'] = request.contentType ?? 'application/json'
     if (options.idempotencyKey !== undefined) headers['idempotency-key'] = options.idempotencyKey
+    if (options.origin !== undefined)
+      headers['x-celeriac-origin'] = encodeURIComponent(JSON.stringify(options.origin))
     for (const [name, value] of Object.entries(options.headers ?? {})) headers[name.toLowerCase()] = value
     const unsendable = Object.keys(headers).find((name) => /[^\t\x20-\xff]/.test(headers[name]?.trim() ?? ''))
     if (unsendable !== undefined) {

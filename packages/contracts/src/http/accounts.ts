@@ -10,6 +10,7 @@ import {
 } from './common.ts'
 import { newModelParamsSchema } from './models.ts'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 export const minPasswordLength = 10
 export const maxPasswordLength = 256
@@ -122,6 +123,7 @@ export const tokenSchema = named(
       .array(z.string())
       .optional()
       .describe('Present for a prediction token, which has no scopes: the models that it may predict with.'),
+    team: z.string().optional().describe('The team of an API token, unless that is the default team.'),
     created_at: instantSchema,
     expires_at: instantSchema.nullable(),
     last_used_at: instantSchema.nullable().describe('Accurate to about a minute.'),
@@ -182,6 +184,10 @@ export const callerSchema = named(
     role: roleSchema,
     scopes: scopesSchema.describe("The token's scopes that the caller's role allows."),
     token: tokenSchema.nullable(),
+    teams: z
+      .array(z.object({ team: z.string(), role: roleSchema }))
+      .optional()
+      .describe("The caller's role in each team. Present if there are several teams."),
   }),
 )
 export type CallerView = z.output<typeof callerSchema>
@@ -277,6 +283,7 @@ export const loggedOutSchema = named(
 export const auditEntrySchema = named(
   'AuditEntry',
   z.object({
+    team: ownerField,
     id: z.string(),
     at: instantSchema,
     actor: z.object({

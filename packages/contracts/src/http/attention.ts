@@ -1,7 +1,8 @@
 import { z } from 'zod'
-import { countSchema, instantSchema } from './common.ts'
+import { countSchema, flagSchema, instantSchema, proseSchema } from './common.ts'
 import { missingIntervalsSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
+import { ownerField, teamFilter } from './teams.ts'
 
 const kinds = {
   no_worker: 'no worker is online',
@@ -22,6 +23,15 @@ const kinds = {
 }
 
 const itemSchema = z.object({
+  id: z
+    .string()
+    .optional()
+    .describe('Names exactly the failures that are counted here, so it changes with each new one.'),
+  acknowledgement: z
+    .object({ by: z.string(), at: instantSchema, note: z.string().nullable() })
+    .optional()
+    .describe('Present if somebody has acknowledged the item.'),
+  team: ownerField,
   kind: z.enum(Object.keys(kinds) as (keyof typeof kinds)[]).describe(
     Object.entries(kinds)
       .map(([kind, meaning]) => `\`${kind}\`: ${meaning}.`)
@@ -45,6 +55,7 @@ const itemSchema = z.object({
   intervals: missingIntervalsSchema.shape.intervals.optional(),
   backfill: missingIntervalsSchema.shape.backfill.optional(),
 })
+export const attentionItemSchema = named('AttentionItem', itemSchema.extend({}))
 export type AttentionItem = z.output<typeof itemSchema>
 
 const sourceSchema = z.enum([
@@ -76,7 +87,23 @@ export const attentionSchema = named(
 export type AttentionView = z.output<typeof attentionSchema>
 
 export const attentionQuerySchema = z.strictObject({
+  team: teamFilter.describe('Leave out the items of other teams.'),
+  acknowledged: flagSchema.default(false).describe('True: also list the acknowledged items.'),
   days: countSchema(1, 90)
     .default(7)
     .describe('How far to look back for failed runs, tasks and notifications.'),
 })
+
+export const acknowledgeBodySchema = named(
+  'AcknowledgeBody',
+  z.strictObject({
+    note: proseSchema(1_000).optional().describe('Shown with the item, and kept in the audit log.'),
+    days: z
+      .number()
+      .int()
+      .min(1)
+      .max(90)
+      .optional()
+      .describe('The `days` of the list that gave the id. Default: 7.'),
+  }),
+)

@@ -4,6 +4,7 @@ import { z } from 'zod'
 import { instantSchema } from './common.ts'
 import { dayOrTimeSchema, givenParametersSchema } from './run-context.ts'
 import { scheduleNameSchema } from './schedules.ts'
+import { impactFields } from './run-impact.ts'
 import { named } from './schema-registry.ts'
 
 export const reprocessKinds = ['none', 'failed', 'unknown', 'all', 'missing'] as const
@@ -75,6 +76,7 @@ export const backfillSchema = named(
       .describe('True: each run waits until the one before has succeeded, as `after: previous` asks.'),
     dry_run: z.boolean(),
     cancelled: z.int().optional().describe('With `cancel`: how many runs were cancelled.'),
+    ...impactFields,
     holds_aliases: z
       .boolean()
       .optional()

@@ -1,6 +1,7 @@
 import { gridLetters, reuseKinds, runStates, runTriggers } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, instantSchema, maxPageSize, pageQuerySchema } from './common.ts'
+import { dagHeadFields } from './dag-life-cycle.ts'
 import { scheduleSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
 
@@ -67,7 +68,12 @@ export type GridCellsView = z.output<typeof cellsSchema>
 export const dagGridSchema = named(
   'DagGrid',
   z.object({
-    dag: z.object({ id: z.string(), name: z.string(), version: z.int().describe('The newest version.') }),
+    dag: z.object({
+      id: z.string(),
+      name: z.string(),
+      version: z.int().describe('The newest version.'),
+      ...dagHeadFields,
+    }),
     read_at: instantSchema,
     schedules: z.array(scheduleSchema).describe('The schedules that start the DAG.'),
     backfill: z

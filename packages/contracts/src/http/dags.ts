@@ -2,6 +2,7 @@ import { runStates } from '@celeriac/core'
 import { z } from 'zod'
 import {
   countSchema,
+  flagSchema,
   instantSchema,
   jsonObjectSchema,
   pageQuerySchema,
@@ -10,10 +11,12 @@ import {
   textSchema,
 } from './common.ts'
 import { gridRunSchema } from './dag-grid.ts'
+import { authorshipFields, dagHeadFields, replacedVersionField } from './dag-life-cycle.ts'
 import { operatorKindSchema } from './operator-flow.ts'
 import { declaredParametersField, readsIntervalField } from './run-context.ts'
 import { changedSchedulesField, documentScheduleField, scheduleSchema } from './schedules.ts'
 import { named } from './schema-registry.ts'
+import { ownerField, teamFilter } from './teams.ts'
 
 /** A DAG document inside JSON, for clients that cannot send YAML. */
 export const documentBodySchema = named(
@@ -103,14 +106,27 @@ const dagFields = {
   version: z.number().int(),
   content_hash: z.string(),
   created_at: instantSchema,
+  ...authorshipFields,
+  publications: z
+    .array(z.object({ by: z.string(), at: instantSchema, comment: z.string().optional() }))
+    .optional()
+    .describe('The last 20 times that this version became the live one, oldest first. Empty for a draft.'),
 }
 
-export const dagSummarySchema = named('DagSummary', z.object(dagFields))
+export const dagSummarySchema = named(
+  'DagSummary',
+  z.object({
+    ...dagFields,
+    is_live: z.boolean().optional().describe('Present for the version that runs by default.'),
+  }),
+)
 export type DagSummaryView = z.output<typeof dagSummarySchema>
 export const listedDagSchema = named(
   'ListedDag',
   z.object({
+    team: ownerField,
     ...dagFields,
+    ...dagHeadFields,
     last_run: z
       .object({ id: z.string(), state: z.enum(runStates), created_at: instantSchema })
       .nullable()
@@ -127,9 +143,18 @@ export type ListedDagView = z.output<typeof listedDagSchema>
 export const dagPageSchema = pageSchema('DagPage', listedDagSchema)
 export const dagVersionPageSchema = pageSchema('DagVersionPage', dagSummarySchema)
 export const dagsQuerySchema = pageQuerySchema.extend({
+  team: teamFilter,
   search: textSchema(200).optional().describe('Only DAGs whose name contains this text, ignoring case.'),
+  tag: textSchema(100).optional().describe('Only DAGs with this tag.'),
+  owner: textSchema(200).optional().describe('Only DAGs with this owner.'),
+  project: textSchema(500).optional().describe('Only DAGs of this project.'),
+  archived: flagSchema.optional().describe('List the archived DAGs in place of the others.'),
   recent: countSchema(1, 50).optional().describe('Add this many runs of each DAG, and its schedules.'),
 })
+
+/** Unnumbered drafts have negative versions. */
+export const dagVersionSchema = z.int().refine((version) => version !== 0, 'there is no version 0')
+
 /** Of registrations. */
 export const baseVersionField = countSchema(0)
   .optional()
@@ -140,6 +165,10 @@ export const baseVersionField = countSchema(0)
 export const registerDagQuerySchema = z.strictObject({
   name: textSchema(200).optional().describe("Name of the DAG; default: the document's own."),
   base_version: baseVersionField,
+  comment: textSchema(500)
+    .optional()
+    .describe('Why you publish it. It is recorded if the live version changes.'),
+  dry_run: flagSchema.optional().describe('True: report what publishing would do, and store nothing.'),
 })
 
 /** An operator of a DAG version as the engine will run it: defaults filled in, executor chosen. */
@@ -176,7 +205,9 @@ export const dagOperatorSchema = named(
 export const dagSchema = named(
   'Dag',
   z.object({
+    team: ownerField,
     ...dagFields,
+    ...dagHeadFields,
     source: z.string().describe('The document as it was sent.'),
     document: jsonObjectSchema.describe('The document as data; keys that Celeriac does not know are kept.'),
     secrets_hidden: z
@@ -197,9 +228,11 @@ export const registeredDagSchema = named(
   z.object({
     ...dagFields,
     is_new: z.boolean(),
+    dry_run: z.literal(true).optional().describe('Present if nothing was stored.'),
     operator_count: z.number().int(),
     warnings: z.array(problemSchema),
     schedule: documentScheduleField,
+    replaced: replacedVersionField,
     changed_schedules: changedSchedulesField,
   }),
 )

@@ -4,12 +4,36 @@ import { countSchema, flagSchema, instantSchema, pageSchema, textSchema } from '
 import { datasetColumnTypes } from '../column-types.ts'
 import { datasetReadingSchema, readingOptionsSchema } from './dataset-reading.ts'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 export { datasetColumnTypes }
+
+export const datasetReadersSchema = named(
+  'DatasetReaders',
+  z.object({
+    dags: z
+      .array(z.string())
+      .describe('DAGs whose newest version reads it with its default values, or calls such a DAG.'),
+    schedules: z
+      .array(z.string())
+      .describe('Enabled schedules whose next run reads it, or calls such a DAG.'),
+  }),
+)
+export type DatasetReadersView = z.output<typeof datasetReadersSchema>
+
+const columnChangesSchema = z.object({
+  removed: z.array(z.string()),
+  retyped: z.array(
+    z.object({ name: z.string(), from: z.enum(datasetColumnTypes), to: z.enum(datasetColumnTypes) }),
+  ),
+  readers: datasetReadersSchema,
+})
+export type ColumnChangesView = z.output<typeof columnChangesSchema>
 
 export const datasetSchema = named(
   'Dataset',
   z.object({
+    team: ownerField,
     id: z.number().int(),
     name: z.string(),
     format: z.enum(['csv', 'parquet']),
@@ -35,6 +59,9 @@ export const datasetSchema = named(
         'How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.',
       ),
     created_at: instantSchema,
+    column_changes: columnChangesSchema
+      .optional()
+      .describe('Only in the response to a replacement that has removed columns or changed their types.'),
   }),
 )
 export type DatasetView = z.output<typeof datasetSchema>
@@ -103,6 +130,11 @@ export const uploadQuerySchema = z.strictObject({
   replace: flagSchema
     .default(false)
     .describe('True: replace the data set with this id. Existing runs keep the old data.'),
+  keep_columns: flagSchema
+    .default(false)
+    .describe(
+      'True: refuse a replacement that removes a column or changes its type. The error has `details.column_changes`.',
+    ),
 })
 
 /** The name that a data set gets from its file: `exports/sales.csv.gz` gives `sales`. */
@@ -121,3 +153,11 @@ export const removedDatasetSchema = named(
       .describe('Enabled schedules that read it, and will fail from now on.'),
   }),
 )
+
+export const describeColumnChanges = ({ removed, retyped, readers }: ColumnChangesView): string =>
+  [
+    ...removed.map((name) => `the column ${name} disappears`),
+    ...retyped.map(({ name, from, to }) => `the column ${name} changes from ${from} to ${to}`),
+    ...(readers.dags.length > 0 ? [`DAGs that read the data set: ${readers.dags.join(', ')}`] : []),
+    ...(readers.schedules.length > 0 ? [`schedules that read it: ${readers.schedules.join(', ')}`] : []),
+  ].join('; ')

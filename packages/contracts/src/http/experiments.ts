@@ -1,6 +1,6 @@
 import { maxRunTags } from '@celeriac/core'
 import { z } from 'zod'
-import { countSchema, instantSchema, proseSchema } from './common.ts'
+import { countSchema, flagSchema, instantSchema, proseSchema } from './common.ts'
 import { runSummarySchema } from './run-summaries.ts'
 import { runsQuerySchema, runTagSchema } from './runs.ts'
 import { named } from './schema-registry.ts'
@@ -39,6 +39,11 @@ export const experimentsQuerySchema = runsQuerySchema
     limit: countSchema(1, 1_000)
       .default(1_000)
       .describe('Maximum number of runs. A page of large DAGs ends earlier, after about 20,000 operators.'),
+    mergeable: flagSchema
+      .optional()
+      .describe(
+        'If there are several pages, each has all parameters and names the operator of every metric, so that you can join them.',
+      ),
   })
 export type ExperimentsQuery = z.output<typeof experimentsQuerySchema>
 
@@ -50,6 +55,10 @@ const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_o
     .readonly()
     .describe('The model versions that the run has registered.'),
   metrics: z.record(z.string(), z.number()).describe('By the `key` of their column.'),
+  positive_labels: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe('The label that precision, recall, F1 and AP measure, by the `key` of their column.'),
   parameters: z
     .record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()]))
     .describe(
@@ -83,6 +92,10 @@ export const experimentPageSchema = named(
           ...columnFields,
           operator: z.string().nullable().describe('Null for a parameter of the run.'),
           differs: z.boolean().describe('The runs of this page have more than one value for it.'),
+          digest: z
+            .string()
+            .optional()
+            .describe('With `mergeable`: a hash of its first value, to compare between pages.'),
         }),
       )
       .describe('The parameters of the runs, and those of their operators that differ within this page.'),

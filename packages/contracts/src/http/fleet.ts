@@ -86,8 +86,24 @@ export const connectionListSchema = named(
   'ConnectionList',
   z.object({
     items: z
-      .array(z.object({ name: z.string(), kind: connectionKind, workers: z.array(z.string()) }))
-      .describe('A name is listed once for each kind that workers give it.'),
+      .array(
+        z.object({
+          name: z.string(),
+          kind: connectionKind,
+          workers: z.array(z.string()),
+          teams: z
+            .array(z.string())
+            .readonly()
+            .exactOptional()
+            .describe('Present if only these teams may use it.'),
+          dags: z
+            .array(z.string())
+            .readonly()
+            .exactOptional()
+            .describe('Present if only these DAGs may use it.'),
+        }),
+      )
+      .describe('A name is listed once for each kind and each list of users that workers give it.'),
   }),
 )
 export type ConnectionView = z.output<typeof connectionListSchema>['items'][number]

@@ -13,6 +13,7 @@ import {
   thresholdSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
+import { ownerField, teamFilter } from './teams.ts'
 
 const findingSchema = z.object({
   operator_id: z.string().nullable().describe('Null if no single operator is the cause.'),
@@ -39,6 +40,7 @@ const servingCheckSchema = z.object({
 export const modelSchema = named(
   'ModelVersion',
   z.object({
+    team: ownerField,
     name: z.string(),
     version: z.number().int(),
     alias: z
@@ -78,6 +80,7 @@ export const modelSchema = named(
 )
 export type ModelView = z.output<typeof modelSchema>
 export const modelsQuerySchema = pageQuerySchema.extend({
+  team: teamFilter,
   name: textSchema(200).optional().describe('Only versions of this model.'),
 })
 export const modelPageSchema = pageSchema('ModelPage', modelSchema)

@@ -2,8 +2,10 @@
 import { operatorTaskStates, roles } from '@celeriac/core'
 import { z } from 'zod'
 import { instantSchema, pageQuerySchema, pageSchema, proseSchema } from './common.ts'
+import { runContextField } from './run-context.ts'
 import { operatorTaskSchema } from './runs.ts'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 export const itemPageSchema = pageSchema('ItemPage', operatorTaskSchema)
 
@@ -51,6 +53,7 @@ export const skipBodySchema = named('SkipBody', z.strictObject({ attempt: attemp
 export const approvalSchema = named(
   'Approval',
   z.object({
+    team: ownerField,
     run_id: z.string(),
     dag_name: z.string(),
     operator_id: z.string(),
@@ -59,6 +62,13 @@ export const approvalSchema = named(
     role: z.enum(roles).describe('The lowest role that may decide.'),
     since: instantSchema,
     deadline_at: instantSchema.nullable(),
+    context: runContextField,
+    submitted_by: z.string().nullish().describe('The user, token or schedule that started the run.'),
+    is_draft: z.boolean().optional(),
+    parent: z
+      .object({ run_id: z.string(), operator_id: z.string() })
+      .optional()
+      .describe('Present for a child run: the operator or item, such as `pay.2`, that started it.'),
   }),
 )
 export type ApprovalView = z.output<typeof approvalSchema>

@@ -2,6 +2,7 @@ import { poolModes } from '@celeriac/core'
 import { maxPriority, poolNamePattern, poolNameRule, priorityRule } from '@celeriac/dag/names'
 import { z } from 'zod'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 const most = 1_000_000
 const count = z.number().int().min(0).max(most)
@@ -49,6 +50,7 @@ export type PoolBody = z.output<typeof poolBodySchema>
 export const poolSchema = named(
   'Pool',
   z.object({
+    team: ownerField,
     name: z.string(),
     ...settings,
     is_defined: z

@@ -1,5 +1,6 @@
 import { z } from 'zod'
 import { instantSchema, jsonObjectSchema } from './common.ts'
+import { impactFields } from './run-impact.ts'
 import { named } from './schema-registry.ts'
 
 export const maxChangedRuns = 1_000
@@ -22,6 +23,16 @@ export const changeRunsBodySchema = named(
         'True: also rerun runs that were replaced, or whose due time has a later run with the same values.',
       ),
     dry_run: z.boolean().default(false).describe('True: only the plan is returned.'),
+    details: z
+      .boolean()
+      .optional()
+      .describe('True: the plan also checks each rerun, and lists its data sets and effects.'),
+    complete: z
+      .boolean()
+      .optional()
+      .describe(
+        'True: all runs are handled, however long that takes and even if the client disconnects. Otherwise the request ends after 25 seconds.',
+      ),
   }),
 )
 export type ChangeRunsBody = z.output<typeof changeRunsBodySchema>
@@ -39,8 +50,9 @@ const changedRunSchema = z.object({
     .enum(['open', 'finished', 'succeeded', 'cancelling', 'superseded', 'not_replaceable', 'time_limit'])
     .optional()
     .describe(
-      'Why it was skipped. Trial, partial and child runs are `not_replaceable`. `time_limit` is a refusal: send that run again.',
+      'Why it was skipped. Trial, partial and child runs are `not_replaceable`. `time_limit` is a refusal, which `complete` prevents.',
     ),
+  ...impactFields,
   other_run_id: z.string().optional().describe('The run that replaces or supersedes it.'),
   error: z.object({ code: z.string(), message: z.string() }).optional().describe('Why it was refused.'),
 })

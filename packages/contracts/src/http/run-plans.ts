@@ -3,6 +3,7 @@ import { fieldChangeSchema } from '../reuse.ts'
 import { flagSchema, jsonObjectSchema, textSchema } from './common.ts'
 import { registerDagQuerySchema } from './dags.ts'
 import { dayOrTimeSchema, parametersQueryField } from './run-context.ts'
+import { impactFields } from './run-impact.ts'
 import { named } from './schema-registry.ts'
 
 const operatorIds = z
@@ -62,6 +63,8 @@ export const runPlanSchema = named(
   z.object({
     reuse: z.string().nullable().describe('Id of the run that outputs are taken from.'),
     context: jsonObjectSchema.nullable().describe('The parameters and times of the run, if it has any.'),
+    ...impactFields,
+    rerun_warnings: z.array(z.string()).optional().describe('For a rerun: what it may be missing.'),
     operators: z.array(
       z.object({
         id: z.string(),

@@ -4,10 +4,12 @@ import { z } from 'zod'
 import { instantSchema, pageSchema } from './common.ts'
 import { parentField, partialField, runFields, submitterField, timedOutField } from './run-fields.ts'
 import { named } from './schema-registry.ts'
+import { ownerField } from './teams.ts'
 
 export const runSummarySchema = named(
   'RunSummary',
   z.object({
+    team: ownerField,
     ...runFields,
     submitted_by: submitterField.default(null),
     parent: parentField,

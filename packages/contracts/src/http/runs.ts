@@ -12,7 +12,8 @@ import {
   problemSchema,
   textSchema,
 } from './common.ts'
-import { registerDagQuerySchema } from './dags.ts'
+import { replacedVersionField } from './dag-life-cycle.ts'
+import { dagVersionSchema, registerDagQuerySchema } from './dags.ts'
 import { operatorFlowFields, operatorStateSchema } from './operator-flow.ts'
 import { givenParametersSchema, parametersQueryField, runContextField } from './run-context.ts'
 import { parentField, partialField, runFields, submitterField, timedOutField } from './run-fields.ts'
@@ -20,11 +21,13 @@ import { selectionFields, selectionQueryFields } from './run-plans.ts'
 import { changedSchedulesField, documentScheduleField } from './schedules.ts'
 import { poolChoiceFields, poolChoiceQuery } from './pools.ts'
 import { named } from './schema-registry.ts'
+import { ownerField, teamFilter } from './teams.ts'
 
 // This is no `regex`, because many readers of OpenAPI do not know Unicode properties.
 export const runTagSchema = z.string().refine(isRunTag, `a tag has ${runTagRule}`)
 
 export const runsQuerySchema = pageQuerySchema.extend({
+  team: teamFilter,
   state: z
     .union([z.enum(runStates), z.array(z.enum(runStates)).min(1)])
     .transform((given) => [given].flat())
@@ -58,6 +61,11 @@ export const submitRunQuerySchema = registerDagQuerySchema.extend({
   parameters: parametersQueryField,
   ...selectionQueryFields,
   ...poolChoiceQuery,
+  numbered: flagSchema
+    .optional()
+    .describe(
+      'False: the document of a draft run uses up no version number, and gets a negative `dag_version`.',
+    ),
 })
 
 export const submittedRunSchema = named(
@@ -70,6 +78,7 @@ export const submittedRunSchema = named(
     schedule: documentScheduleField,
     is_draft: z.boolean().optional().describe('Present for a draft run.'),
     is_dry_run: z.boolean().optional().describe('Present for a dry run, which is also a draft.'),
+    replaced: replacedVersionField,
     changed_schedules: changedSchedulesField,
     reuse: z
       .object({ run_id: z.string(), due_at: instantSchema.nullable() })
@@ -172,6 +181,7 @@ export type OperatorTaskView = z.output<typeof operatorTaskSchema>
 export const runSchema = named(
   'Run',
   z.object({
+    team: ownerField,
     ...runFields,
     submitted_by: submitterField,
     parent: parentField,
@@ -225,7 +235,7 @@ export const createRunBodySchema = named(
   'CreateRunBody',
   z.strictObject({
     ...poolChoiceFields,
-    version: z.number().int().positive().optional().describe('DAG version to run; the newest by default.'),
+    version: dagVersionSchema.optional().describe('DAG version to run; the newest by default.'),
     parameters: givenParametersSchema.optional(),
     ...selectionFields,
   }),

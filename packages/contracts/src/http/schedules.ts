@@ -9,6 +9,7 @@ import { instantSchema, jsonObjectSchema, pageSchema, textSchema } from './commo
 import { givenParametersSchema } from './run-context.ts'
 import { named } from './schema-registry.ts'
 import { formField } from '../value-form.ts'
+import { ownerField } from './teams.ts'
 
 export { catchUpKinds } from '@celeriac/dag/schemas'
 
@@ -183,6 +184,7 @@ export type MissingIntervalsView = z.output<typeof missingIntervalsSchema>
 export const scheduleSchema = named(
   'Schedule',
   z.object({
+    team: ownerField,
     name: z.string(),
     when: jsonObjectSchema.describe(
       '`{cron, timezone}`, `{every}` or `{solar}`, perhaps with `after: previous`; or `{after: [sources]}`.',

@@ -1,12 +1,14 @@
 import { z } from 'zod'
 import { countSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
+import { tableSelectionFields } from './table-queries.ts'
 
 export const tableRowsQuerySchema = z.strictObject({
   offset: countSchema(0, Number.MAX_SAFE_INTEGER).default(0).describe('How many rows to skip.'),
   limit: countSchema(1, 1_000)
     .default(50)
     .describe('Maximum number of rows per page. Very wide or long rows come in smaller pages.'),
+  ...tableSelectionFields,
 })
 
 export const tableRowsSchema = named(
@@ -19,7 +21,7 @@ export const tableRowsSchema = named(
         'Missing values are null. Times (ISO 8601), infinities and integers beyond 2^53 are strings.',
       ),
     offset: z.number().int(),
-    total: z.number().int().describe('Rows of the whole table.'),
+    total: z.number().int().describe('Rows of the whole table, or those that match the filter.'),
     next_offset: z.number().int().nullable().describe('Null on the last page.'),
   }),
 )

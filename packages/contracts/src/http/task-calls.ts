@@ -177,6 +177,12 @@ const selectionFields = {
   filter: filterSchema.optional().describe('As in the list of calls. `{}` selects all that qualify.'),
   cursor: textSchema(500).optional().describe('`next_cursor` of the previous answer, with the same filter.'),
   dry_run: z.boolean().default(false).describe('Count and check the calls, and change nothing.'),
+  background: z
+    .boolean()
+    .optional()
+    .describe(
+      'True: after answering, the server handles the further pages itself. `GET /api/v1/task-changes` has the outcome.',
+    ),
 }
 const hasOneSelection = ({ ids, filter }: { ids?: unknown; filter?: unknown }): boolean =>
   (ids === undefined) !== (filter === undefined)
@@ -301,6 +307,10 @@ export const taskCallChangesSchema = named(
       .describe("Pass it as the filter's `until` to leave out calls that change after this answer."),
     items: z.array(taskCallOutcomeSchema),
     next_cursor: z.string().nullable().describe('Not null if the filter selects more calls.'),
+    change_id: z
+      .string()
+      .optional()
+      .describe('With `background`: the id in the list of changes. Do not follow the cursor then.'),
   }),
 )
 export type TaskCallChangesView = z.output<typeof taskCallChangesSchema>

@@ -78,6 +78,7 @@ export const taskResultViewSchema = named(
         'Training and evaluation metrics. If both have the same name, the evaluation metric takes precedence.',
       ),
     outputs: z.array(artifactAtSchema).describe('Outputs of the last stages, and models.'),
+    positive_label: z.string().optional().describe('The label that precision, recall, F1 and AP measure.'),
     warnings: z
       .array(operatorWarningSchema.extend({ operator_id: z.string() }))
       .exactOptional()

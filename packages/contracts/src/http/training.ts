@@ -9,6 +9,7 @@ import {
   thresholdSchema,
 } from './common.ts'
 import { named } from './schema-registry.ts'
+import { tableSelectionFields } from './table-queries.ts'
 import { taskStates } from './tasks.ts'
 
 /** Formats in which tables can be had. */
@@ -18,11 +19,12 @@ export const downloadFormats = [...outputFormats, 'spreadsheet'] as const
 
 export const downloadQuerySchema = z.strictObject({
   format: z
-    .enum([...downloadFormats, 'frame'])
+    .enum([...downloadFormats, 'xlsx', 'frame', 'file'])
     .default('parquet')
     .describe(
-      '`csv` is exact, for programs. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front. `frame` is for the Python SDK: the index and the pandas types of a table whose sidecar has `frame_hash`.',
+      '`csv` is exact, for programs. `xlsx` is an Excel workbook. `spreadsheet` is CSV for Excel and LibreOffice: text that they would run as a formula or change has an apostrophe in front. `frame` is for the Python SDK: the index and the pandas types of a table whose sidecar has `frame_hash`. `file` is for outputs that are not tables: a file as it is, a folder as a tar archive, and an Object as a pickle, which needs the role editor.',
     ),
+  ...tableSelectionFields,
 })
 
 /** Steps that may stand in front of a trainer; each is the algorithm `algo_local_<step>`. */

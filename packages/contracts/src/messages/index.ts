@@ -21,6 +21,7 @@ export {
 } from './plain-task.ts'
 export { maxReturnedCharacters } from './plain-task-result.ts'
 export * from './pool-report.ts'
+export * from './table-query.ts'
 export * from './preview.ts'
 export * from './materialize.ts'
 export * from './result-message.ts'

@@ -2,7 +2,7 @@ import type { JsonObject, OperatorAttempt } from '@celeriac/core'
 import { z } from 'zod'
 import { compileOnce, jsonObject, parseWith } from './json-body.ts'
 import { operatorTaskName } from './names.ts'
-import { optionalResourcesSchema, resourcesJson, resourcesOfJson } from './placement.ts'
+import { optionalResourcesSchema, resourcesJson, resourcesOfJson, runOwnerSchema } from './placement.ts'
 import type { TaskMessage } from './task-message.ts'
 import { dryOperatorTaskVersion, requireKnownVersion, versionHeader, writtenVersion } from './versions.ts'
 import { valueFormSchema } from '../value-form.ts'
@@ -40,6 +40,7 @@ const kwargsSchema = z.object({
   // Not `resources`, which a worker of an earlier release would try to reserve for itself.
   job_resources: optionalResourcesSchema,
   conf: z.record(z.string(), z.string()).optional(),
+  owner: runOwnerSchema.optional(),
   connection_names: z.array(z.string()).optional(),
   sensitive_inputs: z.array(z.string()).optional(),
   platform: z.string().min(1).optional(),
@@ -78,6 +79,7 @@ export function operatorTaskMessage(
     ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
     ...(attempt.jobResources && { job_resources: resourcesJson(attempt.jobResources) }),
     ...(attempt.conf && { conf: attempt.conf }),
+    ...(attempt.owner && { owner: attempt.owner }),
     ...(attempt.connectionNames && { connection_names: attempt.connectionNames }),
     ...(attempt.sensitiveInputs && { sensitive_inputs: attempt.sensitiveInputs }),
     ...(attempt.platform === undefined ? {} : { platform: attempt.platform }),
@@ -129,6 +131,7 @@ export function operatorAttemptOf(message: TaskMessage): OperatorAttempt {
     ...(kwargs.resources && { resources: resourcesOfJson(kwargs.resources) }),
     ...(kwargs.job_resources && { jobResources: resourcesOfJson(kwargs.job_resources) }),
     ...(kwargs.conf && { conf: kwargs.conf }),
+    ...(kwargs.owner && { owner: kwargs.owner }),
     ...(kwargs.connection_names && { connectionNames: kwargs.connection_names }),
     ...(kwargs.sensitive_inputs && { sensitiveInputs: kwargs.sensitive_inputs }),
     ...(kwargs.platform === undefined ? {} : { platform: kwargs.platform }),

@@ -30,6 +30,10 @@ export const resourcesOfJson = (json: ResourcesJson): Resources => ({
 
 export const heldCopySchema = z.object({ worker: name, host: name, zone: name.nullable(), bytes: amount })
 
+export const runOwnerSchema = z.object({ team: z.string(), dag: z.string().exactOptional() })
+
+const names = z.array(z.string()).readonly().exactOptional()
+
 /** The part of a heartbeat by which a worker asks for assignments. */
 export const workerOfferSchema = z.object({
   host: name,
@@ -39,6 +43,8 @@ export const workerOfferSchema = z.object({
   room: optionalResourcesSchema,
   /** The kind of each connection that it has, by name. */
   connections: z.record(name, name).optional(),
+  /** Who may use each connection that is not open to all. */
+  allow_lists: z.record(name, z.object({ teams: names, dags: names })).optional(),
   /** The slots of each executor. An executor is left out while it takes nothing. */
   slots: z.record(name, z.object({ all: amount, free: amount })),
   /** The ids of the assigned attempts that wait or run there, or have just ended. */
@@ -54,6 +60,8 @@ export type WorkerOffer = z.output<typeof workerOfferSchema>
 export const checkConnectionsCommand = 'celeriac_check_connections'
 export const connectionCheckRequestSchema = z.object({
   names: z.array(name),
+  /** The caller's teams. Without them, every connection is tried. */
+  teams: names,
   timeout_s: z.number().positive(),
 })
 /** A worker answers within the requested timeout plus this time, which Python gets to start. */

@@ -13,6 +13,7 @@ export const previewRequestSchema = z.object({
   artifact_root: z.string().min(1),
   rows: z.number().int().positive(),
   runs_code: z.boolean(),
+  team: z.string().optional(),
   timeout_s: z.number().positive(),
 })
 export type PreviewRequest = z.output<typeof previewRequestSchema>

@@ -34,7 +34,7 @@ import { valueFormSchema } from '../value-form.ts'
 const states = [...celeryStates, returnedState] as const
 
 const artifactSchema = z.object({
-  type: z.enum(['Table', 'Model', 'Transform', 'Report', 'Deployment']),
+  type: z.enum(['Table', 'Model', 'Transform', 'Report', 'Deployment', 'Files', 'Object']),
   uri: z.string().min(1),
   rows: z.number().int().nonnegative().optional(),
   held: heldCopySchema.optional(),

@@ -119,7 +119,12 @@ export const writtenInFull = {
     'operator task': task,
     'operator task with forms': contracts.encodeTaskMessage(
       contracts.operatorTaskMessage(
-        { ...attempt, params: { share: 1 }, paramsForm: { '.share': 'float' } },
+        {
+          ...attempt,
+          params: { share: 1 },
+          paramsForm: { '.share': 'float' },
+          owner: { team: 'risk', dag: 'payout' },
+        },
         sender,
       ),
       'celeriac.local',
@@ -167,7 +172,12 @@ export const writtenInFull = {
     'worker heartbeat': announce({
       ...heartbeat,
       reads_views: true,
-      offer: { ...(heartbeat.offer as object), queue: 'w' },
+      queries_tables: true,
+      offer: {
+        ...(heartbeat.offer as object),
+        queue: 'w',
+        allow_lists: { shop: { teams: ['risk'], dags: ['payout'] } },
+      },
     }),
     'worker offline': announce({ type: 'worker-offline' }),
     'heartbeat request': contracts.encodeHeartbeatRequest('celery.pidbox'),
@@ -239,9 +249,23 @@ export const writtenInFull = {
       { uri: 'file:///t', artifact_root: 'file:///', wait_s: 5 },
       { state: 'failed', code: 'TASK_FAILED', message: 'no' },
     ),
-    ...command('connection check', contracts.checkConnectionsCommand, { names: ['shop'], timeout_s: 5 }, [
-      { name: 'shop', ok: true, message: 'm' },
-    ]),
+    ...command(
+      'table query',
+      contracts.tableQueryCommand,
+      {
+        source: { uri: 'file:///t', dataset: { uri: 'file:///d', format: 'csv' } },
+        query: { kind: 'rows', offset: 0, limit: 1, sort: [{ column: 'a' }] },
+        artifact_root: 'file:///',
+        wait_s: 5,
+      },
+      { state: 'done', answer: '{}' },
+    ),
+    ...command(
+      'connection check',
+      contracts.checkConnectionsCommand,
+      { names: ['shop'], teams: ['risk'], timeout_s: 5 },
+      [{ name: 'shop', ok: true, message: 'm' }],
+    ),
     ...command(
       'preview',
       contracts.previewCommand,
@@ -253,6 +277,7 @@ export const writtenInFull = {
         artifact_root: 'file:///',
         rows: 10,
         runs_code: true,
+        team: 'risk',
         timeout_s: 5,
       },
       {

@@ -61,6 +61,8 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'predict answer': contracts.decodePredictAnswer,
   'models wanted': (delivery) => ({ replyTo: contracts.wantsModels(delivery) }),
   'run changes': (delivery) => contracts.decodeRunChanges(delivery, () => true),
+  'table query request': requestOf(contracts.tableQueryRequestSchema),
+  'table query reply': replyOf(contracts.tableQueryReplySchema),
   'materialize request': requestOf(contracts.materializeRequestSchema),
   'materialize reply': replyOf(contracts.materializeReplySchema),
   'connection check request': requestOf(contracts.connectionCheckRequestSchema),
