@@ -33,3 +33,16 @@ $$;
 
 CREATE TRIGGER document_misread BEFORE INSERT ON "dag_versions" FOR EACH ROW
 	WHEN (NEW.plan_format IS NULL) EXECUTE FUNCTION refuse_misread_document();
+
+-- Release 0.3 counts on from the highest version, which is negative if the DAG has only unnumbered drafts.
+CREATE FUNCTION number_first_version() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	NEW.version := 1;
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER first_version_numbered BEFORE INSERT ON "dag_versions" FOR EACH ROW
+	WHEN (NEW.version < 1 AND NEW.content_hash NOT LIKE 'draft-%') EXECUTE FUNCTION number_first_version();

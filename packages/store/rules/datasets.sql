@@ -19,6 +19,8 @@ DECLARE
 	v_root runs;
 	v_runs runs[];
 	v_name text;
+	v_dag dags;
+	v_owner text;
 	v_is_held boolean := false;
 BEGIN
 	-- This is not in the trigger's WHEN, which PostgreSQL parses for every commit of the engine.
@@ -30,6 +32,8 @@ BEGIN
 	SELECT * INTO v_current FROM datasets d WHERE d.id = v_id FOR UPDATE;
 	SELECT * INTO v_last FROM dataset_writers w WHERE w.dataset_id = v_id AND w.sha256 = v_current.sha256;
 	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
+	SELECT * INTO v_dag FROM dags d WHERE d.id = v_run.dag_id;
+	PERFORM require_owner('dataset', v_id::text, v_current.team, v_dag.team);
 	v_runs := list_ancestry(v_run);
 	v_root := v_runs[cardinality(v_runs)];
 	v_name := coalesce(v_written ->> 'name', v_current.name, 'dataset-' || v_id);
@@ -88,15 +92,30 @@ BEGIN
 		RETURN NULL;
 	END IF;
 
-	INSERT INTO datasets (id, name, format, uri, bytes, rows, sha256, rename, columns, reading, created_at)
+	INSERT INTO datasets (id, name, format, uri, bytes, rows, sha256, rename, columns, reading, created_at, team)
 	VALUES (
 		v_id, v_name, 'parquet', v_written ->> 'uri', (v_written ->> 'bytes')::bigint, (v_written ->> 'rows')::bigint,
-		v_written ->> 'sha256', '{}', v_written -> 'columns', NULL, now()
+		v_written ->> 'sha256', '{}', v_written -> 'columns', NULL, now(), v_dag.team
 	)
 	ON CONFLICT (id) DO UPDATE SET
 		name = excluded.name, format = excluded.format, uri = excluded.uri, bytes = excluded.bytes, rows = excluded.rows,
 		sha256 = excluded.sha256, rename = excluded.rename, columns = excluded.columns, reading = NULL,
-		created_at = excluded.created_at;
+		created_at = excluded.created_at
+	RETURNING team INTO v_owner;
+	-- An upload may have taken the id since the first check, when there was no row to lock.
+	PERFORM require_owner('dataset', v_id::text, v_owner, v_dag.team);
+	IF v_current.id IS NOT NULL THEN
+		-- Released clients know no kind of actor for a run.
+		INSERT INTO audit_log (id, at, actor_kind, actor_name, action, outcome, target, team, details)
+		VALUES (
+			gen_random_uuid(), now(), 'anonymous', coalesce(v_run.submitted_by, 'unknown'), 'dataset.replace', 'ok', v_id::text,
+			(SELECT v_dag.team FROM teams t WHERE t.name < 'default' OR t.name > 'default' LIMIT 1),
+			jsonb_build_object(
+				'run_id', v_run.id, 'dag', v_dag.name, 'dag_version', v_run.dag_version,
+				'sha256_before', v_current.sha256, 'sha256', v_own.sha256
+			)
+		);
+	END IF;
 	DELETE FROM dataset_writers w WHERE w.dataset_id = v_id;
 	INSERT INTO dataset_writers SELECT (v_own).*;
 	RETURN NULL;

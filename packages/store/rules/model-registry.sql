@@ -4,6 +4,39 @@
 -- deployment says why. The caller has locked the row in "models", so two runs cannot both think that they are the latest.
 -- A child follows the rules of its parent, and a replacement those of its original. displaces_later_version applies to
 -- every kind of run.
+-- A plan asks too, with a row that is not stored yet.
+CREATE FUNCTION find_hold_reason(p_name text, p_alias text, p_run runs) RETURNS text
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_hashjoin = off
+SET enable_mergejoin = off
+AS $$
+DECLARE
+	v_trigger text;
+BEGIN
+	IF p_run.moves_aliases THEN
+		RETURN NULL;
+	END IF;
+	v_trigger := coalesce(p_run.parent ->> 'trigger', p_run.original_trigger, run_trigger(p_run.backfill_limit, p_run.submitted_by));
+	IF p_run.is_draft THEN
+		RETURN 'draft';
+	ELSIF v_trigger = 'backfill' OR NOT p_run.moves_aliases THEN
+		RETURN 'backfill';
+	-- A scheduled run may be late or run again, and a partial run inherits its due time.
+	ELSIF (v_trigger IN ('schedule', 'event') OR p_run.selection ?| ARRAY['from', 'only', 'reuse'] OR p_run.parent ? 'isPartial') AND EXISTS (
+		SELECT 1 FROM model_versions v JOIN runs r ON r.id = v.run_id
+		WHERE v.name = p_name AND r.dag_id = p_run.dag_id
+			AND coalesce((r.context ->> 'due_at')::timestamptz, r.created_at) > (p_run.context ->> 'due_at')::timestamptz
+			AND v.deployment -> 'held' IS NULL AND v.deployment ->> 'alias' IS NOT DISTINCT FROM p_alias
+	) THEN
+		RETURN 'older_due_time';
+	ELSIF displaces_later_version(p_name, p_alias, p_run) THEN
+		RETURN 'older_due_time';
+	END IF;
+	RETURN NULL;
+END
+$$;
+
 CREATE FUNCTION hold_model_version() RETURNS trigger
 LANGUAGE plpgsql
 SET enable_seqscan = off
@@ -11,30 +44,10 @@ SET enable_hashjoin = off
 SET enable_mergejoin = off
 AS $$
 DECLARE
-	v_run runs;
-	v_trigger text;
 	v_reason text;
 BEGIN
-	SELECT * INTO v_run FROM runs r WHERE r.id = NEW.run_id;
-	IF NOT FOUND OR v_run.moves_aliases THEN
-		RETURN NEW;
-	END IF;
-	v_trigger := coalesce(v_run.parent ->> 'trigger', v_run.original_trigger, run_trigger(v_run.backfill_limit, v_run.submitted_by));
-	IF v_run.is_draft THEN
-		v_reason := 'draft';
-	ELSIF v_trigger = 'backfill' OR NOT v_run.moves_aliases THEN
-		v_reason := 'backfill';
-	-- A scheduled run may be late or run again, and a partial run inherits its due time.
-	ELSIF (v_trigger IN ('schedule', 'event') OR v_run.selection ?| ARRAY['from', 'only', 'reuse'] OR v_run.parent ? 'isPartial') AND EXISTS (
-		SELECT 1 FROM model_versions v JOIN runs r ON r.id = v.run_id
-		WHERE v.name = NEW.name AND r.dag_id = v_run.dag_id
-			AND coalesce((r.context ->> 'due_at')::timestamptz, r.created_at) > (v_run.context ->> 'due_at')::timestamptz
-			AND v.deployment -> 'held' IS NULL AND v.deployment ->> 'alias' IS NOT DISTINCT FROM NEW.alias
-	) THEN
-		v_reason := 'older_due_time';
-	ELSIF displaces_later_version(NEW.name, NEW.alias, v_run) THEN
-		v_reason := 'older_due_time';
-	ELSE
+	SELECT find_hold_reason(NEW.name, NEW.alias, r) INTO v_reason FROM runs r WHERE r.id = NEW.run_id;
+	IF v_reason IS NULL THEN
 		RETURN NEW;
 	END IF;
 	NEW.deployment := NEW.deployment
@@ -72,7 +85,10 @@ BEGIN
 			v_newest := NULL;
 		END IF;
 	END IF;
-	RETURN coalesce(greatest(run_due_at(v_holder), run_due_at(v_newest)) > run_due_at(p_run.id), false);
+	RETURN coalesce(greatest(run_due_at(v_holder), run_due_at(v_newest)) > least(
+		(p_run.context ->> 'due_at')::timestamptz, p_run.created_at,
+		run_due_at(coalesce(p_run.parent_id, p_run.original_id, (p_run.selection ->> 'reuse')::uuid))
+	), false);
 END
 $$;
 

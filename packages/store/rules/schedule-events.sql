@@ -39,7 +39,7 @@ AS $$
 	))
 $$;
 
--- Releases the schedules that wait for this run, and writes its event. Without either, it costs three index look-ups.
+-- Releases the schedules that wait for this run, and writes its event. Without either, it costs four index look-ups.
 -- A run that skipped all its work is no event. The event also has the data sets whose writes a replacement has reused.
 CREATE FUNCTION announce_success() RETURNS trigger
 LANGUAGE plpgsql
@@ -47,8 +47,7 @@ SET enable_seqscan = off
 AS $$
 DECLARE
 	v_facts jsonb := run_event_facts(NEW);
-	v_name text;
-	v_listeners uuid[];
+	v_names text[];
 	v_at text;
 BEGIN
 	DELETE FROM schedule_blockers b
@@ -56,9 +55,12 @@ BEGIN
 		NEW.backfill_limit IS NOT NULL AND (NEW.context ->> 'due_at')::timestamptz = b.due_at
 		AND NEW.context -> 'parameters' @> b.parameters AND is_whole_run(NEW)
 	));
-	SELECT d.name INTO v_name FROM dags d WHERE d.id = NEW.dag_id;
-	v_listeners := find_listeners('dag', to_jsonb(v_name), v_facts ? 'isBackfill');
-	IF cardinality(v_listeners) = 0 OR NOT is_whole_run(NEW) THEN
+	-- A follower gets the event under the name that it uses, which may be a former one.
+	v_names := ARRAY(
+		SELECT n FROM unnest(list_dag_names(NEW.dag_id)) n
+		WHERE cardinality(find_listeners('dag', to_jsonb(n), v_facts ? 'isBackfill')) > 0
+	);
+	IF cardinality(v_names) = 0 OR NOT is_whole_run(NEW) THEN
 		RETURN NULL;
 	END IF;
 	IF skipped_all_work(NEW) THEN
@@ -66,7 +68,7 @@ BEGIN
 	END IF;
 	-- A run without a due time stands for the moment of its submission.
 	v_at := to_char(NEW.created_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"');
-	PERFORM write_events(v_listeners, 'dag:' || v_name, v_facts || jsonb_build_object(
+	PERFORM write_events(find_listeners('dag', to_jsonb(n), v_facts ? 'isBackfill'), 'dag:' || n, v_facts || jsonb_build_object(
 		'times', coalesce(NEW.context - 'parameters', jsonb_build_object(
 			'due_at', v_at, 'due_date', left(v_at, 10), 'interval_start', v_at, 'interval_end', v_at,
 			'interval_date', left(v_at, 10)
@@ -93,7 +95,7 @@ BEGIN
 			JOIN datasets d ON d.id = (w.facts ->> 'id')::bigint
 			ORDER BY d.id, w.finished_at DESC, w.ordinal DESC
 		))
-	));
+	)) FROM unnest(v_names) n;
 	RETURN NULL;
 END
 $$;
@@ -162,7 +164,7 @@ BEGIN
 		v_listeners := ARRAY(
 			SELECT unnest(v_listeners)
 			EXCEPT
-			SELECT unnest(find_listeners('dag', to_jsonb(d.name), false)) FROM dags d WHERE d.id = v_run.dag_id
+			SELECT unnest(find_listeners('dag', to_jsonb(n), false)) FROM unnest(list_dag_names(v_run.dag_id)) n
 		);
 		PERFORM write_events(
 			v_listeners, 'dataset:' || v_id,

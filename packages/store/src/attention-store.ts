@@ -1,6 +1,7 @@
 import type { AttentionStore } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
 import type { Database, Statement } from './database.ts'
+import * as acknowledgements from './operations/acknowledgements.ts'
 import * as failureGroups from './operations/failure-groups.ts'
 import { scheduleColumns } from './operations/schedules/columns.ts'
 import { epochMsText } from './schema/columns.ts'
@@ -78,6 +79,7 @@ const driftingVersions: Statement = {
 export const bindAttentionStore = (database: Database): AttentionStore =>
   bindOperations<AttentionStore>(database, {
     ...failureGroups,
+    ...acknowledgements,
     listFailingSchedules: (db, limit) => db.call(failingSchedules, [limit]),
     listHeldSchedules: (db) => db.call(heldSchedules),
     listUncoveredSchedules: (db) => db.call(uncoveredSchedules),

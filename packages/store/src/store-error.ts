@@ -23,6 +23,12 @@ const sqlStates: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   '54000': ['VALIDATION_BODY_INVALID', 'a name is too long to be stored'],
 }
 
+/** The triggers in `dag-life-cycle.sql` write their messages for users. */
+const dagRefusals: Readonly<Record<string, ErrorCode>> = {
+  ZD001: 'CONFLICT_DAG_ARCHIVED',
+  ZD002: 'CONFLICT_DAG_NAME',
+}
+
 export const standbyMessage = 'the database is read-only, because it is a standby'
 
 const networkErrors: ReadonlySet<unknown> = new Set([
@@ -49,6 +55,8 @@ export function toStoreError(thrown: unknown): AppError {
   if (thrown instanceof AppError) return thrown
   const sql = sqlErrorOf(thrown)
   if (sql !== null) {
+    const refusal = dagRefusals[sql.sqlState]
+    if (refusal !== undefined) return new AppError(refusal, sql.message)
     const [code, message] = sqlStates[sql.sqlState] ??
       sqlStates[sql.sqlState.slice(0, 2)] ?? ['INTERNAL_ERROR', 'the database refused a statement']
     return new AppError(code, message + adviseOn(sql.message), {

@@ -47,4 +47,9 @@ export const migrationNames: readonly string[] = [
   '0044_sensitive_operators',
   '0045_prediction_tokens',
   '0046_unfinished_work',
+  '0047_dag_life_cycle',
+  '0048_teams',
+  '0049_plans_and_call_changes',
+  '0050_dag_publications',
+  '0051_acknowledgements',
 ]

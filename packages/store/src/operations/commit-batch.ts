@@ -1,10 +1,12 @@
 import {
   newestPlanFormat,
+  foreignObjectError,
   type AttemptWrite,
   type DeploymentWrite,
   type EngineBatch,
   type HeadWrite,
   type TaskWrite,
+  type Ownership,
 } from '@celeriac/core'
 import { AppError } from '@celeriac/core'
 import type { Operation, Statement } from '../database.ts'
@@ -46,6 +48,7 @@ const statement: Statement = {
 const fenced = 'ZC001'
 const conflict = 'ZC002'
 const datasetChanged = 'ZC004'
+const foreignObject = 'ZC005'
 
 export const commitBatch: Operation<'commitBatch'> = async (database, batch) => {
   const { fences, heads, tasks, attempts, deployments } = batch
@@ -67,6 +70,10 @@ export const commitBatch: Operation<'commitBatch'> = async (database, batch) => 
     const refusal = sqlErrorOf(error)
     if (refusal?.sqlState === fenced) return { kind: 'fenced', partitions: listOf<number>(refusal.detail) }
     if (refusal?.sqlState === datasetChanged) throw explainDatasetChange(refusal.detail)
+    if (refusal?.sqlState === foreignObject) {
+      const { owner, team, ...object } = JSON.parse(refusal.detail ?? '{}') as Ownership & { owner: string }
+      throw foreignObjectError(object, owner, team)
+    }
     if (refusal?.sqlState !== conflict) throw error
     refuseDuplicates(batch)
     return { kind: 'conflict', runIds: listOf<string>(refusal.detail) }

@@ -1,5 +1,5 @@
 import { and, asc, desc, eq, getTableColumns, inArray, sql } from 'drizzle-orm'
-import { AppError, type DatasetReading, type DatasetRecord } from '@celeriac/core'
+import { AppError, foreignObjectError, type DatasetReading, type DatasetRecord } from '@celeriac/core'
 import type { PgInsertValue } from 'drizzle-orm/pg-core'
 import { relativeReference } from '@celeriac/artifacts'
 import type { Operation, Queryable } from '../database.ts'
@@ -8,10 +8,13 @@ import { epochMs, fromEpochMs } from '../schema/columns.ts'
 import { datasets, datasetWriters, runs } from '../schema/index.ts'
 import { rowsOf } from '../sql-rows.ts'
 import { storable } from '../storable-json.ts'
+import { findOwners } from './teams/owners.ts'
+
+const { team: _team, ...storedColumns } = getTableColumns(datasets)
 
 /** Columns of a data set as the port's record. */
 const datasetColumns = {
-  ...getTableColumns(datasets),
+  ...storedColumns,
   // A scheduler that does not know this column leaves it behind when it replaces the file, so a reading names its file.
   reading: sql<DatasetReading | null>`case when ${datasets.reading} ->> 'sha256' = ${datasets.sha256}
     then ${datasets.reading} - 'sha256' end`,
@@ -37,10 +40,19 @@ export const createDataset: Operation<'createDataset'> = async (database, datase
       ? db
           .insert(datasets)
           .values({ ...values, id })
-          .onConflictDoUpdate({ target: datasets.id, set: values })
+          .onConflictDoUpdate({
+            target: datasets.id,
+            set: values,
+            ...(rest.team !== undefined && { setWhere: eq(datasets.team, rest.team) }),
+          })
           .returning(datasetColumns)
       : insertUnlessTaken(db, { ...values, id }),
   )
+  if (stored === undefined && rest.team !== undefined) {
+    const [owned] = await findOwners(database, [{ kind: 'dataset', name: String(id) }])
+    if (owned !== undefined && owned.team !== rest.team)
+      throw foreignObjectError(owned, owned.team, rest.team)
+  }
   if (stored === undefined)
     throw new AppError('CONFLICT_DATASET_EXISTS', 'a data set with this id already exists', {
       details: { id },
@@ -90,9 +102,12 @@ export const listDatasets: Operation<'listDatasets'> = async (database, page) =>
       .select(datasetColumns)
       .from(datasets)
       .where(
-        after === null
-          ? undefined
-          : sql`(${datasets.createdAt}, ${datasets.id}) < (${fromEpochMs(after[0])}, ${after[1]}::bigint)`,
+        and(
+          page.team === undefined ? undefined : eq(datasets.team, page.team),
+          after === null
+            ? undefined
+            : sql`(${datasets.createdAt}, ${datasets.id}) < (${fromEpochMs(after[0])}, ${after[1]}::bigint)`,
+        ),
       )
       .orderBy(desc(datasets.createdAt), desc(datasets.id))
       .limit(rowLimit),

@@ -15,7 +15,12 @@ import { haveSameValues, latestReplacement } from './replacements.ts'
 
 const since = `to_timestamp($1::float8 / 1000)`
 const latest = (column: string): string => `(array_agg(${column} order by at desc, id desc))[1]`
-const countAndTimes = `
+/** `detail` tells apart the failures that have the same id and time. */
+const countAndTimes = (detail = 'null'): string => `
+  jsonb_agg(
+    jsonb_build_object('key', concat_ws(' ', id, ${epochMsText('at')}, ${detail}), 'id', id, 'at', ${epochMsText('at')})
+    order by at, id
+  ) as occurrences,
   count(*)::int as count, ${epochMsText('min(at)')} as "firstAt", ${epochMsText('max(at)')} as "lastAt"`
 const answer = (isCut: string): string => `
   select ${isCut} as "isCut", (select coalesce(jsonb_agg(g order by "lastAt" desc), '[]') from groups g) as groups`
@@ -55,18 +60,35 @@ const isRepeatedByHand = `(
 // Messages that differ only in ids, dates and other numbers have one cause.
 const messagePattern = `regexp_replace(split_part(left(error ->> 'message', 300), E'\\n', 1), '[0-9a-f-]{32,}|[0-9]+', '#', 'g')`
 
-// Index: `runs_failed`. Each plan is unpacked once, however many runs it has.
+// The operators that had failed when the run `u` did. A rejection does not excuse a run that also timed out.
+const failedOperators = `
+  select ordinal, item, error, finished_at, is_rejection(error) and u.stop -> 'isTimeout' is null as is_rejected
+  from operator_tasks where u.operators is null and run_id = u.id and state = 'failed'
+  union all
+  select * from jsonb_to_recordset(u.operators)
+    as before_rerun (ordinal int, item jsonb, error jsonb, finished_at timestamptz, is_rejected boolean)`
+
+const runColumns =
+  'id, dag_id, dag_version, state, stop, context, original_id, backfill_limit, submitted_by, schedule_name, created_at'
+
+// Indexes: `runs_failed` and `rerun_failures_failed`. Each plan is unpacked once, however many runs it has.
 const failedRuns: Statement = {
   name: 'group_failed_runs',
   text: `
     with recent as materialized (
-      select id, dag_id, dag_version, state, context, original_id, backfill_limit, submitted_by, schedule_name, created_at,
-        finished_at
-      from runs
-      where state = 'failed' and not is_draft and parent_id is null and finished_at >= ${since}
-      order by finished_at desc limit $2
+      (
+        select ${runColumns}, finished_at, null::jsonb as operators from runs
+        where state = 'failed' and not is_draft and parent_id is null and finished_at >= ${since}
+        order by finished_at desc limit $2
+      )
+      union all
+      (
+        select r.*, failed_at, operators from rerun_failures
+        cross join lateral (select ${runColumns} from runs where id = run_id offset 0) r
+        where failed_at >= ${since} and r.state = 'cancelled' order by failed_at desc limit $2
+      )
     ), unfixed as materialized (
-      select id, dag_id, dag_version, finished_at as at from recent r
+      select id, dag_id, dag_version, stop, operators, finished_at as at from recent r
       where not ((select id from (${latestReplacement}) n) is not null or ${isTakenOver} or ${isRepeatedByHand})
         and (${absorbingRun}) is null
     ), plans as materialized (
@@ -81,13 +103,15 @@ const failedRuns: Statement = {
       select u.id, u.dag_id, u.at, p.ids[t.place] as operator_id, t.error
       from unfixed u join plans p using (dag_id, dag_version)
       left join lateral (
-        select place, error from operator_tasks, coalesce((item ->> 'of')::int + 1, ordinal + 1) as place
-        where run_id = u.id and state = 'failed' and p.allowed[place] is not true
-        order by finished_at, item is null, ordinal limit 1
+        select place, error, is_rejected
+        from (${failedOperators}) f, coalesce((item ->> 'of')::int + 1, ordinal + 1) as place
+        where p.allowed[place] is not true
+        order by error ->> 'code' = 'TASK_ITEMS_FAILED', is_rejected, finished_at, item is null, ordinal limit 1
       ) t on true
+      where t.is_rejected is not true
     ), groups as (
       select (select name from dags where id = dag_id) as subject, operator_id as "operatorId", error ->> 'code' as code,
-        ${latest(`left(error ->> 'message', 500)`)} as message, ${latest('id')} as "latestRunId", ${countAndTimes}
+        ${latest(`left(error ->> 'message', 500)`)} as message, ${latest('id')} as "latestRunId", ${countAndTimes()}
       from causes group by dag_id, operator_id, error ->> 'code', error ->> 'excType', ${messagePattern}
     )
     ${answer('(select count(*) >= $2 from recent)')}`,
@@ -115,7 +139,7 @@ const failedItems: Statement = {
       from (select distinct dag_id, dag_version, ordinal from unfixed) v
     ), groups as (
       select (select name from dags where id = dag_id) as subject, operator_id as "operatorId", null as code,
-        ${latest('left(message, 500)')} as message, ${latest('id')} as "latestRunId", ${countAndTimes}
+        ${latest('left(message, 500)')} as message, ${latest('id')} as "latestRunId", ${countAndTimes('ordinal')}
       from unfixed join names using (dag_id, dag_version, ordinal) group by dag_id, operator_id
     )
     ${answer('(select count(*) >= $2 from recent)')}`,
@@ -131,7 +155,7 @@ const skippedEvents: Statement = {
       order by created_at desc limit $2
     ), groups as (
       select (select name from schedules where id = schedule_id) as subject, reason as code, null as message,
-        ${countAndTimes}
+        ${countAndTimes()}
       from recent group by schedule_id, reason
     )
     ${answer('(select count(*) >= $2 from recent)')}`,
@@ -146,7 +170,7 @@ const failedCalls: Statement = {
       where state in ('failed', 'rejected') and not is_retried and changed_at >= ${since}
       order by changed_at desc limit $2
     ), groups as (
-      select name as subject, error_type as code, ${latest('id')} as "latestTaskId", ${countAndTimes}
+      select name as subject, error_type as code, ${latest('id')} as "latestTaskId", ${countAndTimes()}
       from recent group by name, error_type
     )
     ${answer('(select count(*) >= $2 from recent)')}`,
@@ -158,16 +182,16 @@ const undelivered: Statement = {
   text: `
     with recent as materialized (
       (
-        select id, target, state, error, created_at as at from notifications
+        select id, target, state, error, attempts, created_at as at from notifications
         where state = 'failed' and created_at >= ${since} order by state desc, created_at desc limit $2
       )
       union all
       (
-        select id, target, state, error, created_at from notifications
+        select id, target, state, error, attempts, created_at from notifications
         where state = 'pending' order by state, created_at limit $2
       )
     ), groups as (
-      select target as subject, state as code, ${latest('error')} as message, ${countAndTimes}
+      select target as subject, state as code, ${latest('error')} as message, ${countAndTimes(`case state when 'failed' then attempts end`)}
       from recent where error is not null group by target, state
     )
     ${answer('exists (select from recent group by state having count(*) >= $2)')}`,

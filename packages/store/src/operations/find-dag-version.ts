@@ -1,8 +1,22 @@
-import { and, eq, or, sql } from 'drizzle-orm'
+import { and, eq, sql, type SQL } from 'drizzle-orm'
+import type { DagVersionRecord } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { epochMs } from '../schema/columns.ts'
 import { dags, dagVersions } from '../schema/index.ts'
 import { isUuid } from '../uuid.ts'
+
+export const authorshipColumn = sql<Pick<DagVersionRecord, 'author' | 'origin' | 'publications'>>`
+  jsonb_strip_nulls(jsonb_build_object(
+    'author', ${dagVersions.author}, 'origin', ${dagVersions.origin}, 'publications', ${dagVersions.publications}))`
+
+export const formerNamesColumn = sql<readonly string[]>`
+  to_jsonb(array(select f.name from former_dag_names f where f.dag_id = dags.id))`
+
+/** The DAG with this id, name or former name. An id wins over a DAG that bears this id as its name. */
+export const dagIdOf = (idOrName: string): SQL => sql`coalesce(
+  ${isUuid(idOrName) ? sql`(select i.id from dags i where i.id = ${idOrName}::uuid),` : sql``}
+  (select n.id from dags n where n.name = ${idOrName}),
+  (select f.dag_id from former_dag_names f where f.name = ${idOrName}))`
 
 export const dagVersionColumns = {
   dagId: dags.id,
@@ -13,14 +27,14 @@ export const dagVersionColumns = {
   plan: dagVersions.plan,
   contentHash: dagVersions.contentHash,
   createdAt: epochMs(dagVersions.createdAt),
+  authorship: authorshipColumn,
 }
 
-/** Without a version, the newest. An id wins over a DAG that bears this id as its name. */
+/** Without a version, the newest. */
 export const findDagVersion: Operation<'findDagVersion'> = async (database, { idOrName, version }) => {
-  const byName = eq(dags.name, idOrName)
   const [found] = await database.query((db) =>
     db
-      .select(dagVersionColumns)
+      .select({ ...dagVersionColumns, archive: dags.archive, formerNames: formerNamesColumn })
       .from(dags)
       .innerJoin(
         dagVersions,
@@ -30,9 +44,14 @@ export const findDagVersion: Operation<'findDagVersion'> = async (database, { id
           eq(dagVersions.version, version === undefined ? dags.latestVersion : sql`${version}::bigint`),
         ),
       )
-      .where(isUuid(idOrName) ? or(eq(dags.id, idOrName), byName) : byName)
-      .orderBy(sql`${dags.name} = ${idOrName}`)
-      .limit(1),
+      .where(eq(dags.id, dagIdOf(idOrName))),
   )
-  return found ?? null
+  if (found === undefined) return null
+  const { authorship, archive, formerNames, ...content } = found
+  return {
+    ...content,
+    ...authorship,
+    ...(archive !== null && { isArchived: true }),
+    ...(formerNames.length > 0 && { formerNames }),
+  }
 }

@@ -2,6 +2,7 @@ import {
   itemOperator,
   parseItemId,
   withItems,
+  defaultTeam,
   type DagPlan,
   type OperatorTaskRecord,
   type RunRecord,
@@ -17,7 +18,7 @@ import { runHeadColumns, toRunHead, type RunHeadRow } from './run-head.ts'
  * why the tasks come as one JSON text of arrays; reading 5,000 of them as rows takes as long (37 ms against 36 ms).
  */
 const selectRun = `
-    select ${runHeadColumns}, d.name as dag_name, r.submitted_by,
+    select ${runHeadColumns}, d.name as dag_name, d.team, r.submitted_by,
       r.state <> 'queued' or r.admitted_at is not null as is_admitted,
       (
         select coalesce(json_agg(${listedTaskArray} order by t.ordinal), '[]')
@@ -41,6 +42,7 @@ const smallRuns: Statement = {
 
 interface RunRow extends RunHeadRow {
   readonly dag_name: string
+  readonly team: string
   readonly is_admitted: boolean
   readonly submitted_by: string | null
   readonly tasks: readonly TaskRow[]
@@ -72,6 +74,7 @@ async function toRecord(database: Database, row: RunRow): Promise<RunRecord> {
     startedAt,
     finishedAt,
     dagName: row.dag_name,
+    ...(row.team !== defaultTeam && { team: row.team }),
     head,
     isAdmitted: row.is_admitted,
     submittedBy: row.submitted_by,

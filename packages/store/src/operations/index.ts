@@ -32,6 +32,7 @@ export {
   hasWrittenVersion,
   listDatasets,
 } from './datasets.ts'
+export { deleteDag, findDagHead, listDagCallers, listProjectDags, setDagArchive } from './dag-heads.ts'
 export { findAdmission } from './find-admission.ts'
 export { findBackfillProgress, findDagNames, listSchedulesOfDags } from './grid/dag-overview.ts'
 export { findGridCells, listOperatorIds } from './grid/grid-cells.ts'
@@ -83,6 +84,7 @@ export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { listQueueUses } from './queue-uses.ts'
 export { registerDag } from './register-dag.ts'
+export { renameDag } from './rename-dag.ts'
 export { listResourceDeclarations, saveResourceDeclaration } from './resource-declarations.ts'
 export { claimRetention, endRetention, readRetention } from './retention/claim-retention.ts'
 export { countExpired, listExpiredRuns } from './retention/count-expired.ts'
@@ -90,6 +92,7 @@ export { forgetFileRemovals, listFileRemovals } from './retention/file-removals.
 export { claimLooseFiles, forgetLooseFile, noteLooseFile } from './retention/loose-files.ts'
 export { countUnusedDagVersions, retireDagVersions } from './retention/retire-dag-versions.ts'
 export { retireFiles } from './retention/retire-files.ts'
+export { planDeployment } from './models/plan-deployment.ts'
 export { retireRuns } from './retention/retire-runs.ts'
 export {
   findDeletedDueSpan,
@@ -126,3 +129,5 @@ export { findScheduleWaits, releaseSchedule } from './schedules/waits.ts'
 export { createSchedule, deleteSchedule, updateSchedule } from './schedules/write-schedule.ts'
 export { deleteExpiredTaskResults } from './task-results/delete-expired-task-results.ts'
 export { findTaskResults } from './task-results/task-results.ts'
+export { createTeam, listTeamMembers, listTeams, setSsoTeams, setTeamMember } from './teams/members.ts'
+export { deleteTeam, findDagOwner, findOwners, moveToTeam } from './teams/owners.ts'

@@ -1,9 +1,11 @@
-import { and, desc, eq, ilike, lt, sql } from 'drizzle-orm'
+import { and, desc, eq, gt, ilike, isNotNull, isNull, lt, sql } from 'drizzle-orm'
 import type { RunState } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { readPageRequest } from '../page.ts'
 import { epochMs, epochMsOrNull, fromEpochMs } from '../schema/columns.ts'
 import { dags, dagVersions, runs } from '../schema/index.ts'
+import { listedHeadColumns } from './dag-heads.ts'
+import { authorshipColumn } from './find-dag-version.ts'
 
 /** DAGs by their newest version, the last registered first. Index: `dags_list`. */
 export const listDags: Operation<'listDags'> = async (database, page) => {
@@ -27,6 +29,8 @@ export const listDags: Operation<'listDags'> = async (database, page) => {
         version: dagVersions.version,
         contentHash: dagVersions.contentHash,
         createdAt: epochMs(dags.latestAt),
+        head: listedHeadColumns,
+        authorship: authorshipColumn,
         lastRunId: last.id,
         lastRunState: last.state,
         lastRunAt: last.createdAt,
@@ -39,7 +43,12 @@ export const listDags: Operation<'listDags'> = async (database, page) => {
       .leftJoinLateral(last, sql`true`)
       .where(
         and(
+          page.team === undefined ? undefined : eq(dags.team, page.team),
           page.search === undefined ? undefined : ilike(dags.name, `%${escaped(page.search)}%`),
+          page.tag === undefined ? undefined : sql`${dags.tags} ? ${page.tag}`,
+          page.owner === undefined ? undefined : eq(dags.owner, page.owner),
+          page.project === undefined ? undefined : eq(dags.project, page.project),
+          page.archived === true ? isNotNull(dags.archive) : isNull(dags.archive),
           after === null
             ? undefined
             : sql`(${dags.latestAt}, ${dags.id}) < (${fromEpochMs(after[0])}, ${after[1]}::uuid)`,
@@ -48,17 +57,20 @@ export const listDags: Operation<'listDags'> = async (database, page) => {
       .orderBy(desc(dags.latestAt), desc(dags.id))
       .limit(rowLimit)
   })
-  const listed = rows.map(({ lastRunId: id, lastRunState: state, lastRunAt: createdAt, ...dag }) => ({
-    ...dag,
-    lastRun: id === null || state === null || createdAt === null ? null : { id, state, createdAt },
-  }))
+  const listed = rows.map(
+    ({ lastRunId: id, lastRunState: state, lastRunAt: createdAt, authorship, ...dag }) => ({
+      ...dag,
+      ...authorship,
+      lastRun: id === null || state === null || createdAt === null ? null : { id, state, createdAt },
+    }),
+  )
   return toPage(listed, ({ createdAt, dagId }) => [createdAt, dagId])
 }
 
 /** Signs that stand for others in a pattern stand for themselves in a name. */
 const escaped = (text: string): string => text.replaceAll(/[\\%_]/g, String.raw`\$&`)
 
-/** Versions of a DAG, the highest number first. */
+/** The numbered versions of a DAG, the highest number first. */
 export const listDagVersions: Operation<'listDagVersions'> = async (database, { dagId, ...page }) => {
   const { after, rowLimit, toPage } = readPageRequest('dag_versions', ['integer'], page)
   const rows = await database.query((db) =>
@@ -69,14 +81,20 @@ export const listDagVersions: Operation<'listDagVersions'> = async (database, { 
         version: dagVersions.version,
         contentHash: dagVersions.contentHash,
         createdAt: epochMs(dagVersions.createdAt),
+        authorship: authorshipColumn,
       })
       .from(dagVersions)
       .innerJoin(dags, eq(dags.id, dagVersions.dagId))
       .where(
-        and(eq(dagVersions.dagId, dagId), after === null ? undefined : lt(dagVersions.version, after[0])),
+        and(
+          eq(dagVersions.dagId, dagId),
+          gt(dagVersions.version, 0),
+          after === null ? undefined : lt(dagVersions.version, after[0]),
+        ),
       )
       .orderBy(desc(dagVersions.version))
       .limit(rowLimit),
   )
-  return toPage(rows, ({ version }) => [version])
+  const versions = rows.map(({ authorship, ...version }) => Object.assign(version, authorship))
+  return toPage(versions, ({ version }) => [version])
 }

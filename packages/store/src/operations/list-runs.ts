@@ -29,7 +29,8 @@ async function readRows(
   const { idPrefix, parentId, dagId, dagSearch, submittedBy, states = [] } = query
   const ofDag = dagId === undefined ? undefined : eq(runs.dagId, dagId)
   const ofSubmitter = submittedBy === undefined ? undefined : eq(runs.submittedBy, submittedBy)
-  const ofSearch = dagSearch === undefined ? undefined : sql`${runs.dagId} in (${matchingDags(dagSearch)})`
+  const chosenDags = chooseDags(dagSearch, query.team)
+  const ofSearch = chosenDags && sql`${runs.dagId} in (${chosenDags})`
   if (parentId !== undefined) {
     if (!isUuid(parentId)) return []
     const others = [
@@ -49,9 +50,9 @@ async function readRows(
       [only(runs.dagId, dagId), ofSubmitter, ofSearch, isBefore(after)],
       [runs.dagId],
     )
-  if (dagSearch !== undefined) {
+  if (chosenDags !== undefined) {
     const conditions = and(ofSubmitter, isBefore(after), ...filtersOf(query))
-    return select(database, query, [amongNewestOfDags(dagSearch, conditions, query.limit)], [])
+    return select(database, query, [amongNewestOfDags(chosenDags, conditions, query.limit)], [])
   }
   if (submittedBy !== undefined)
     return select(database, query, [only(runs.submittedBy, submittedBy), isBefore(after)], [runs.submittedBy])
@@ -128,6 +129,12 @@ const filtersOf = ({ states = [], from, until, tags = [] }: RunListQuery): (SQL 
   ...tags.map((tag) => sql`${runs.id} in (select t.run_id from ${runTags} t where t.tag = ${tag})`),
 ]
 
+function chooseDags(search: string | undefined, team: string | undefined): SQL | undefined {
+  const matching = search === undefined ? undefined : matchingDags(search)
+  if (team === undefined) return matching
+  return sql`select o.id from dags o where o.team = ${team} ${matching && sql`and o.id in (${matching})`}`
+}
+
 /** The DAG with this name or id. If there is none, all whose name contains the text, in any case. */
 function matchingDags(search: string): SQL {
   const exact = sql`select e.id from dags e where e.name = ${search} or e.id = ${isUuid(search) ? search : null}::uuid`
@@ -136,9 +143,9 @@ function matchingDags(search: string): SQL {
 }
 
 /** Reads one page of each DAG from its own part of the index, so a DAG that has not run for long costs no more. */
-const amongNewestOfDags = (search: string, conditions: SQL | undefined, limit: number): SQL => sql`
+const amongNewestOfDags = (dagIds: SQL, conditions: SQL | undefined, limit: number): SQL => sql`
   ${runs.id} = any(array(
-    select newest.id from (${matchingDags(search)}) matching cross join lateral (
+    select newest.id from (${dagIds}) matching cross join lateral (
       select ${runs.id}, ${runs.createdAt} from ${runs}
       where ${runs.dagId} between matching.id and matching.id and ${conditions ?? sql`true`}
       order by ${runs.dagId} desc, ${runs.createdAt} desc, ${runs.id} desc limit ${limit}

@@ -9,7 +9,7 @@ const approvals: Statement = {
   name: 'list_open_approvals',
   text: `
     select r.id as "runId", (select name from dags where id = r.dag_id) as "dagName", t.ordinal, t.attempt,
-      s.operator_id as "operatorId",
+      s.operator_id as "operatorId", r.submitted_by as "submittedBy", r.is_draft as "isDraft", r.context, r.parent,
       t.wait ->> 'note' as question, s.role, t.since, t.since + s.timeout_ms as "deadlineAt"
     from runs r
     cross join lateral (

@@ -1,15 +1,15 @@
 import { eq, getTableColumns, sql } from 'drizzle-orm'
-import { poolDefaults, type Pool } from '@celeriac/core'
+import { poolDefaults, builtInPoolNames, type Pool } from '@celeriac/core'
 import type { Operation } from '../database.ts'
 import { pools } from '../schema/index.ts'
 
-const { pausedAt: _pausedAt, ...settings } = getTableColumns(pools)
+const { pausedAt: _pausedAt, team: _team, ...settings } = getTableColumns(pools)
 
 export const listPools: Operation<'listPools'> = (database) => {
   return database.query((db) => db.select(settings).from(pools))
 }
 
-export const savePools: Operation<'savePools'> = (database, changes) => {
+export const savePools: Operation<'savePools'> = (database, changes, team) => {
   // Rows are locked in the order of their names, so that two imports cannot deadlock.
   const ordered = changes.toSorted((a, b) => (a.name < b.name ? -1 : 1))
   return database.transaction(async (db) => {
@@ -21,7 +21,12 @@ export const savePools: Operation<'savePools'> = (database, changes) => {
         : null
       const rows = await db
         .insert(pools)
-        .values({ ...poolDefaults(change.name), ...change, pausedAt: isPaused ? sql`now()` : null })
+        .values({
+          ...poolDefaults(change.name),
+          ...change,
+          ...(!builtInPoolNames.includes(change.name) && { team }),
+          pausedAt: isPaused ? sql`now()` : null,
+        })
         .onConflictDoUpdate({
           target: pools.name,
           set: { ...change, ...(change.maxRunning !== undefined && { pausedAt }) },

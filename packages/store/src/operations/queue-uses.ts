@@ -12,7 +12,8 @@ const dagUses = sql`
       step -> 'task' ->> 'queue' as queue
     from dag_versions v, jsonb_array_elements(v.plan -> 'operators') step
     where v.dag_id = d.id and v.version = d.latest_version
-  ) used`
+  ) used
+  where d.archive is null`
 
 const scheduleUses = sql`
   select name, target ->> 'queue' as queue from schedules

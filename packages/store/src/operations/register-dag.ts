@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import { and, eq, inArray, sql } from 'drizzle-orm'
 import {
   AppError,
+  dagArchived,
   planFormatOf,
   type DagVersionRecord,
   type DocumentScheduleChange,
@@ -15,6 +17,7 @@ import { rowsOf } from '../sql-rows.ts'
 import { encodeStorable } from '../storable-json.ts'
 import { dagVersionColumns } from './find-dag-version.ts'
 import { findDocumentSchedule, setDocumentSchedule } from './schedules/document-schedule.ts'
+import { requireClaim } from './teams/owners.ts'
 
 /** Below this size, changing the compression method costs more than it saves. */
 const largePlanCharacters = 100_000
@@ -32,49 +35,104 @@ export const registerDag: Operation<'registerDag'> = async (database, dag) => {
   return database.transaction(async (db) => {
     await db
       .insert(dags)
-      .values({ id: randomUUID(), name: dag.name, latestVersion: 0, latestAt: sql`now()` })
+      .values({
+        id: randomUUID(),
+        name: dag.name,
+        team: dag.claim?.team,
+        latestVersion: 0,
+        latestAt: sql`now()`,
+      })
       .onConflictDoNothing({ target: dags.name })
     // The lock on the DAG makes its registrations follow one another: version numbers have no gaps, and of two
     // registrations of the same content the second finds the first.
     const [locked] = await db
-      .select({ dagId: dags.id, newest: dags.latestVersion })
+      .select({ dagId: dags.id, newest: dags.latestVersion, ...factColumns })
       .from(dags)
       .where(eq(dags.name, dag.name))
-      .for('update')
-    if (locked === undefined) throw new Error('a locked DAG is gone')
+      .for('no key update')
+    if (locked === undefined)
+      throw new AppError('STORE_CONFLICT', 'the DAG was renamed or deleted meanwhile; try again')
+    await requireClaim(db, locked.dagId, dag)
+    if (locked.archive !== null) throw dagArchived(dag.name)
     if (dag.isDraft === true)
-      return (
-        (await findDraft(db, dag)) ?? { version: await insertVersion(db, locked.dagId, dag), isNew: true }
-      )
+      return (await findDraft(db, dag)) ?? { version: await insertDraft(db, locked.dagId, dag), isNew: true }
     const newest = await findNewest(db, dag)
     if (newest !== null) return newest
-    await refuseOldBase(db, dag)
     const known = await findContent(db, dag)
+    if (known?.isNewest !== true) await refuseOldBase(db, dag)
     if (known !== null && (dag.isMade === true || (await isRepetition(db, dag))))
       return { version: known.version, isNew: false }
     if (dag.isMade === true) await refuseSettings(db, dag.name)
-    const version = known?.version ?? (await insertVersion(db, locked.dagId, dag))
-    await pointTo(db, version, dag)
+    const stored = known?.version ?? (await insertVersion(db, locked.dagId, dag))
+    const version = known?.isNewest === true ? stored : await recordPublication(db, stored, dag)
+    if (known?.isNewest !== true) await pointTo(db, version, dag)
+    if (hasBetterOrigin(dag, version))
+      await db
+        .update(dagVersions)
+        .set({ origin: dag.origin ?? null })
+        .where(and(eq(dagVersions.dagId, version.dagId), eq(dagVersions.version, version.version)))
+    const facts = changeFacts(locked, dag)
+    if (facts !== null) await db.update(dags).set(facts).where(eq(dags.id, locked.dagId))
     const schedule =
-      dag.schedule === undefined ? undefined : await setDocumentSchedule(db, version, dag.schedule)
+      dag.schedule === undefined
+        ? undefined
+        : await setDocumentSchedule(db, version, dag.schedule, dag.startsPaused)
     const isReplacing = locked.newest !== 0 && locked.newest !== version.version
     return {
       version,
       isNew: known === null,
+      ...(known?.version.publications?.length === 0 && { wasDraft: true }),
+      ...(schedule?.kind === 'created' &&
+        (await hasSchedule(db, locked.dagId, locked.newest)) && { isScheduleRecreated: true }),
       ...(isReplacing && { replacedVersion: locked.newest }),
       ...(schedule === undefined ? {} : { schedule }),
     }
   })
 }
 
+const factColumns = {
+  description: dags.description,
+  owner: dags.owner,
+  tags: dags.tags,
+  project: dags.project,
+  projectTarget: dags.projectTarget,
+  sourceFile: dags.sourceFile,
+  archive: dags.archive,
+}
+type Facts = Pick<typeof dags.$inferSelect, keyof typeof factColumns>
+
+/** The columns of the DAG that a publication sets even if its content is known. Null if they stay as they are. */
+function changeFacts(before: Facts, { labels, membership, origin }: NewDag): Partial<Facts> | null {
+  // A project's file remains the source, whichever copy somebody publishes in between.
+  const sourceFile = membership !== undefined || before.project === null ? origin?.file : undefined
+  const { value: facts } = encodeStorable({
+    ...labels,
+    ...(membership && { project: membership.project, projectTarget: membership.target }),
+    ...(sourceFile !== undefined && { sourceFile }),
+  })
+  return isDeepStrictEqual({ ...before, ...facts }, before) ? null : facts
+}
+
+const isCommitted = ({ origin }: Pick<NewDag, 'origin'>): boolean =>
+  origin?.commit?.endsWith('-dirty') === false
+
+/** A version is often tried from a working tree before it is committed. The apply then knows the commit that has it. */
+const hasBetterOrigin = (dag: NewDag, version: DagVersionRecord): boolean =>
+  dag.membership !== undefined && isCommitted(dag) && !isCommitted(version)
+
 interface KnownContent {
+  readonly facts: Facts
   readonly version: DagVersionRecord
   readonly isNewest: boolean
 }
 
 async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | null> {
   const matches = await db
-    .select({ ...dagVersionColumns, isNewest: sql<boolean>`${dags.latestVersion} = ${dagVersions.version}` })
+    .select({
+      ...dagVersionColumns,
+      facts: factColumns,
+      isNewest: sql<boolean>`${dags.latestVersion} = ${dagVersions.version}`,
+    })
     .from(dags)
     .innerJoin(dagVersions, eq(dagVersions.dagId, dags.id))
     .where(
@@ -85,25 +143,76 @@ async function findContent(db: Queryable, dag: NewDag): Promise<KnownContent | n
     )
   const [found] = matches.toSorted((a, b) => a.version - b.version)
   if (found === undefined) return null
-  const { isNewest, ...version } = found
-  return { version, isNewest }
+  const { isNewest, facts, authorship, ...version } = found
+  if (facts.archive !== null) throw dagArchived(dag.name)
+  return { version: { ...version, ...authorship }, facts, isNewest }
 }
 
 async function findDraft(db: Queryable, dag: NewDag): Promise<RegisteredDag | null> {
-  const known = await findContent(db, dag)
+  // The unnumbered copy comes second, so that a run of published content shows that version.
+  const known =
+    (await findContent(db, dag)) ??
+    (dag.isUnnumbered === true ? await findContent(db, withDraftHash(dag)) : null)
   return known && { version: known.version, isNew: false }
+}
+
+/** With a hash of its own, an unnumbered draft is never found by a publication, even by that of an older scheduler. */
+const withDraftHash = (dag: NewDag): NewDag => ({ ...dag, contentHash: `draft-${dag.contentHash}` })
+
+async function insertDraft(db: Queryable, dagId: string, dag: NewDag): Promise<DagVersionRecord> {
+  if (dag.isUnnumbered !== true) return insertVersion(db, dagId, dag)
+  await db
+    .update(dags)
+    .set({ draftCount: sql`${dags.draftCount} + 1` })
+    .where(eq(dags.id, dagId))
+  return insertVersion(
+    db,
+    dagId,
+    withDraftHash(dag),
+    sql`(select -draft_count from dags where id = ${dagId})`,
+  )
+}
+
+/** Two jobs may publish two documents in turn for years. The audit log has the older entries. */
+const mostPublications = 20
+
+async function recordPublication(
+  db: Queryable,
+  stored: DagVersionRecord,
+  { author, comment }: NewDag,
+): Promise<DagVersionRecord> {
+  if (author === undefined) return stored
+  const earlier = encodeStorable(stored.publications?.slice(1 - mostPublications) ?? []).json
+  const added = encodeStorable({ by: author, ...(comment !== undefined && { comment }) }).json
+  const at = sql`jsonb_build_object('at', round(date_part('epoch', now()) * 1000)::bigint)`
+  const [row] = await db
+    .update(dagVersions)
+    .set({ publications: sql`${earlier}::jsonb || (${added}::jsonb || ${at})` })
+    .where(and(eq(dagVersions.dagId, stored.dagId), eq(dagVersions.version, stored.version)))
+    .returning({ publications: dagVersions.publications })
+  return { ...stored, publications: row?.publications ?? [] }
 }
 
 /** The answer when nothing is to be done: the content is the newest, and its schedule is there, unless somebody removed it. */
 async function findNewest(db: Queryable, dag: NewDag): Promise<RegisteredDag | null> {
   const known = await findContent(db, dag)
-  if (known === null || !known.isNewest) return null
+  if (known === null || !known.isNewest || changeFacts(known.facts, dag) !== null) return null
   const { version } = known
+  if (hasBetterOrigin(dag, version)) return null
   if (dag.schedule === undefined) return { version, isNew: false }
   const schedule = await findDocumentSchedule(db, version.dagId)
   if ((schedule === null) !== (dag.schedule === null)) return null
   const unchanged: DocumentScheduleChange | null = schedule === null ? null : { kind: 'unchanged', schedule }
   return { version, isNew: false, schedule: unchanged }
+}
+
+async function hasSchedule(db: Queryable, dagId: string, version: number): Promise<boolean> {
+  const rows = await rowsOf(
+    db,
+    sql`select 1 from dag_versions where dag_id = ${dagId}::uuid and version = ${version}
+      and coalesce(document ->> 'schedule', document -> 'dag' ->> 'schedule') is not null`,
+  )
+  return rows.length > 0
 }
 
 /** Whether the submission has had its effect already: what came after it must not be undone by its repetition. */
@@ -151,7 +260,12 @@ async function refuseSettings(db: Queryable, name: string): Promise<void> {
     )
 }
 
-async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise<DagVersionRecord> {
+async function insertVersion(
+  db: Queryable,
+  dagId: string,
+  dag: NewDag,
+  version = sql`1 + greatest((select max(v.version) from ${dagVersions} v where v.dag_id = ${dagId}), 0)`,
+): Promise<DagVersionRecord> {
   const document = encodeStorable(dag.document)
   const plan = encodeStorable(dag.plan)
   if (plan.json.length > largePlanCharacters) await preferLz4(db)
@@ -161,12 +275,14 @@ async function insertVersion(db: Queryable, dagId: string, dag: NewDag): Promise
     document: document.value,
     plan: plan.value,
     contentHash: dag.contentHash,
+    ...(dag.author !== undefined && { author: dag.author, publications: [] }),
+    ...(dag.origin && { origin: encodeStorable(dag.origin).value }),
   }
   const [inserted] = await db
     .insert(dagVersions)
     .values({
       dagId,
-      version: sql`1 + coalesce((select max(v.version) from ${dagVersions} v where v.dag_id = ${dagId}), 0)`,
+      version,
       ...content,
       document: sql`${document.json}::jsonb`,
       plan: sql`${plan.json}::jsonb`,

@@ -20,7 +20,9 @@ const outcomes: Statement = {
   text: `
     select ${runHeadColumns}, v.operator_count,
       (
-        select coalesce(jsonb_object_agg(t.ordinal, t.result -> 'metrics'), '{}') from operator_tasks t
+        select coalesce(jsonb_object_agg(t.ordinal, jsonb_build_array(
+          t.result -> 'metrics', t.result -> 'values' ->> 'positive_label'
+        )), '{}') from operator_tasks t
         where t.run_id = r.id and t.ordinal >= v.operator_count - $2 and t.ordinal < v.operator_count
           and t.state = 'succeeded'
       ) as metrics,
@@ -36,7 +38,9 @@ const outcomes: Statement = {
 
 interface OutcomeRow extends RunHeadRow, Pick<RunOutcome, 'models'> {
   readonly operator_count: number
-  readonly metrics: Readonly<Record<string, JsonObject | null>>
+  readonly metrics: Readonly<
+    Record<string, readonly [metrics: JsonObject | null, positiveLabel: string | null]>
+  >
 }
 
 /** Each training has a version of its own, so the engine's cache of plans would only be flushed by reading through it. */
@@ -70,10 +74,10 @@ export const findRunOutcomes: Operation<'findRunOutcomes'> = async (database, { 
   const plans = new Map(versions.map((row) => [`${row.dag_id}/${row.version}`, row.operators]))
   const toOutcome = (row: OutcomeRow): RunOutcome => ({
     head: toRunHead(row),
-    operators: (plans.get(`${row.dag_id}/${row.dag_version}`) ?? []).map((operator) => ({
-      operator,
-      metrics: row.metrics[operator.ordinal] ?? {},
-    })),
+    operators: (plans.get(`${row.dag_id}/${row.dag_version}`) ?? []).map((operator) => {
+      const [metrics, positiveLabel = null] = row.metrics[operator.ordinal] ?? []
+      return { operator, metrics: metrics ?? {}, ...(positiveLabel !== null && { positiveLabel }) }
+    }),
     operatorCount: row.operator_count,
     models: row.models,
   })

@@ -1,5 +1,16 @@
 import { sql } from 'drizzle-orm'
-import { boolean, check, index, integer, jsonb, pgTable, text, uniqueIndex, uuid } from 'drizzle-orm/pg-core'
+import {
+  boolean,
+  check,
+  index,
+  integer,
+  jsonb,
+  pgTable,
+  text,
+  uniqueIndex,
+  uuid,
+  primaryKey,
+} from 'drizzle-orm/pg-core'
 import {
   roles,
   tokenKinds,
@@ -9,6 +20,7 @@ import {
   type TokenScope,
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { teams } from './teams.ts'
 
 /** People. Names are ASCII, so that `lower` means the same in every database. */
 export const users = pgTable(
@@ -35,6 +47,25 @@ export const users = pgTable(
   ],
 )
 
+/** Roles in the teams other than the default one, where `users.role` applies. */
+export const teamMembers = pgTable(
+  'team_members',
+  {
+    userId: uuid('user_id')
+      .notNull()
+      .references(() => users.id, { onDelete: 'cascade' }),
+    team: text('team')
+      .notNull()
+      .references(() => teams.name, { onDelete: 'cascade' }),
+    role: text('role').$type<Role>().notNull(),
+    isSso: boolean('is_sso').notNull(),
+  },
+  (table) => [
+    primaryKey({ name: 'team_members_pkey', columns: [table.userId, table.team] }),
+    check('team_members_role', sql`${table.role} in ${literals(roles)}`),
+  ],
+)
+
 /** Logins and API tokens. Of the token itself only the digest is here. */
 export const apiTokens = pgTable(
   'api_tokens',
@@ -50,6 +81,8 @@ export const apiTokens = pgTable(
     scopes: text('scopes').array().$type<TokenScope[]>().notNull(),
     /** Null unless it is a prediction token. */
     models: text('models').array(),
+    /** Null for a login, and for a token of the default team. */
+    team: text('team').references(() => teams.name, { onDelete: 'cascade' }),
     createdAt: instant('created_at').notNull(),
     expiresAt: instant('expires_at'),
     lastUsedAt: instant('last_used_at'),
@@ -91,6 +124,7 @@ export const auditLog = pgTable(
     outcome: text('outcome').$type<'ok' | 'failed'>().notNull(),
     target: text('target'),
     address: text('address'),
+    team: text('team'),
     details: jsonb('details').$type<JsonObject>().notNull(),
   },
   (table) => [

@@ -2,6 +2,7 @@ import { sql } from 'drizzle-orm'
 import { bigint, check, index, jsonb, pgSequence, pgTable, text, uuid } from 'drizzle-orm/pg-core'
 import type { DatasetColumn, DatasetReading, DatasetRecord } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { owningTeam } from './teams.ts'
 
 const formats = ['csv', 'parquet'] as const satisfies readonly DatasetRecord['format'][]
 
@@ -14,6 +15,7 @@ export const datasets = pgTable(
   {
     id: bigint('id', { mode: 'number' }).primaryKey(),
     name: text('name').notNull(),
+    team: owningTeam(),
     format: text('format').$type<DatasetRecord['format']>().notNull(),
     uri: text('uri').notNull(),
     bytes: bigint('bytes', { mode: 'number' }).notNull(),

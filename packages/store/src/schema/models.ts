@@ -16,12 +16,14 @@ import {
 } from 'drizzle-orm/pg-core'
 import { modelChangeKinds, type JsonObject, type ModelChange, type ModelChangeKind } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { owningTeam } from './teams.ts'
 
 /** A model's name and its newest version number. The row is the lock under which all that belongs to a model changes. */
 export const models = pgTable(
   'models',
   {
     name: text('name').primaryKey(),
+    team: owningTeam(),
     latestVersion: integer('latest_version').notNull(),
     createdAt: instant('created_at').notNull(),
     /** That of the model's newest change. */

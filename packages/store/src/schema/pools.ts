@@ -2,12 +2,14 @@ import { sql } from 'drizzle-orm'
 import { check, doublePrecision, integer, pgTable, text } from 'drizzle-orm/pg-core'
 import { poolModes, type PoolMode } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
+import { owningTeam } from './teams.ts'
 
 /** Scheduling pools. Runs name theirs without a foreign key, because a pool that is not defined has defaults. */
 export const pools = pgTable(
   'pools',
   {
     name: text('name').primaryKey(),
+    team: owningTeam(),
     weight: doublePrecision('weight').notNull(),
     minShare: integer('min_share').notNull(),
     mode: text('mode').$type<PoolMode>().notNull(),

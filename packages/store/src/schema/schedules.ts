@@ -29,6 +29,7 @@ import {
 } from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { dags } from './dags.ts'
+import { owningTeam } from './teams.ts'
 
 const catchUpKinds = ['none', 'last', 'all', 'since_success'] as const
 const firingKinds = ['run', 'task'] as const satisfies readonly FiringRecord['kind'][]
@@ -39,6 +40,7 @@ export const schedules = pgTable(
   {
     id: uuid('id').primaryKey(),
     name: text('name').notNull(),
+    team: owningTeam(),
     target: jsonb('target').$type<ScheduleTarget>().notNull(),
     spec: jsonb('spec').$type<JsonObject>().notNull(),
     catchUp: text('catch_up').$type<CatchUp['kind']>().notNull(),

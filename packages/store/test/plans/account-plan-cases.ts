@@ -26,7 +26,9 @@ export async function fillAccounts(sql: RunSql): Promise<void> {
     insert into audit_log (id, at, actor_kind, actor_name, action, outcome, details)
     select md5('entry' || n)::uuid, now() - n * interval '1 minute', 'session', 'user-1', 'run.submit', 'ok', '{}'
     from generate_series(1, 100000) n`)
-  await sql('analyze users, api_tokens, audit_log')
+  await sql(`insert into teams values ('staff')`)
+  await sql(`insert into team_members select id, 'staff', 'editor', false from users`)
+  await sql('analyze users, api_tokens, audit_log, team_members')
 }
 
 interface Case {

@@ -19,6 +19,7 @@ import { accountCases, fillAccounts } from './account-plan-cases.ts'
 import { childRunCases } from './child-run-plan-cases.ts'
 import { ExplainedDatabase, type PlanNode } from './explained-database.ts'
 import { fillModels, modelCases } from './model-plan-cases.ts'
+import { dagCatalogCases, fillFormerNames } from './dag-plan-cases.ts'
 import { poolCases } from './pool-plan-cases.ts'
 import { queueUseCases } from './queue-use-plan-cases.ts'
 import { fillNotifications, notificationCases, unusedCases } from './notification-plan-cases.ts'
@@ -29,6 +30,7 @@ import { runHistoryCases } from './run-history-plan-cases.ts'
 import { runSearchCases, runViewCases } from './run-view-plan-cases.ts'
 import { fillSchedules, scheduleCases } from './schedule-plan-cases.ts'
 import { commitSomething } from './commit-something.ts'
+import { teamCases } from './team-plan-cases.ts'
 
 interface Case {
   readonly what: string
@@ -288,7 +290,9 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   ...runViewCases(runningRun),
   ...accountCases,
   ...irisCases,
+  ...dagCatalogCases(dag),
   ...poolCases,
+  ...teamCases,
   ...queueUseCases,
   findTaskResults: 'task-result-plans.itest.ts has it, over a full table',
 }
@@ -300,6 +304,7 @@ beforeAll(async () => {
   database = await createTestDatabase()
   await fillHistory(database.sql, history)
   await database.sql(`insert into run_tags values ('${finishedRun}', 'baseline'); analyze run_tags`)
+  await database.sql(fillFormerNames)
   await fillSchedules(database.sql)
   await fillRetention(database.sql)
   await fillNotifications(database.sql)

@@ -71,6 +71,12 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
       index: 'model_versions_attempt_key',
     },
   ],
+  planDeployment: [
+    {
+      what: 'of one run',
+      run: (store: Store) => store.planDeployment({ run: { id: runId, dagId }, model: 'm', alias: null }),
+    },
+  ],
   listResourceDeclarations: [
     {
       what: 'all of them',

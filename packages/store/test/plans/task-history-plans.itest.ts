@@ -22,7 +22,9 @@ beforeAll(async () => {
     insert into unrecorded_task_calls
     select now() - n * interval '1 hour', now() - n * interval '1 hour', 1, 'task0', 'celery', 'worker0', '{1}'
     from generate_series(1, 10000) n`)
-  await database.sql('vacuum analyze task_calls, unrecorded_task_calls')
+  await database.sql(`
+    insert into call_changes select 'c' || n, 'o', '{}', false, now() - n * interval '1 s' from generate_series(1, 5000) n`)
+  await database.sql('vacuum analyze call_changes, task_calls, unrecorded_task_calls')
   ;[{ relpages: indexPages }] = await database.sql(
     `select relpages from pg_class where relname = 'task_calls_search'`,
   )
@@ -58,6 +60,9 @@ const cases = [
   ['claimCallRetries', 60, { retries: [{ taskId: 't1', retryId: 'r' }], leaseMs: 1 }],
   ['settleCallRetries', 60, { sent: ['t1'], released: ['t2'] }],
   ['revokeCalls', 60, ['t1']],
+  ['saveCallChange', 30, { id: 'c1', owner: 'o', report: {} }],
+  ['listCallChanges', 30, 20],
+  ['stopCallChange', 30, { id: 'c1', owner: 'o' }],
   ['listRevocations', 10, 50_000],
   ['findCallExpiry', 'index', { ...expiry, maxCalls: 15_000 }],
   ['countExpiredCalls', 'index', expiry],

@@ -184,6 +184,7 @@ export function exerciseLists(use: () => StoreUnderTest): void {
       'contentHash',
       'createdAt',
       'dagId',
+      'head',
       'lastRun',
       'name',
       'version',

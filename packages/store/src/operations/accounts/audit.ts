@@ -8,8 +8,8 @@ import { startOfList } from './account-rows.ts'
 const insert: Statement = {
   name: 'append_audit',
   text: `
-    insert into audit_log (id, at, actor_kind, actor_user_id, actor_token_id, actor_name, action, outcome, target, address, details)
-    values ($1::uuid, now(), $2, $3::uuid, $4::uuid, $5, $6, $7, $8, $9, $10::jsonb)`,
+    insert into audit_log (id, at, actor_kind, actor_user_id, actor_token_id, actor_name, action, outcome, target, address, details, team)
+    values ($1::uuid, now(), $2, $3::uuid, $4::uuid, $5, $6, $7, $8, $9, $10::jsonb, $11)`,
 }
 
 const page: Statement = {
@@ -19,7 +19,7 @@ const page: Statement = {
       json_build_object(
         'kind', a.actor_kind, 'userId', a.actor_user_id, 'tokenId', a.actor_token_id, 'name', a.actor_name
       ) as actor,
-      a.action, a.outcome, a.target, a.address, a.details
+      a.action, a.outcome, a.target, a.address, a.details, a.team
     from audit_log a
     where (a.at, a.id) < (to_timestamp($1::float8 / 1000)::timestamptz(3), $2::uuid)
     order by a.at desc, a.id desc limit $3`,
@@ -50,6 +50,7 @@ export const appendAudit: Operation<'appendAudit'> = async (database, entry) => 
     target === null ? null : storableText(target),
     address,
     storableJson(details),
+    entry.team ?? null,
   ])
 }
 
@@ -57,7 +58,8 @@ export const appendAudit: Operation<'appendAudit'> = async (database, entry) => 
 export const listAudit: Operation<'listAudit'> = async (database, query) => {
   const { after, rowLimit, toPage } = readPageRequest('audit', ['instant', 'uuid'], query)
   const rows = await database.call<AuditEntry>(page, [...(after ?? startOfList), rowLimit])
-  return toPage(rows, ({ at, id }) => [at, id])
+  const entries = rows.map(({ team, ...entry }): AuditEntry => ({ ...entry, ...(team && { team }) }))
+  return toPage(entries, ({ at, id }) => [at, id])
 }
 
 /** Index: `audit_log_list`. */

@@ -11,7 +11,7 @@ const tokenColumn = `
     'id', t.id, 'userId', t.user_id, 'kind', t.kind, 'name', t.name, 'prefix', t.prefix, 'role', t.role, 'scopes', t.scopes,
     'createdAt', ${epochMsText('t.created_at')}, 'expiresAt', ${epochMsText('t.expires_at')},
     'lastUsedAt', ${epochMsText('t.last_used_at')}, 'revokedAt', ${epochMsText('t.revoked_at')}
-  ) || jsonb_strip_nulls(jsonb_build_object('models', t.models)) as token`
+  ) || jsonb_strip_nulls(jsonb_build_object('models', t.models, 'team', t.team)) as token`
 
 type TokenRow = { readonly token: TokenRecord }
 
@@ -19,8 +19,8 @@ const valuesFrom = (start: string): string => `
   $1::uuid as id, $2 as kind, $3 as name, $4 as prefix, $5 as digest, $6 as role,
   array(select jsonb_array_elements_text($7::jsonb)) as scopes, now() as created_at,
   ${start} + $8::float8 * interval '1 ms' as expires_at,
-  case when $9::jsonb is not null then array(select jsonb_array_elements_text($9::jsonb)) end as models`
-const columns = 'id, kind, name, prefix, digest, role, scopes, created_at, expires_at, models'
+  case when $9::jsonb is not null then array(select jsonb_array_elements_text($9::jsonb)) end as models, $10::text as team`
+const columns = 'id, kind, name, prefix, digest, role, scopes, created_at, expires_at, models, team'
 
 const insert: Statement = {
   name: 'insert_token',
@@ -37,7 +37,7 @@ const insertOfUser: Statement = {
   text: `
     insert into api_tokens as t (${columns}, user_id)
     select ${valuesFrom(`coalesce(case when $2 = 'session' then u.sso_granted_at end, now())`)}, u.id from users u
-    where u.id = $10::uuid and u.credential_version = $11::int and not u.is_disabled
+    where u.id = $11::uuid and u.credential_version = $12::int and not u.is_disabled
     for share of u
     on conflict (id) do nothing
     returning ${tokenColumn}`,
@@ -49,6 +49,7 @@ const usable: Statement = {
   text: `
     select ${tokenColumn}, case when u.id is not null then ${userObject} end as "user",
       u.credential_version as "credentialVersion",
+      (select json_agg(json_build_object('team', m.team, 'role', m.role)) from team_members m where m.user_id = u.id) as memberships,
       date_part('epoch', t.expires_at - now()) * 1000 as "remainingMs",
       date_part('epoch', now() - u.sso_granted_at) * 1000 as "ssoAgeMs",
       t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as "isTouchDue"
@@ -127,7 +128,18 @@ const deleteOld: Statement = {
 export const createToken: Operation<'createToken'> = async (database, token) => {
   const { id, owner, kind, name, prefix, digest, role, scopes, lifetimeMs } = token
   const models = token.models === undefined ? null : JSON.stringify(token.models)
-  const params = [id, kind, name, prefix, digest, role, JSON.stringify(scopes), lifetimeMs, models]
+  const params = [
+    id,
+    kind,
+    name,
+    prefix,
+    digest,
+    role,
+    JSON.stringify(scopes),
+    lifetimeMs,
+    models,
+    token.team ?? null,
+  ]
   const [row] =
     owner === null
       ? await database.call<TokenRow>(insert, params)
@@ -137,7 +149,9 @@ export const createToken: Operation<'createToken'> = async (database, token) => 
 
 export const findToken: Operation<'findToken'> = async (database, digest) => {
   const [row] = await database.call<UsableToken>(usable, [digest])
-  return row ?? null
+  if (row === undefined) return null
+  const { memberships, ...found } = row
+  return { ...found, ...(memberships && { memberships }) }
 }
 
 export const touchToken: Operation<'touchToken'> = async (database, id) => {

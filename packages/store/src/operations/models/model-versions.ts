@@ -60,6 +60,9 @@ export const listModelVersions: Operation<'listModelVersions'> = async (database
       .where(
         and(
           query.name === undefined ? undefined : eq(modelVersions.name, query.name),
+          query.team === undefined
+            ? undefined
+            : sql`${modelVersions.name} in (select m.name from models m where m.team = ${query.team})`,
           query.runId === undefined ? undefined : eq(modelVersions.runId, query.runId),
           after === null ? undefined : lt(modelVersions.id, after[0]),
         ),

@@ -7,14 +7,17 @@ import { shortTransaction } from './short-transaction.ts'
 
 /** The highest version has no successor and stays, so its number is never given to another document. */
 const wasReplaced = (moment: Instant): SQL => sql`
-  v.version <> d.latest_version and (
+  v.version > 0 and v.version <> d.latest_version and (
     select n.created_at from dag_versions n where n.dag_id = v.dag_id and n.version > v.version
     order by n.version limit 1
   ) < ${fromEpochMs(moment)}`
 
+/** An unnumbered draft is stored only for its runs. */
+const isOldDraft = (moment: Instant): SQL => sql`v.version < 0 and v.created_at < ${fromEpochMs(moment)}`
+
 /** A document without a name is named after its hash. Each edit of it makes another DAG, and none is ever replaced. */
 const isOldAndNameless = (moment: Instant): SQL => sql`
-  d.name = 'dag-' || left(v.content_hash, 12) and d.latest_at < ${fromEpochMs(moment)}
+  split_part(d.name, '@', 1) = 'dag-' || left(v.content_hash, 12) and d.latest_at < ${fromEpochMs(moment)}
   and (select count(*) from dag_versions n where n.dag_id = v.dag_id) = 1`
 
 /** Until this migration, users were promised that no version is ever deleted. Those that they stored by then stay. */
@@ -22,7 +25,7 @@ const isMortal = sql`v.created_at >= (select applied_at from schema_migrations w
 
 /** Whether the version `v` of the DAG `d` may go. A schedule without a version means the newest. */
 const isUnused = (moment: Instant): SQL => sql`
-  ${isMortal} and ((${wasReplaced(moment)}) or (${isOldAndNameless(moment)}))
+  ${isMortal} and ((${wasReplaced(moment)}) or (${isOldDraft(moment)}) or (${isOldAndNameless(moment)}))
   and (select 1 from runs r where r.dag_id = v.dag_id and r.dag_version = v.version limit 1) is null
   and (select 1 from pinned_dag_versions p where p.dag_id = v.dag_id and p.version = v.version limit 1) is null
   and (

@@ -23,6 +23,7 @@ export async function setDocumentSchedule(
   db: Queryable,
   dag: Pick<DagVersionRecord, 'dagId' | 'name'>,
   settings: ScheduleSettings | null,
+  startsPaused = false,
 ): Promise<DocumentScheduleChange | null> {
   const spec = sql`${storableJson(settings?.spec ?? {})}::jsonb`
   const [row] = await rowsOf<
@@ -37,7 +38,8 @@ export async function setDocumentSchedule(
   const target: ScheduleTarget = { kind: 'dag', dag: dag.dagId, version: null }
   if (row === undefined) {
     if (settings === null) return null
-    const schedule = await insertSchedule(db, { ...settings, name: dag.name, target }, dag.dagId)
+    const isEnabled = settings.isEnabled && !startsPaused
+    const schedule = await insertSchedule(db, { ...settings, isEnabled, name: dag.name, target }, dag.dagId)
     return { kind: 'created', schedule }
   }
   const { is_same_spec: isSameSpec, has_same_times: hasSameTimes, ...known } = row

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { sql } from 'drizzle-orm'
 import {
   AppError,
+  defaultTeam,
   type NewSchedule,
   type ScheduleRecord,
   type ScheduleSettings,
@@ -21,10 +22,11 @@ const insert: Statement = {
   text: `
     insert into schedules as s (
       id, name, target, spec, catch_up, catch_up_limit, overlap, overlap_limit_ms, is_enabled, end_at, anchor_at, next_due_at,
-      after_enabled, owner_dag_id, version, created_at, updated_at
+      after_enabled, owner_dag_id, version, created_at, updated_at, team
     )
     values ($1::uuid, $2, $3::jsonb, $4::jsonb, $5, $6::int, $7, $8::bigint, $9::boolean, ${instant('$10')},
-      ${instant('$11')}, ${instant('$12')}, $13::boolean, $14::uuid, 1, now(), now())
+      ${instant('$11')}, ${instant('$12')}, $13::boolean, $14::uuid, 1, now(), now(),
+      coalesce((select d.team from dags d where d.id = $14::uuid), $15))
     on conflict (name) do nothing
     returning ${scheduleColumns}`,
 }
@@ -72,10 +74,16 @@ export const createSchedule: Operation<'createSchedule'> = async (database, sche
 /** @throws AppError CONFLICT_SCHEDULE_EXISTS */
 export async function insertSchedule(
   db: Queryable,
-  schedule: NewSchedule,
+  schedule: NewSchedule & { readonly team?: string | undefined },
   ownerDagId: string | null,
 ): Promise<ScheduleRecord> {
-  const params = [randomUUID(), schedule.name, ...settingParams(schedule, schedule.target), ownerDagId]
+  const params = [
+    randomUUID(),
+    schedule.name,
+    ...settingParams(schedule, schedule.target),
+    ownerDagId,
+    schedule.team ?? defaultTeam,
+  ]
   const [row] = await rowsOf<ScheduleRecord>(db, inlined(insert, params))
   if (row !== undefined) return row
   throw new AppError('CONFLICT_SCHEDULE_EXISTS', 'a schedule with this name already exists', {

@@ -1,4 +1,5 @@
 // Each export becomes the method of the TaskHistoryStore port that has its name.
+export { listCallChanges, saveCallChange, stopCallChange } from './call-changes.ts'
 export { countExpiredCalls, deleteExpiredCalls, findCallExpiry } from './expire-calls.ts'
 export { countCalls, findCalls, hasUnrecordedCalls, listCalls } from './list-calls.ts'
 export { claimCallRetries, listRevocations, revokeCalls, settleCallRetries } from './mark-calls.ts'
