@@ -31,6 +31,8 @@ export const commitMarker = '_committed.json'
 export const sidecarFile = 'sidecar.json'
 /** Name of the private folder of an upload below `datasets`, before the upload's id. */
 export const incomingPrefix = '.incoming-'
+/** Holds the files that workers write for downloads and table queries. They expire, and are written again on demand. */
+export const exportsFolder = 'exports'
 
 /** Whether a key below the root is in the columnar copies of a data set. A read step makes them again when they are gone. */
 export const isColumnarCopy = (key: string): boolean => /^datasets\/[^/]+\/columnar(?:\/|$)/.test(key)
@@ -41,14 +43,16 @@ export const isTemporaryFile = (key: string): boolean =>
 
 export interface AttemptEntry {
   readonly attempt: number
-  readonly kind: 'outputs' | 'staging' | 'job' | 'log'
+  readonly kind: 'outputs' | 'staging' | 'job' | 'tracking' | 'log'
 }
 
-const attemptName = /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(?:\.(staging)-[\w-]+|\.(job)|\.(log)(?:\.jsonl)?)?$/
+const attemptName =
+  /^([1-9]\d{0,8})(?:\.again-[\w-]+)?(?:\.(staging)-[\w-]+|\.(job|tracking)|\.(log)(?:\.jsonl)?)?$/
 
 /**
- * Parses `<attempt>`, `<attempt>.staging-…`, `<attempt>.job`, `<attempt>.log.jsonl` and `<attempt>.log` (its further
- * segments) in the folder of an operator. After a restore, `<attempt>` may end in `.again-<id>`.
+ * Parses `<attempt>`, `<attempt>.staging-…`, `<attempt>.job`, `<attempt>.tracking`, `<attempt>.log.jsonl` and
+ * `<attempt>.log` (its further segments) in the folder of an operator.
+ * After a restore, `<attempt>` may end in `.again-<id>`.
  */
 export function parseAttemptEntry(name: string): AttemptEntry | null {
   const [, attempt, ...kinds] = attemptName.exec(name) ?? []

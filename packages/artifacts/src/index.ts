@@ -13,6 +13,7 @@ export {
   type AttemptKey,
   commitMarker,
   incomingPrefix,
+  exportsFolder,
   isColumnarCopy,
   isTemporaryFile,
   parseAttemptEntry,
@@ -62,3 +63,4 @@ export {
   readStoreId,
 } from './store-id.ts'
 export { tarArchive, type TarEntry } from './tar-archive.ts'
+export { findTracking, trackingFolder } from './tracking.ts'

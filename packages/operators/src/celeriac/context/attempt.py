@@ -50,6 +50,8 @@ class AttemptContext:
         self.spark_connect: dict[str, str] | None = task.get("spark")
         self.spark_conf: dict[str, str] = task.get("conf") or {}
         self.connections: dict[str, dict[str, Any]] | None = task.get("connections")
+        # The team and the DAG of the run, which decide the connections and write roots that it may use.
+        self.owner: dict[str, str] | None = task.get("owner")
         # The secrets among the sensitive values in `params`, which its public outputs must not repeat.
         self.sensitive_inputs: list[str] = task.get("sensitive_inputs") or []
         self.run_context: dict[str, Any] = task.get("context") or {}
@@ -57,6 +59,8 @@ class AttemptContext:
         self.view_ports: list[int] = task.get("view_ports") or []
         # Fields of this operator's lineage entry, if its parameters do not show what it learns from.
         self.learning: dict[str, Any] = {}
+        # These run once the outputs are committed. A crash may come between the two.
+        self.after_commit: list[Callable[[], None]] = []
         self._held: dict[Any, Any] = {}
         self._releases = ExitStack()
         self._manifest = manifest
@@ -74,6 +78,11 @@ class AttemptContext:
     def parameters(self) -> dict[str, Any]:
         """The run's values of the document's `parameters`, as JSON has them."""
         return self.run_context.get("parameters", {})
+
+    @property
+    def input_uris(self) -> dict[str, list[str]]:
+        """The artifacts that are wired to each port."""
+        return {port: [each["uri"] for each in wired if each.get("uri")] for port, wired in self._inputs.items()}
 
     @property
     def due_at(self) -> datetime | None:

@@ -62,7 +62,7 @@ class InputContext(AttemptContext):
         model = ModelArtifact(uri)
         if "imported" not in model.sidecar:
             return model
-        if self.algo_name not in ("algo_local_model_predict", "algo_dc_model_predict"):
+        if model.is_uploaded and self.algo_name not in ("algo_local_model_predict", "algo_dc_model_predict"):
             raise InvalidInput(
                 f"{self.algo_name} cannot use an imported model; only algo_local_model_predict or spark_predict can"
             )
@@ -76,6 +76,10 @@ class InputContext(AttemptContext):
     def report_input(self, port: int) -> dict[str, Any]:
         """The sidecar of a report: {"metrics", "charts"}."""
         return self._open(port, "Report", tables.read_sidecar)
+
+    def stored_input(self, port: int, kind: str) -> tuple[str, dict[str, Any]]:
+        """The URI and the sidecar of the Files or the Object at a port."""
+        return self._open(port, kind, lambda uri: (uri, tables.read_sidecar(uri)))
 
     def _open(self, port: int, wanted: str, reader: Callable[[str], Any]) -> Any:
         reference = self.reference(port)

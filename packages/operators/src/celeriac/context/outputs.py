@@ -11,17 +11,18 @@ from ..artifacts import models, reports, tables, transforms
 from ..artifacts.models import ModelArtifact
 from ..artifacts.table_writer import TableWriter
 from ..errors import OperatorError
-from ..storage import strict_json
-from ..tabular.columns import normalised
+from ..storage import commit, storage, strict_json, uris
+from ..tabular.columns import label_text, normalised
 from ..transforms import Transform
 from .output_masking import mask_report
 from .provenance import ProvenanceContext
 
 
 class OutputContext(ProvenanceContext):
-    def declare_tables(self, ports: Iterable[int]) -> None:
+    def declare_tables(self, ports: Iterable[int], *, files: Iterable[int] = ()) -> None:
         """Replaces the manifest's outputs, for an algorithm that learns its ports only when it runs."""
-        self._manifest = self._manifest | {"outputs": [{"index": port, "type": "Table"} for port in ports]}
+        kinds = dict.fromkeys(ports, "Table") | dict.fromkeys(files, "Files")
+        self._manifest = self._manifest | {"outputs": [{"index": port, "type": kind} for port, kind in kinds.items()]}
 
     def write_table(
         self,
@@ -80,6 +81,13 @@ class OutputContext(ProvenanceContext):
         self._result["metrics"].update(sidecar.get("metrics") or {})
         return self._written(port, "Model")
 
+    def write_model_by(self, port: int, write: Callable[[str, dict[str, Any]], None], learning: dict[str, Any]) -> str:
+        """Lets `write(place, facts)` store a model. `learning` overrides fields of its entry in the lineage."""
+        earlier, self.learning = (self.learning, self._fitted), learning
+        write(self._place(port, "Model"), self._record_fit(is_model=True) | self._created_by())
+        self.learning, self._fitted = earlier  # The operator's tables have learnt nothing from this fit.
+        return self._written(port, "Model")
+
     def copy_model(self, port: int, model: ModelArtifact, facts: dict[str, Any]) -> str:
         """Writes a copy of a model with further facts in its sidecar, and returns its URI."""
         models.copy_model(self._place(port, "Model"), model, facts)
@@ -114,12 +122,21 @@ class OutputContext(ProvenanceContext):
         masked = facts.pop("metrics"), facts.pop("charts")
         reports.write_report(self._place(port, "Report"), *masked, facts | self._created_by())
         self._result["metrics"].update(metrics)
+        if facts.get("positive") is not None:  # Lists of runs show it beside the metrics, and read no reports.
+            self.value("positive_label", label_text(facts["positive"]))
         return self._written(port, "Report")
 
     def write_deployment(self, port: int, write: Callable[[str], None]) -> str:
         """Lets `write(place)` fill the directory of a deployment artifact; returns its URI."""
         write(self._place(port, "Deployment"))
         return self._written(port, "Deployment")
+
+    def write_stored(self, port: int, kind: str, write: Callable[[str], dict[str, Any]]) -> str:
+        """Lets `write(place)` store Files or an Object and return the facts for its sidecar; returns its URI."""
+        place = self._place(port, kind)
+        sidecar = {"format": 1, "type": kind, **write(place), "created_at": commit.utc_now(), **self._created_by()}
+        storage.write_bytes(uris.join(place, tables.SIDECAR_FILE), strict_json.dumps(sidecar))
+        return self._written(port, kind)
 
     def pass_on(self, port: int, reference: dict[str, Any] | None, rows: int | None = None) -> None:
         """Makes an artifact that exists already the output of a port, without copying; None: no output."""

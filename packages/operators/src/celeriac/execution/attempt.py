@@ -71,7 +71,10 @@ def _execute(
         if size > RESULT_LIMIT_BYTES:
             raise OperatorError(f"the result has {size} bytes, more than {RESULT_LIMIT_BYTES}; write a report instead")
         with shield():
-            return (cached or ctx.outputs).commit(result)
+            committed = (cached or ctx.outputs).commit(result)
+            for action in ctx.after_commit:
+                action()
+            return committed
     except Skipped as skipped:
         ctx.outputs.discard()
         print(f"skipped: {skipped}")

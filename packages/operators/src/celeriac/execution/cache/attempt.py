@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import Any
 
 from ...artifacts.tables import materialize_staged
+from ...connections import require_allowed
 from ...errors import ArtifactNotFound, StoreRefused
 from ...manifests.registry import Algorithm
 from ...storage.downloads import DamagedObject
@@ -32,6 +33,9 @@ class CachedAttempt:
         self._names: list[Any] = []
 
     def result(self, compute: Callable[[], Result]) -> Result:
+        if self._ctx.connections is None:  # A hit never opens the connection, so its allow list is checked here.
+            for name in self._task.get("connection_names") or ():
+                require_allowed(self._ctx, "connection", name)
         if why := self._make_key():
             return compute() | _bypassed(why)
         if self._task["cache"]["refresh"]:

@@ -54,6 +54,8 @@ def obstacle(manifest: dict[str, Any], params: dict[str, Any]) -> str | None:
         return "it reads something other than a data set, which may have changed"
     if manifest["algo_name"] == PYTHON_STEP and not manifest["outputs"]:
         return "it has no outputs, so it runs for its side effects"
+    if manifest["algo_name"] == PYTHON_STEP and params.get("mlflow"):
+        return "logging to MLflow is a side effect"
     return None if manifest.get("deterministic") else f"{manifest['algo_name']} is not deterministic"
 
 
