@@ -18,11 +18,18 @@ export const stillLoading = (): AppError =>
     'the model is still loading, perhaps installing its requirements; try again shortly',
   )
 
+/** Invalid input has passed the signature, and was then refused by a transform or by the model's own code. */
+const refusals: ReadonlyMap<unknown, string> = new Map([
+  ['TASK_INVALID_PARAMS', "the rows do not match the model's signature"],
+  ['TASK_INVALID_INPUT', 'the model cannot score the rows'],
+])
+
 /** What a Python process said about rows or a model that it could not serve. */
 export function faultOfChild(error: ErrorOfChild): AppError {
   if (error.exc_type === 'NotExplainable') return new AppError('VALIDATION_NOT_EXPLAINABLE', error.message)
-  if (error.code === 'TASK_INVALID_PARAMS' || error.code === 'TASK_INVALID_INPUT')
-    return new AppError('VALIDATION_ROW_INVALID', "the rows do not match the model's signature", {
+  const refusal = refusals.get(error.code)
+  if (refusal !== undefined)
+    return new AppError('VALIDATION_ROW_INVALID', refusal, {
       details: { reason: error.message, fields: fieldsOf(error.details) },
     })
   return new AppError(isErrorCode(error.code) ? error.code : 'TASK_FAILED', 'the prediction failed', {

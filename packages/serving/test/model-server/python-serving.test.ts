@@ -90,7 +90,9 @@ test('too many rows that wait are shed', async () => {
   const { server } = aServer({ limits: { maxQueuedRows: 2 } })
   await ask(server, uri)
   await expect.poll(() => server.counts()?.idle).toBe(1)
-  const busy = ask(server, uri, [[0.05, 'sleep']])
+  const busy = ask(server, uri, [[0.5, 'sleep']])
+  // After a slow first answer, this request waits a tick for others, and would itself count as waiting.
+  await expect.poll(() => server.counts()?.busy, { interval: 1 }).toBe(1)
   const waiting = [ask(server, uri), ask(server, uri)]
   await expect(ask(server, uri)).rejects.toMatchObject({ code: 'PREDICT_SHED' })
   await Promise.all([busy, ...waiting])

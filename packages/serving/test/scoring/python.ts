@@ -16,7 +16,6 @@ export function jsonLinesOf(script: string, ...args: readonly string[]): unknown
     env: {
       PATH: process.env['PATH'] ?? '',
       PYTHONPATH: path.resolve(builtinAlgorithmsDir(), '../..'),
-      PYTHONDONTWRITEBYTECODE: '1',
     },
   })
   return printed

@@ -8,7 +8,7 @@ import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import path from 'node:path'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
-import { typescript, untilReady } from '../../../queue/test/worker/plain/typescript-children.ts'
+import { untilReady } from '../../../queue/test/worker/plain/typescript-children.ts'
 
 // Each test has its own queues. A worker that is killed between an answer and its ack leaves the call in the queue, and the
 // workers of the next test would score it again.
@@ -19,8 +19,8 @@ beforeEach(async () => {
 })
 
 function startProcess(settings: Readonly<Record<string, string>> = {}) {
-  const child = fork(path.join(import.meta.dirname, 'predict-worker-program.ts'), {
-    ...typescript,
+  const child = fork(path.join(import.meta.dirname, 'predict-worker-program.mjs'), {
+    execArgv: [],
     env: {
       ...process.env,
       WORKER_AMQP_URL: rabbit.url,

@@ -36,7 +36,8 @@ def score_held_out(ctx: Context, model: ModelArtifact, training: TableArtifact, 
 
 
 def _hash_rows(model: ModelArtifact, rows: pa.Table) -> np.ndarray:
-    return pd.util.hash_pandas_object(pd.DataFrame(model.matrix(rows)), index=False).to_numpy()
+    features = rows.select(model.features).to_pandas() if model.is_object else pd.DataFrame(model.matrix(rows))
+    return pd.util.hash_pandas_object(features, index=False).to_numpy()
 
 
 def _overlaps(evaluated: np.ndarray, sampled: np.ndarray, training_rows: int) -> bool:

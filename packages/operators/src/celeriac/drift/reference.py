@@ -26,6 +26,9 @@ ENOUGH_HELD_OUT_ROWS = 100
 
 def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[str, Any] | None:
     """The histogram of held-out scores, else of out-of-fold scores. Prints the reason if there is neither."""
+    if model.is_custom or (model.classes and not model.has_probabilities):
+        print("drift: scores will not be watched, because the model gives neither probabilities nor values")
+        return None
     try:
         training = TableArtifact(model.sidecar["fitted_on"])
     except (ArtifactNotFound, KeyError):

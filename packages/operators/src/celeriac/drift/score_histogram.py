@@ -34,7 +34,10 @@ def build_score_histogram(model: ModelArtifact, scores: np.ndarray, source: Sour
     if not model.is_clustering:
         cuts = choose_cuts(scores)
         return describe_scores(model, scores, cuts, count_bins(scores, cuts) / len(scores), source)
-    numbers = getattr(model.estimator, "cluster_numbers_", None) or range(len(model.estimator.cluster_centers_))
+    if "imported" in model.sidecar:
+        numbers = range(int(scores.min()), int(scores.max()) + 1)
+    else:
+        numbers = getattr(model.estimator, "cluster_numbers_", None) or range(len(model.estimator.cluster_centers_))
     edges = np.arange(numbers.start, numbers.stop + 1, dtype=np.float64)[: MAX_BINS + 1]
     shares = count_bins(scores, edges[1:-1]) / len(scores)
     return describe_scores(model, scores, edges[1:-1], shares, source) | {"edges": edges.tolist()}

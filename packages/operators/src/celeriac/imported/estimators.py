@@ -24,7 +24,8 @@ from ..runtime.extras import import_extra
 from .boosters import lightgbm_predictor, with_categories, xgboost_predictor
 from .input_columns import Column, numbered
 from .pipeline_columns import find_integer_categories, first_step, input_columns, is_vectorizer, steps_of
-from .predictor import Predictor, one_per_row, reason_of
+from .predictor import Predictor, one_per_row
+from .reasons import reason_of
 
 
 def read_joblib(path: Path) -> Predictor:

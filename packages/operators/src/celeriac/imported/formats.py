@@ -20,9 +20,12 @@ from .archives import unpack
 from .boosters import limit_rounds, read_lightgbm, read_xgboost
 from .estimators import read_joblib, read_skops
 from .mlflow_directory import PYFUNC, PYFUNC_HINT, MlflowDirectory
+from .object_reader import read_object
+from .objects.archive import MANIFEST_FILE
 from .onnx_graphs import read_onnx
-from .predictor import Predictor, reason_of
+from .predictor import Predictor
 from .pyfunc.model import Pyfunc
+from .reasons import reason_of
 
 
 class Format(NamedTuple):
@@ -35,6 +38,7 @@ class Format(NamedTuple):
 _FORMATS = {
     "joblib": Format("joblib or pickle", read_joblib, runs_code=True),
     "skops": Format("skops", read_skops, runs_code=True),
+    "object.zip": Format("Python object", read_object, runs_code=True),
     "onnx": Format("ONNX", read_onnx, runs_code=False),
     "json": Format("XGBoost", read_xgboost, runs_code=False),
     "ubj": Format("XGBoost", read_xgboost, runs_code=False),
@@ -92,6 +96,8 @@ def _apply_settings(predictor: Predictor, directory: MlflowDirectory, may_limit_
         predictor = limit_rounds(predictor, settings.get("iteration_range"))
     if predictor.iteration_range:
         del settings["iteration_range"]
+    if settings.get("predict_fn") == "predict_proba" and predictor.has_probabilities:
+        predictor = replace(predictor, predict_fn=settings.pop("predict_fn"))
     return replace(predictor, ignored_settings=[f"{name}={value}" for name, value in settings.items()])
 
 
@@ -127,6 +133,8 @@ def _ending_of(path: Path) -> str:
     if ending == "zip":
         with zipfile.ZipFile(path) as archive:
             names = archive.namelist()
+        if MANIFEST_FILE in names:
+            return "object.zip"
         return "skops" if "schema.json" in names and "MLmodel" not in names else "zip"
     return "tar" if ending in ("", "joblib") and tarfile.is_tarfile(path) else ending
 

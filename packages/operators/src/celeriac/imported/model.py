@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
@@ -9,16 +10,18 @@ import numpy as np
 import pandas as pd
 import pyarrow as pa
 
-from ..artifacts.long_integers import find_long_inputs
-from ..artifacts.model_signature import arrow_type
-from ..artifacts.models import ModelArtifact, Scores
+from ..artifacts.long_integers import integer_type
+from ..artifacts.model_signature import arrow_type, signature_type
+from ..artifacts.models import ModelArtifact, Scores, feature_categories
 from ..artifacts.plain_model import chosen_classes
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from ..runtime.compat import zip
 from ..storage import uris
+from ..tabular.columns import decoded, logical_type
 from .formats import read_model
-from .predictor import Predictor, reason_of
+from .predictor import Predictor
 from .pyfunc.answers import answer_columns
+from .reasons import reason_of
 
 
 class RowRefused(InvalidInput):
@@ -34,7 +37,8 @@ class RowRefused(InvalidInput):
 class ImportedModel(ModelArtifact):
     """The sidecar has `imported` ({"file", "may_run_code", "zeros"}), and `features` in the order of the model.
 
-    For MLflow's python_function, `imported` also has "flavor", "requirements", "versions" and "answers".
+    For MLflow's python_function, `imported` also has "flavor", "requirements", "versions" and "answers". A Python
+    object has the facts of `StoredObject.start`. The output of a step has "is_from_step".
     """
 
     def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
@@ -59,6 +63,9 @@ class ImportedModel(ModelArtifact):
                 )
                 if predictor.pyfunc is not None:
                     predictor.pyfunc.start(imported["requirements"], imported["versions"])
+                if predictor.stored is not None:
+                    predictor.stored.start(imported.get("versions"), may_substitute=True)
+                    predictor = replace(predictor, fitted=predictor.stored.fitted)
                 self._estimator = predictor.with_types([feature["dtype"] for feature in self.sidecar["features"]])
             except FileNotFoundError as problem:
                 raise ArtifactNotFound(f"{uri} does not exist", uri=uri) from problem
@@ -69,10 +76,12 @@ class ImportedModel(ModelArtifact):
 
     @cached_property
     def _long_inputs(self) -> dict[str, str]:
-        return find_long_inputs(self, [])
+        return {name: kind for name, known in feature_categories(self).items() if (kind := integer_type(known))}
 
     def matrix(self, table: pa.Table) -> pd.DataFrame:
         """The rows as pandas would have read them for the training: whatever is missing is NaN."""
+        if self.is_object:  # Its frame is built where it runs, by its own version of pandas.
+            return pa.table({each["name"]: _as_kind(table[each["name"]], each) for each in self.sidecar["features"]})
         own_names = [column.name for column in self.estimator.columns] or self.features
         zeros_are_missing = self.sidecar["imported"].get("zeros") == "missing"
         columns = {}
@@ -97,10 +106,10 @@ class ImportedModel(ModelArtifact):
         low, high = 0, len(features)
         while high - low > 1:
             middle = (low + high) // 2
-            is_taken = isinstance(self._attempt(features.iloc[low:middle]), Scores)
+            is_taken = isinstance(self._attempt(features[low:middle]), Scores)
             low, high = (middle, high) if is_taken else (low, middle)
         # The rows may be those of several callers, and the first error may quote values of them all.
-        alone = self._attempt(features.iloc[low:high])
+        alone = self._attempt(features[low:high])
         raise RowRefused(low, alone) if isinstance(alone, str) else RowRefused(low, "it fails only in a batch", found)
 
     @property
@@ -153,6 +162,12 @@ def _as_input(column: pa.ChunkedArray, feature: dict[str, Any]) -> pa.ChunkedArr
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
         name = feature["name"]
         raise InvalidInput(f'column "{name}" is not a {feature["dtype"]}; cast it first', column=name) from None
+
+
+def _as_kind(column: pa.ChunkedArray, feature: dict[str, Any]) -> pa.ChunkedArray:
+    """Unlike `_as_input`, this keeps integers and time zones."""
+    is_alike = signature_type(logical_type(column.type)) == signature_type(feature["dtype"])
+    return decoded(column) if is_alike else _as_input(column, feature)
 
 
 def _values(column: pa.ChunkedArray) -> np.ndarray:

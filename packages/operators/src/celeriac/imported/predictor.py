@@ -13,6 +13,7 @@ from ..artifacts.models import Scores
 from .input_columns import Column
 
 if TYPE_CHECKING:
+    from .objects.model import StoredObject
     from .pyfunc.model import Pyfunc
 
 
@@ -34,14 +35,21 @@ class Predictor:
     declared: list[Column] = field(default_factory=list)  # The signature that was packed beside the model.
     example: pd.DataFrame | None = None
     ignored_settings: Sequence[str] = ()  # Settings beside the model that only MLflow itself applies.
+    predict_fn: str | None = None  # The method that answers in MLflow's protocol, if it is not `predict`.
     iteration_range: Sequence[int] = ()  # The rounds to which an MLflow signature has limited the booster.
     booster: Any = None  # The XGBoost booster, if it reads the inputs directly.
     fitted: Any = None  # The estimator, pipeline or booster, for explanations. It takes the result of `prepare`.
     prepare: Callable[[pd.DataFrame], Any] = lambda frame: frame
     pyfunc: Pyfunc | None = None  # Must be started before `predict` works.
+    stored: StoredObject | None = None  # Likewise. Its `predict` takes an Arrow table.
     integer_categories: Sequence[int] = ()  # Whole numbers that an encoder has learnt as text.
     # Builds the predictor again from the type of each input, for a file that cannot be read without them.
     retype: Callable[[Sequence[str]], Predictor] | None = None
+
+    def describe(self) -> dict[str, Any]:
+        """The facts for a model's sidecar."""
+        facts = {"task": self.task, "algorithm": self.algorithm, "classes": self.classes or None}
+        return facts | {"library": self.library, "library_version": self.version}
 
     def with_types(self, types: Sequence[str]) -> Predictor:
         if self.retype is None:
@@ -63,9 +71,3 @@ def one_per_row(answers: Any) -> np.ndarray:
     if values.size != len(values):
         raise ValueError(f"it gives {values.size // len(values)} values for a row, and only one can be served")
     return values.reshape(-1)
-
-
-def reason_of(problem: BaseException) -> str:
-    """The first line of a library's error; native libraries append their stack."""
-    lines = str(problem).strip().splitlines()
-    return lines[0][:400].rstrip(". ") if lines else type(problem).__name__

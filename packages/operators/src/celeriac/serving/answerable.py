@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import Any, cast
 
 import pyarrow as pa
 
@@ -21,7 +22,12 @@ def answerable_rows(
 
     def refusal(rows: pa.Table) -> InvalidInput | None:
         try:
-            model.matrix(apply_chain(chain, rows, serving=True))
+            prepared = apply_chain(chain, rows, serving=True)
+            model.matrix(prepared)
+            if "imported" in model.sidecar:  # Only its own code knows which rows it takes.
+                from .importing.sample_check import sample_scores
+
+                sample_scores(cast(Any, model), prepared, is_made_up=False)
         except InvalidInput as problem:
             return problem
         return None

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import json
+import math
 from typing import Any
 
 import pyarrow as pa
 
 from ...errors import InvalidInput
+from ...runtime.compat import zip
 
+# Networks compute in float32, where the size of a batch changes the last digits.
+TOLERANCE = 1e-4
 MOST_FIELDS = 200
 _KINDS = {bool: "boolean", int: "integer", float: "number", str: "string"}
 _ARROW_TYPES = {"boolean": pa.bool_(), "integer": pa.int64(), "number": pa.float64()}
@@ -44,6 +48,16 @@ def answer_columns(name: str, answers: list[Any], described: dict[str, Any]) -> 
     for key, kind in described["fields"]:
         columns[f"{name}_{key}"] = _column(f"{name}_{key}", [row.get(key) for row in rows], kind)
     return columns
+
+
+def are_close(one: Any, other: Any, tolerance: float = TOLERANCE) -> bool:
+    if isinstance(one, dict) and isinstance(other, dict):
+        return one.keys() == other.keys() and all(are_close(one[key], other[key], tolerance) for key in one)
+    if isinstance(one, list) and isinstance(other, list):
+        return len(one) == len(other) and all(are_close(a, b, tolerance) for a, b in zip(one, other, strict=True))
+    if {type(one), type(other)} in ({float}, {int, float}):
+        return math.isclose(one, other, rel_tol=tolerance, abs_tol=tolerance)
+    return bool(one == other)
 
 
 def _fields_of(answer: Any) -> dict[Any, Any]:

@@ -87,6 +87,8 @@ def start_interpreter() -> Iterator[Interpreter]:
 class _Served:
     def load(self, uri: str) -> None:
         self._deployment = Deployment.load(uri, committed=False)
+        if self._deployment.model.is_object:
+            self._deployment.model.estimator.stored.require_own_answers()
 
     def predict(self, rows: list[dict[str, Any]]) -> list[dict[str, Any]]:
         return self._deployment.predict(rows)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any
 
 import pyarrow as pa
@@ -9,14 +10,15 @@ import pyarrow as pa
 from ...context import Context
 from ...errors import InvalidInput
 from ...manifests.ports import PYTHON_STEP
-from ...python_operator.served import UNSERVABLE_TYPE
 from ...tabular.statistics import cell
+from ...transforms.python_step import UNSERVABLE_TYPE
 from .steps import UnservedStep
 
 MOST_STEPS = 10
 MOST_COLUMNS = 5
 # Scores of the same row may differ in their last bits, even with a `tolerance` of 0.
 ROUNDING = 1e-9
+_RECORDED = ("operator_id", "algo_name", "effect", "columns", "max_difference")
 _STATE_ADVICE = (
     "Served code must not depend on hash(), the order of a set, the clock, random numbers or global state: use "
     "zlib.crc32 or sorted(), and keep what fit learns in its state"
@@ -24,23 +26,31 @@ _STATE_ADVICE = (
 
 
 def build_report(
-    steps: list[UnservedStep], samples: list[pa.Table], difference: float, tolerance: float, failure: str | None
+    steps: list[UnservedStep],
+    samples: list[pa.Table],
+    difference: float,
+    tolerance: float,
+    failure: str | None,
+    known: Sequence[dict[str, Any]] = (),
+    *,
+    is_relative: bool = False,
 ) -> dict[str, Any]:
     """{"status", "rows", "max_difference", "findings"}. `difference` is between served and DAG scores of `samples`.
 
-    `failure` is the error of the model in a new interpreter.
+    `failure` is the error of the model in a new interpreter. `known` are findings from its training.
 
     The status is `mismatch` if raw rows get other scores than in the DAG, `warning` if a step is not served but no
     wrong answer is known, and `passed` otherwise.
     """
     tolerance = max(tolerance, ROUNDING)
-    findings = [_describe(step, tolerance) for step in steps]
+    findings = [_describe(step, tolerance, is_relative) for step in steps] + list(known)
     whole: dict[str, Any] = {"operator_id": None, "algo_name": None, "effect": "differs", "is_mismatch": True}
     if failure is not None:
         message = f"the model fails in a new Python process, as it would when served: {failure[:500]}. {_STATE_ADVICE}"
         findings.append(whole | {"columns": [], "max_difference": None, "message": message})
     elif difference > tolerance and not any(each["effect"] == "differs" and each["is_mismatch"] for each in findings):
-        message = f"sample rows sent as a request score up to {difference:.3g} differently than in the DAG"
+        size = _format_difference(difference, is_relative)
+        message = f"sample rows sent as a request score up to {size} differently than in the DAG"
         if rounded := _find_rounded_columns(samples)[:MOST_COLUMNS]:
             names = ", ".join(f'"{name}"' for name in rounded)
             message += f". A JSON number does not carry all digits of {names}; convert such a column to text"
@@ -54,6 +64,23 @@ def build_report(
         "max_difference": max([difference, *(step.max_difference or 0.0 for step in steps)]),
         "findings": findings[:MOST_STEPS],
     }
+
+
+def describe_trainer(sidecar: dict[str, Any]) -> list[dict[str, Any]]:
+    """The findings for the doubts of a Python step about the model that it returned."""
+    return [
+        {
+            "operator_id": sidecar["created_by"]["operator_id"],
+            "algo_name": sidecar["created_by"]["algo_name"],
+            "effect": "rewrites" if doubt.get("is_rewritten") else "unchecked",
+            "columns": doubt.get("columns", []),
+            "max_difference": None,
+            "is_mismatch": doubt.get("is_rewritten", False),
+            "message": f'operator "{sidecar["created_by"]["operator_id"]}": {doubt["message"]}'
+            + (". If that line does not affect the fit, set on_mismatch: warn" if doubt.get("is_rewritten") else ""),
+        }
+        for doubt in sidecar.get("doubts", [])
+    ]
 
 
 def announce(ctx: Context, report: dict[str, Any]) -> bool:
@@ -86,20 +113,31 @@ def _find_rounded_columns(samples: list[pa.Table]) -> list[str]:
     return list(dict.fromkeys(rounded))
 
 
-def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
+def _format_difference(difference: float, is_relative: bool) -> str:
+    return f"{float(f'{100 * difference:.3g}'):g}%" if is_relative else f"{difference:.3g}"
+
+
+def _describe(step: UnservedStep, tolerance: float, is_relative: bool) -> dict[str, Any]:
     shown = [name[:100] for name in step.columns[:MOST_COLUMNS]]
     more = f" and {len(step.columns) - len(shown)} more" if len(step.columns) > len(shown) else ""
     names, difference = ", ".join(f'"{name}"' for name in shown) + more, step.max_difference
     is_mismatch = step.effect in ("rewrites", "differs") and (difference is None or difference > tolerance)
     outcome = "may get other scores than in the DAG"
     if is_mismatch and difference is not None:
-        outcome = f"score up to {difference:.3g} differently than in the DAG"
+        outcome = f"score up to {_format_difference(difference, is_relative)} differently than in the DAG"
     cause = "a served model cannot repeat that"
     advice = "Use algo_local_derive or another transform, placed after any SQL, join or custom step"
     if step.algo_name == PYTHON_STEP:
         advice = "Set row_wise: true, or write it as fit and transform"
+        if step.has_several_inputs:
+            advice = "It has several inputs, so compute what requests cannot bring in a later row-wise operator"
+        if step.cut_by:
+            advice += f', and put that after "{step.cut_by}", where the served steps begin'
     if step.is_transform:
-        cause = "a served model does not repeat a transform that comes before SQL, a join or another such step"
+        cause = (
+            f'a served model does not repeat a transform that comes before "{step.cut_by}" (SQL, a join or your own '
+            "code, such as a split other than the built-in one)"
+        )
         advice = "Move it after that step"
     elif step.fault is not None:
         cause, is_mismatch = f"a served model cannot repeat that, because {step.fault}", True
@@ -118,5 +156,5 @@ def _describe(step: UnservedStep, tolerance: float) -> dict[str, Any]:
         "unchanged. If it changes them, requests must bring the changed values",
     }[step.effect]
     message = f'operator "{step.operator_id}" ({step.algo_name}) {text}'
-    finding = {key: value for key, value in step._asdict().items() if key not in ("is_transform", "fault")}
+    finding = {key: value for key, value in step._asdict().items() if key in _RECORDED}
     return finding | {"columns": shown, "is_mismatch": is_mismatch, "message": message}

@@ -15,6 +15,7 @@ from ...artifacts.partial_reads import column_groups
 from ...artifacts.tables import TableArtifact
 from ...artifacts.transforms import apply_chain, read_transform
 from ...errors import ArtifactNotFound, InvalidInput
+from ...manifests.ports import PYTHON_STEP
 from ...preparing.preparation import family
 from ...tabular.columns import with_columns
 from ...transforms import FillMissing, Transform
@@ -25,7 +26,7 @@ from .scores import largest_difference
 # These only choose rows or columns, so their output need not be compared with their input.
 ROW_SELECTORS = {
     f"algo_{side}_{name}" for side in ("local", "dc") for name in ("split_data", "filter", "sample", "select_columns")
-}
+} | {"algo_local_sort", "algo_local_deduplicate"}
 # A table that Spark wrote may not fit into the memory of a worker.
 MOST_SPARK_CELLS = 50_000_000
 SCORED_ROWS = 50
@@ -52,12 +53,15 @@ class UnservedStep(NamedTuple):
     max_difference: float | None = None  # Between the scores of raw and prepared rows, where those can be paired.
     is_transform: bool = False  # Serving could repeat it, but a later operator ends the chain.
     fault: str | None = None  # Why a Python step that asks to be served cannot be.
+    cut_by: str | None = None  # The later operator that ends the chain.
+    has_several_inputs: bool = False
 
 
 class _Place(NamedTuple):
     table: TableArtifact
     needed: list[str]
     is_served: bool  # Whether the transforms of this table are the start of the model's chain.
+    cut_by: str | None = None  # The last operator before the model that ends the chain.
 
 
 def find_unserved_steps(model: ModelArtifact, chain: list[Transform]) -> list[UnservedStep]:
@@ -101,13 +105,16 @@ def _check_operator(
     for source in sources:
         present = set(source.schema.names)
         is_served = place.is_served and keeps_chain and (source is first or (is_stacked and bool(table.transforms)))
-        upstream.append(_Place(source, [name for name in left if name in present], is_served))
+        is_cut = not is_served or (maker["algo_name"] == PYTHON_STEP and not added)
+        cut_by = place.cut_by or (maker["operator_id"] if is_cut else None)
+        upstream.append(_Place(source, [name for name in left if name in present], is_served, cut_by))
         left = left if is_stacked else [name for name in left if name not in present]
     is_cut_off = bool(added) and not place.is_served
     fault = table.sidecar.get("python_step", {}).get("fault")
     if added and place.is_served and (label := _find_label_input(model, added[-1], place.needed)):
         effects, fault = [("makes", label, None)], "it reads the label column, which a request does not have"
-    steps = [UnservedStep(maker["operator_id"], maker["algo_name"], *effect, is_cut_off, fault) for effect in effects]
+    causes = is_cut_off, fault, place.cut_by, len(sources) > 1
+    steps = [UnservedStep(maker["operator_id"], maker["algo_name"], *effect, *causes) for effect in effects]
     return steps, upstream
 
 

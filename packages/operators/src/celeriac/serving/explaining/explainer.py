@@ -35,11 +35,13 @@ class Explainer:
         self._model = model
         self._steps: list[Any] = []
         if isinstance(model, ImportedModel):
+            if model.is_object and model.estimator.fitted is None:
+                raise NotExplainable("it is a custom class, or runs with its own requirements")
             if model.estimator.fitted is None:
                 raise NotExplainable(f"{model.estimator.library} gives no access to its coefficients or trees")
             *self._steps, last = steps_of(model.estimator.fitted)
             self._method = find_method(last)
-            sources = trace_steps(self._steps, _list_inputs(model))
+            sources = trace_chain(trace_steps(self._steps, _list_inputs(model)), chain)
         else:
             self._method = find_method(model.estimator)
             sources = trace_chain(model.features, chain)
@@ -84,7 +86,7 @@ class Explainer:
         for chosen in np.unique(classes).tolist():
             same = np.flatnonzero(classes == chosen)
             for rows in np.split(same, range(_ROWS_AT_ONCE, len(same), _ROWS_AT_ONCE)):
-                out[rows] = self._contribute(x.take(rows, axis=0), chosen)
+                out[rows] = self._contribute(x.take(rows) if self._model.is_object else x.take(rows, axis=0), chosen)
                 done += len(rows)
                 if on_progress is not None:
                     on_progress(done)

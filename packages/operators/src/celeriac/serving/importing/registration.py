@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from dataclasses import replace
 from typing import Any
 
@@ -16,7 +15,7 @@ from ...errors import InvalidInput
 from ...imported.mlflow_directory import PYFUNC
 from ...imported.model import ImportedModel, RowRefused
 from ...imported.predictor import Predictor
-from ...imported.pyfunc.answers import describe_answers
+from ...imported.pyfunc.answers import are_close, describe_answers
 from ...imported.pyfunc.model import Pyfunc
 from ...imported.pyfunc.requirements import package_name, resolve
 from ...runtime.compat import zip
@@ -26,10 +25,7 @@ from .inputs import given_column
 def install_and_load(ctx: Context, predictor: Predictor, pyfunc: Pyfunc) -> tuple[Predictor, dict[str, Any]]:
     """The predictor with its example, and the facts that other workers need to load it in the same way."""
     ctx.progress(0, 3, "installing the requirements", at_once=True)
-    requirements, versions = resolve(pyfunc.requirements, pyfunc.constraints)
-    ctx.progress(0, 3, "loading", at_once=True)
-    pyfunc.start(requirements, versions)
-    example = _as_sample(pyfunc.read_example(), predictor, ctx.params["inputs"])
+    example, environment = start_pyfunc(predictor, pyfunc, ctx.params["inputs"])
     if not (predictor.columns or ctx.params["inputs"] or ctx.has_input(0)) and example is None:
         raise InvalidInput(
             "the model has no signature that names its inputs; save it with a signature or an input_example, "
@@ -37,7 +33,16 @@ def install_and_load(ctx: Context, predictor: Predictor, pyfunc: Pyfunc) -> tupl
         )
     if pyfunc.params:
         ctx.warn("default_params", f"predict always gets the defaults of its params: {', '.join(pyfunc.params)}")
-    return replace(predictor, example=example), {"flavor": PYFUNC, "requirements": requirements, "versions": versions}
+    return replace(predictor, example=example), environment
+
+
+def start_pyfunc(
+    predictor: Predictor, pyfunc: Pyfunc, inputs: list[str] | None
+) -> tuple[pd.DataFrame | None, dict[str, Any]]:
+    requirements, versions = resolve(pyfunc.requirements, pyfunc.constraints)
+    pyfunc.start(requirements, versions)
+    example = _as_sample(pyfunc.read_example(), predictor, inputs)
+    return example, {"flavor": PYFUNC, "requirements": requirements, "versions": versions}
 
 
 def _as_sample(example: dict[str, Any] | None, predictor: Predictor, given: list[str] | None) -> pd.DataFrame | None:
@@ -88,21 +93,11 @@ def require_row_wise(model: ImportedModel, rows: pa.Table, tolerance: float) -> 
     except RowRefused as refusal:
         raise InvalidInput(f"the model must take any number of rows: {refusal.reason}") from None
     for number, (one, other) in enumerate(zip(alone, together, strict=True), 1):
-        if not _are_close(one, other, tolerance):
+        if not are_close(one, other, tolerance):
             raise InvalidInput(
                 f"the model answers {str(one)[:100]} for row {number} alone, but {str(other)[:100]} in a batch; "
                 "predict must answer each row by itself, in order, and the same every time"
             )
-
-
-def _are_close(one: Any, other: Any, tolerance: float) -> bool:
-    if isinstance(one, dict) and isinstance(other, dict):
-        return one.keys() == other.keys() and all(_are_close(one[key], other[key], tolerance) for key in one)
-    if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(_are_close(a, b, tolerance) for a, b in zip(one, other, strict=True))
-    if {type(one), type(other)} in ({float}, {int, float}):
-        return math.isclose(one, other, rel_tol=tolerance, abs_tol=tolerance)
-    return bool(one == other)
 
 
 def serving_facts(model: ImportedModel, pyfunc: Pyfunc) -> dict[str, Any]:

@@ -5,13 +5,13 @@
 import process from 'node:process'
 import { buildTopology, createAmqpBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
-import { type PredictRuntime, createTaskWorker } from '@celeriac/tasks'
+import { createTaskWorker } from '@celeriac/tasks'
 
 const { WORKER_AMQP_URL: url = '', WORKER_PREFIX: prefix = '', WORKER_HOLDS, WORKER_IS_BUSY } = process.env
 const topology = buildTopology({ prefix })
 const logger = silentLogger()
 const broker = createAmqpBroker({ url, topology, name: 'predict', logger })
-const runtime: PredictRuntime = {
+const runtime = {
   name: 'predict',
   start: () => Promise.resolve(),
   stop: () => Promise.resolve(),
@@ -20,7 +20,7 @@ const runtime: PredictRuntime = {
     if (rows.some((row) => Object.values(row)[0] === 'crash')) process.kill(process.pid, 'SIGKILL')
     if (WORKER_HOLDS !== undefined) return new Promise(() => {})
     return Promise.resolve({
-      predictions: rows.map((row) => ({ predict_result: Object.values(row)[0] as number })),
+      predictions: rows.map((row) => ({ predict_result: Object.values(row)[0] })),
       model: { name: 'm' },
       runtime: 'native',
       timing: { queueMs: 0, computeMs: 0, batchRows: rows.length },
@@ -37,7 +37,7 @@ const worker = createTaskWorker({
   nodeName: `${process.pid}@test`,
   logger,
 })
-function blockEachTurn(): void {
+function blockEachTurn() {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150)
   setImmediate(blockEachTurn)
 }
