@@ -6,17 +6,20 @@ import base64
 import json
 import os
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Protocol, Union
+from typing import Any, Protocol, TypeVar, Union
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
 from ..errors import InvalidParams, did_you_mean
 from ..masking import Masker, create_masker, find_secrets
 from ..runtime.text_files import read_text_file
-from .connection_urls import read_fields
+from .allow_lists import find_refusal
+from .connection_urls import read_fields, read_users
+
+T = TypeVar("T")
 
 PREFIX = "CELERIAC_CONNECTION_"
 DATABASE_KINDS = ("postgresql", "mysql", "sqlite")
@@ -156,6 +159,7 @@ def load_connection(ctx: ConnectionContext, param: str, name: str) -> Connection
         # The value is not quoted, because it may be a URL with a password.
         raise ctx.invalid(param, f"must be the name of a connection, such as shop for {PREFIX}SHOP on a worker")
     if ctx.connections is None:
+        require_allowed(ctx, param, name)
         connection = read_from_environment(name)
     else:
         given = ctx.connections.get(name)
@@ -164,6 +168,13 @@ def load_connection(ctx: ConnectionContext, param: str, name: str) -> Connection
         hint = did_you_mean(name, _names_in_environment())
         raise ctx.invalid(param, f'this worker has no connection "{name}"; set {PREFIX}{name.upper()} on it{hint}')
     return connection
+
+
+def require_allowed(ctx: ConnectionContext, param: str, name: str) -> None:
+    """Checks the allow list on a stock Celery worker. Celeriac's own worker hands over only what is allowed."""
+    lists = _read_variable(name, read_users) or {}
+    if refusal := find_refusal(f"the connection {name}", lists, getattr(ctx, "owner", None)):
+        raise ctx.invalid(param, refusal)
 
 
 def define_connection(name: str, definition: Definition) -> Connection:
@@ -181,13 +192,17 @@ def define_connection(name: str, definition: Definition) -> Connection:
 
 def read_from_environment(name: str) -> Connection | None:
     """Stock Celery workers hand nothing over, so their operators read the variables themselves."""
+    return _read_variable(name, lambda text: Connection(name, **read_fields(text)))
+
+
+def _read_variable(name: str, read: Callable[[str], T]) -> T | None:
     variable = f"{PREFIX}{name.upper()}"
     text, file = os.environ.get(variable), os.environ.get(f"{variable}_FILE")
     if not text and not file:
         return None
     try:
         text = text or read_text_file(Path(file or ""))
-        return Connection(name, **read_fields(text))
+        return read(text)
     except OSError as error:
         problem = f"{variable}_FILE cannot be read: {error.strerror}"
     except UnicodeError:

@@ -8,6 +8,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, unquote
 
+from .allow_lists import ALLOW_LIST_KEYS, read_allow_list
+
 SCHEMES = {
     "postgresql": "postgresql",
     "postgres": "postgresql",
@@ -30,6 +32,7 @@ def read_fields(text: str) -> dict[str, Any]:
     """The fields of a `Connection`, without its name. The message of its ValueError quotes nothing of `text`."""
     text = text.strip()
     given = _parse_json(text) if text.startswith("{") else {"secret" if _is_plain_secret(text) else "url": text}
+    given = {key: value for key, value in given.items() if key not in ALLOW_LIST_KEYS}
     if "secret" in given:
         if len(given) > 1 or not isinstance(given["secret"], str) or not given["secret"]:
             raise ValueError('must have a text as its "secret", and nothing else')
@@ -43,6 +46,11 @@ def read_fields(text: str) -> dict[str, Any]:
     return (
         fields | {"secrets": _find_secret_parts(fields, given["secret_parts"])} if "secret_parts" in given else fields
     )
+
+
+def read_users(text: str) -> dict[str, list[str]]:
+    """The allow list of a definition. It is no field of `Connection`, whose fields are part of cache keys."""
+    return read_allow_list(_parse_json(text)) if text.strip().startswith("{") else {}
 
 
 def _is_plain_secret(text: str) -> bool:

@@ -1,4 +1,4 @@
-"""The connections that a Python operator names. `step-connections.ts` reads the same two places."""
+"""The connections that a Python operator names. `step-connections.ts` reads the same places."""
 
 from __future__ import annotations
 
@@ -11,6 +11,8 @@ from . import Connection, ConnectionContext, load_connection
 def list_connection_names(params: Mapping[str, Any]) -> dict[str, str]:
     """Maps each name, in lower case, to the parameter that holds it."""
     names = {str(name).lower(): "connections" for name in params.get("connections") or ()}
+    if params.get("mlflow"):
+        names[str(params["mlflow"]).lower()] = "mlflow"
     for key, spec in (params.get("schema") or {}).get("properties", {}).items():
         if isinstance(spec, dict) and spec.get("x-connection") is True:
             name = params.get("params", {}).get(key, spec.get("default"))

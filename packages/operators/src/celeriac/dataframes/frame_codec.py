@@ -18,7 +18,7 @@ import pathlib
 import uuid
 import zoneinfo
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import Any, NamedTuple
 
 import numpy as np
 import pandas as pd
@@ -34,8 +34,15 @@ _SPELLED = (
     *(float, complex, decimal.Decimal, fractions.Fraction, uuid.UUID, pathlib.PosixPath, pathlib.PurePosixPath),
     *(ipaddress.IPv4Address, ipaddress.IPv6Address, ipaddress.IPv4Network, ipaddress.IPv6Network),
 )
+_LONG_ROWS = 10_000
 
 Parts = tuple[Any, ...]
+
+
+class _LongIntegers(NamedTuple):
+    """The index of a large, filtered frame. As base64 of its bytes, it would cost more than the frame's columns."""
+
+    values: Any
 
 
 class Unencodable(TypeError):
@@ -136,6 +143,8 @@ def _split_dtype(dtype: Any) -> Parts | None:
 
 
 def _split_array(array: Any) -> Parts | None:
+    if isinstance(array, _LongIntegers):  # Every release reads this tag as a column of Arrow with a dtype.
+        return "texts", array.values.dtype, pa.chunked_array([array.values])
     if isinstance(array, np.generic):
         return "scalar", np.array([array])
     if type(array) is np.ndarray:
@@ -144,7 +153,8 @@ def _split_array(array: Any) -> Parts | None:
         return "ndarray", array.shape, array.dtype, array.tobytes()
     if isinstance(array, pa.ChunkedArray):
         table, sink = pa.table({"": array}), pa.BufferOutputStream()
-        with pa.ipc.new_stream(sink, table.schema) as writer:
+        options = pa.ipc.IpcWriteOptions(compression="zstd" if len(array) > _LONG_ROWS else None, use_threads=False)
+        with pa.ipc.new_stream(sink, table.schema, options=options) as writer:
             writer.write_table(table)
         return "arrow", sink.getvalue().to_pybytes()
     if not isinstance(array, pd.api.extensions.ExtensionArray):
@@ -176,6 +186,8 @@ def _split_index(index: Any) -> Parts | None:
         return "MultiIndex", list(index.levels), list(index.codes), list(index.names)
     if isinstance(index, (pd.DatetimeIndex, pd.TimedeltaIndex)):
         return type(index).__name__, unwrap_array(index), index.freq, index.name
+    if isinstance(index, pd.Index) and index.dtype == np.int64 and len(index) > _LONG_ROWS:
+        return "Index", _LongIntegers(index.to_numpy()), index.name
     return ("Index", unwrap_array(index), index.name) if isinstance(index, pd.Index) else None
 
 
@@ -184,6 +196,10 @@ def _build_datetime(day: dt.date, time: dt.time, offset: dt.timedelta | None) ->
     if offset is None or moment.utcoffset() == offset:
         return moment
     return moment.replace(tzinfo=dt.timezone(offset)).astimezone(time.tzinfo)  # pytz has an object for each offset.
+
+
+def _build_arrow(content: bytes) -> pa.ChunkedArray:
+    return pa.ipc.open_stream(content, options=pa.ipc.IpcReadOptions(use_threads=False)).read_all().column(0)
 
 
 def _build_pytz(name: str) -> Any:
@@ -240,7 +256,7 @@ _BUILDERS: dict[str, Callable[..., Any]] = {
     "scalar": lambda array: array[0],
     "objects": lambda shape, *cells: build_objects(cells).reshape(shape),
     "ndarray": lambda shape, dtype, content: np.frombuffer(content, dtype).reshape(shape).copy(),
-    "arrow": lambda content: pa.ipc.open_stream(content).read_all().column(0),
+    "arrow": _build_arrow,
     "masked": lambda dtype, values, mask: dtype.construct_array_type()(values, mask),
     "Categorical": lambda dtype, codes: pd.Categorical.from_codes(codes, dtype=dtype),
     "instants": lambda utc, zone: _move_to_zone(pd.DatetimeIndex(utc), zone).array,

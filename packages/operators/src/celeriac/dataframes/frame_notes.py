@@ -43,6 +43,11 @@ class Note(TypedDict, total=False):
     label: Any  # If it is not the column's name.
     level: int  # The column is this level of the index.
     lost: str  # Why it no longer has its type.
+    default_name: str  # The name that it got because the Series or array had none.
+    numpy: Any  # The dtype of an array, if the plain type does not imply it.
+    row_shape: list[int]  # On the first column of a matrix: the shape of a row.
+    record: Any  # On the first column of a record array: the dtype of a row.
+    polars: Any  # An empty column of its dtype in Polars.
 
 
 class Notes(TypedDict, total=False):
@@ -57,6 +62,9 @@ class Notes(TypedDict, total=False):
     attrs: Any
     refuses_duplicates: bool
     was_series: bool
+    container: str  # What was returned, if it was not from pandas. See `containers`.
+    array: dict[str, Any]  # The shape and the memory order.
+    nans: dict[str, Any]  # By column of Polars, a bit for each row that is NaN instead of null.
     losses: list[str]
 
 

@@ -87,7 +87,7 @@ def take_notes(value: object, port: str, table: pa.Table, *, is_pandas: bool) ->
         if note:
             notes["columns"][name] = note
     index, labels = frame.index, frame.columns
-    if not index.identical(pd.RangeIndex(table.num_rows)):
+    if not (isinstance(index, pd.RangeIndex) and index.identical(pd.RangeIndex(table.num_rows))):
         with keeping("the index"):
             notes["index"] = encode(index)
             notes["unnamed_levels"] = [level for level, name in enumerate(index.names) if name is None]

@@ -8,7 +8,8 @@ import os
 import pkgutil
 import socket
 import sys
-from collections.abc import Callable
+import threading
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from ..runtime import fork_state, system
@@ -71,15 +72,27 @@ class _Host:
     def __init__(self, stream: socket.socket, scratch: str) -> None:
         self._stream, self._scratch = stream, scratch
         self._object: Any = None
+        # Threads of the user's may call back at once, but only while the caller waits for an answer.
+        self._turn, self._is_called = threading.RLock(), False
 
     def answer(self) -> None:
         method, arguments = messages.receive(self._stream, self._find_callback)
         try:
-            result = getattr(self._object, method)(*arguments) if method else self._create(*arguments)
+            with self._allow_callbacks():
+                result = getattr(self._object, method)(*arguments) if method else self._create(*arguments)
             del arguments
             self._send("result", result)
         except BaseException as error:
             self._send("error", messages.make_portable(error))
+
+    @contextlib.contextmanager
+    def _allow_callbacks(self) -> Iterator[None]:
+        self._is_called = True
+        try:
+            yield
+        finally:
+            with self._turn:
+                self._is_called = False
 
     def _create(self, variables: dict[str, str], factory: str, arguments: tuple[Any, ...]) -> int:
         """The caller's variables include the GPUs and processors that its attempt was granted."""
@@ -93,8 +106,11 @@ class _Host:
         return functools.partial(self._call_back, index)
 
     def _call_back(self, index: int, *arguments: Any) -> Any:
-        self._send("callback", (index, arguments))
-        kind, value = messages.receive(self._stream)
+        with self._turn:
+            if not self._is_called:
+                raise RuntimeError("the step has ended; join its threads before it returns")
+            self._send("callback", (index, arguments))
+            kind, value = messages.receive(self._stream)
         if kind == "error":
             raise value
         return value

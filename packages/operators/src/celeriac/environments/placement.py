@@ -17,10 +17,10 @@ from .requirements import ALWAYS, find_versions, list_unpinned, parse_requiremen
 class LocalProgram:
     """A Program with the interface of a Remote."""
 
-    def __init__(self, source: Source, state: bytes | None) -> None:
+    def __init__(self, source: Source, state: bytes | None, program: object = None) -> None:
         from ..steps.program import Program
 
-        self._program = Program(source, state)
+        self._program: Any = program or Program(source, state)
 
     def call(self, method: str, *arguments: Any) -> Any:
         return getattr(self._program, method)(*arguments)
@@ -69,6 +69,15 @@ def report_versions(
             f"requirements without an exact version resolved to {', '.join(unpinned)} on this host, and another host "
             "may get other versions; write these versions in requirements",
         )
+
+
+def start_program(
+    environment: Environment | OwnEnvironment | None, kind: type, source: Source, *arguments: Any
+) -> AnyProgram:
+    """As `open_program`, for a subclass of Program."""
+    if environment is None or isinstance(environment, OwnEnvironment):
+        return LocalProgram(source, None, kind(source, *arguments))
+    return environment.start(f"{kind.__module__}:{kind.__name__}", source, *arguments)
 
 
 def open_program(

@@ -9,6 +9,7 @@ import pyarrow as pa
 
 from ..context import Context
 from ..dataframes import frame_notes
+from ..dataframes.containers import find_container
 from ..dataframes.frame_codec import encode
 from ..dataframes.frame_notes import OBJECT, Note, Notes, drop_place
 from ..dataframes.frames import find_nullable_dtype, would_be_rounded
@@ -17,17 +18,25 @@ from ..tabular.columns import is_text
 
 WARNING_CODE = "frame_changed"
 _READS_INDEX = re.compile(r"\.index\b(?!\()|\.at\[|\.loc\[+\d|reset_index\(\)|t_index=True|\.(reindex|idxmax|idxmin)\(")
+_CONTAINERS = {
+    "series": ("a Series", "pd.Series"),
+    "numpy": ("an array", "np.ndarray"),
+    "polars": ("a Polars frame", "pl.DataFrame"),
+    "polars_lazy": ("a Polars frame", "pl.LazyFrame"),
+    "polars_series": ("a Polars series", "pl.Series"),
+}
 _CHOICE = "Set frames to pandas in the DAG to get pandas' own behaviour, or to plain to keep this one"
 
 
-def choose_notes(ctx: Context, port: int, table: pa.Table, source: Source) -> Notes:
+def choose_notes(ctx: Context, port: int, table: pa.Table, source: Source, *, is_quiet: bool = False) -> Notes:
     """The notes for `table`, which is the input at `port`.
 
     They spell out each type that depends on the rows at hand, so that a served operator gets the same for one row.
     """
     stored = frame_notes.read_notes(ctx.table(port).uri, ctx.table(port).sidecar)
     code = f"{source['code'] or source['files'].get(source['file'] or '')} {source['params']}"
-    is_pandas = ctx.params["frames"] == "pandas"
+    container = ctx.ports("inputs")[port].get("as", "pandas")
+    is_pandas = ctx.params["frames"] == "pandas" or container != "pandas"
     notes = stored.copy() if is_pandas else _keep_defaults(stored, code)
     columns = dict(notes.get("columns", {}))
     for name in table.column_names:
@@ -35,16 +44,23 @@ def choose_notes(ctx: Context, port: int, table: pa.Table, source: Source) -> No
         if "dtype" not in note and "parse" not in note and (chosen := _choose_type(table[name], is_pandas)):
             columns[name] = note | chosen
     notes.update({"is_pandas": is_pandas, "columns": columns})
+    if is_quiet:
+        return notes
     messages = [f"{loss}. Convert it to a plain type first" for loss in stored.get("losses", [])]
-    messages += _list_losses(table, stored, notes, code)
-    if stored.get("was_series") and ctx.params["frames"] != "plain":
-        messages.append("a Series is now a DataFrame. Return it with to_frame(), and select its column here")
+    messages += [] if container.startswith("polars") else _list_losses(table, stored, notes, code)
+    returned = find_container(stored)
+    if container == "pandas" and returned != "pandas" and ctx.params["frames"] != "plain":
+        messages.append(
+            f"{_CONTAINERS[returned][0]} is now a DataFrame of pandas. To get it unchanged, give the input the hint "
+            f"{_CONTAINERS[returned][1]}, or `as: {returned}` in YAML"
+        )
     if is_pandas and (operator := ctx.table(port).sidecar.get(frame_notes.INDEX_FACT)) and _READS_INDEX.search(code):
         messages.append(
             f"{operator} has dropped the unnamed index, so the rows are numbered from 0. Where that frame is returned, "
             "keep the index as a column with reset_index(), or discard it with reset_index(drop=True)"
         )
-    if ctx.params["frames"] is None and (conversions := list(_list_conversions(table, stored, notes, code))):
+    is_default = ctx.params["frames"] is None and not is_pandas
+    if is_default and (conversions := list(_list_conversions(table, stored, notes, code))):
         messages.append(f"{'; '.join(conversions[:5])}. {_CHOICE}")
     for message in messages:
         ctx.warn(WARNING_CODE, f'in the input "{ctx.ports("inputs")[port]["name"]}", {message}.')

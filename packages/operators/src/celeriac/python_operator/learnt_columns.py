@@ -16,6 +16,7 @@ from typing import Any
 
 import pyarrow as pa
 
+from ..artifacts.tables import TableArtifact
 from ..steps.probing import is_passed_on
 from ..steps.source import Source
 
@@ -26,20 +27,31 @@ _HARMLESS = {"shift", "print"}
 _MAY_LEARN = re.compile(rf"\b({'|'.join(_LEARNING)})\b")
 
 
-def describe_learning(source: Source, table: pa.Table, output: pa.Table, target: str | None = None) -> dict[str, Any]:
+def describe_learning(
+    source: Source, table: pa.Table | TableArtifact, output: pa.Table, target: str | None = None
+) -> dict[str, Any]:
     """The fields that the operator's lineage entry gets. Empty if it learns from no column."""
+    rows = table.rows if isinstance(table, TableArtifact) else table.num_rows
     # Much fewer rows are a summary, whose rows are not those that it was made from.
-    if target is None and 2 * output.num_rows <= table.num_rows:
+    if target is None and 2 * output.num_rows <= rows:
         return {}
     code = _Code(source)
     if target is not None:
         return {"kind": "rows"} if code.ignores_labels() else {"columns": [target]}
-    if not (columns := code.find_learnt().intersection(table.column_names)):
+    if not (columns := code.find_learnt().intersection(table.schema.names)):
         return {}
-    made = {name for name in output.column_names if not is_passed_on(name, table, output)}
+    made = {name for name in output.column_names if name not in table.schema.names or output.num_rows != rows}
+    # A new column settles the matter. Only without one is a stored table read again.
+    for name in [] if made - columns else output.column_names:
+        if name not in made and not is_passed_on(name, _select_column(table, name), output):
+            made.add(name)
     # A column that is only used to change itself gives nothing away.
     learnt = sorted(name for name in columns if made - {name})
     return {"kind": "rows", "columns": learnt} if learnt else {}
+
+
+def _select_column(table: pa.Table | TableArtifact, name: str) -> pa.Table:
+    return table.read([name]) if isinstance(table, TableArtifact) else table.select([name])
 
 
 class _Code:

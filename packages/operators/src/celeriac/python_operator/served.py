@@ -14,14 +14,13 @@ from ..environments.placement import AnyProgram
 from ..errors import InvalidInput
 from ..steps.source import Source
 from ..tabular.columns import is_numeric, logical_type, require
-from ..transforms.python_step import PythonStep, attach_hidden, attach_hidden_notes, encode_table
+from ..transforms.python_step import UNSERVABLE_TYPE, PythonStep, attach_hidden, attach_hidden_notes, encode_table
 from .frame_inputs import choose_notes
 from .learnt_columns import describe_learning
 
 if TYPE_CHECKING:
     from ..steps.program import Trained
 
-UNSERVABLE_TYPE = "a request cannot carry the type"
 _SERVED_PORTS = (["Table"], ["Table", "Transform"])
 
 

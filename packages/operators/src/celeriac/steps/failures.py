@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import traceback
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -15,6 +16,7 @@ from ..masking.stored import find_in_file
 _OURS = (str(Path(__file__).parents[1]), "<frozen importlib")
 _IMPORT_MODULE = str(Path("importlib", "__init__.py"))
 LONGEST_LINE = 200
+IMPORT_ADVICE = "add the package that provides it to requirements, or its file to the bundle"
 
 NameFile = Callable[[str], Optional[str]]
 
@@ -24,23 +26,32 @@ def with_user_errors(name_file: NameFile, entry: str) -> Iterator[None]:
     """`name_file` gives the user's name for a file of theirs. `entry` is blamed if no line of theirs is involved."""
     try:
         yield
-    except (OperatorError, MemoryError):
+    except MemoryError:
+        raise
+    except OperatorError as error:
+        if vars(error).pop("needs_user_line", False):
+            located = _explain(error, name_file, entry)
+            error.message, error.args, error.user_traceback = located.message, located.args, located.user_traceback
         raise
     except (Exception, SystemExit) as error:
         raise _explain(error, name_file, entry) from (error if isinstance(error, OSError) else None)
 
 
+def format_user_traceback(error: BaseException, name_file: NameFile) -> str | None:
+    return _explain(error, name_file, "").user_traceback
+
+
 def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorError:
     summary = traceback.TracebackException.from_exception(error)
     lines = [(name, frame.lineno, frame.line) for frame in summary.stack if (name := name_file(frame.filename))]
-    cause = f"{type(error).__name__}: {error}".removesuffix(": ")
+    cause = error.message if isinstance(error, OperatorError) else f"{type(error).__name__}: {error}".removesuffix(": ")
     # Another attempt cannot fix these.
     is_final = isinstance(error, (SyntaxError, ImportError, SystemExit))
     if isinstance(error, SyntaxError) and (name := name_file(error.filename or "")):
         lines.append((name, error.lineno, error.text))
         cause, summary.filename = f"{type(error).__name__}: {error.msg}", name
     elif isinstance(error, ModuleNotFoundError):
-        cause += "; add the package that provides it to requirements, or its file to the bundle"
+        cause += f"; {IMPORT_ADVICE}"
     elif isinstance(error, FileNotFoundError):
         path = str(error.filename or "")
         if (name := name_file(path)) or not Path(path).is_absolute():
@@ -48,6 +59,8 @@ def _explain(error: BaseException, name_file: NameFile, entry: str) -> OperatorE
                 "; to send a data file with the code, list it in @operator(files=[…]), or for a YAML document in a "
                 "`# celeriac: include` comment"
             )
+    elif isinstance(error, KeyError) and summary.stack and summary.stack[-1].filename in (os.__file__, "<frozen os>"):
+        cause += "; set this environment variable on the workers, or for a script in its env"
     elif isinstance(error, SystemExit):
         cause = f"the step called sys.exit({error.code!r}); return its outputs, or raise an exception to fail"
     place = entry

@@ -8,23 +8,30 @@ import inspect
 import pickle
 import re
 from collections.abc import Callable, Iterator
-from typing import Any, get_args
+from typing import Any, NoReturn, get_args
 
-import pandas as pd
 import pyarrow as pa
 
 from ..connections import Connection
 from ..dataframes.frame_notes import Notes, drop_rows, replace_type
 from ..dataframes.frame_packing import Packed, build_frame, find_label, flatten, restore_parsed, take_notes
-from ..dataframes.frames import describe_value, to_frame
+from ..dataframes.polars_frames import is_polars
 from ..errors import InvalidParams, did_you_mean
-from ..runtime.compat import parse_datetime, zip
+from ..runtime.compat import parse_datetime
+from ..runtime.heap import LARGE_ROWS, release_free_memory
 from ..runtime.signatures import read_signature
+from ..storage.folders import Unstorable
+from ..tracking.journal import Channel
 from ..values.hinted import follow_hint
 from .failures import with_user_errors
+from .missing_entry import create_missing_entry
+from .models import Model as Model
 from .modules import CODE_NAME, UserModules, pickle_as_script
+from .objects import Pickled
+from .port_values import PACKERS, Scope, TableInput, open_input
 from .probing import Findings, probe_step
-from .reports import Report, from_report, to_report
+from .reports import note_outputs
+from .returned import locate_return, split_returned
 from .source import Source, load_params
 from .step_context import PARAMETER, StepContext, takes_context
 
@@ -37,20 +44,6 @@ class Trained(Findings):
     frames: Notes  # With these, the operator gets the same types for other rows.
 
 
-class Model:
-    """A Model input, as the step's code sees it."""
-
-    def __init__(self, predict: Callable[[pa.Table], pa.Table], *, is_pandas: bool = False) -> None:
-        self._predict, self._is_pandas = predict, is_pandas
-
-    def predict(self, frame: pd.DataFrame) -> pd.DataFrame:
-        """The columns that `algo_local_model_predict` adds, with the index of `frame`."""
-        table = flatten(frame, "frame", [], is_pandas=self._is_pandas)
-        answers = to_frame(self._predict(table), is_nullable=not self._is_pandas)
-        answers.index = frame.index
-        return answers
-
-
 class Program:
     """Imports the code. Raises OperatorError with the user's line for whatever that or a later call raises."""
 
@@ -61,9 +54,8 @@ class Program:
         self._frames = source.get("frames", {})
         self._is_pandas = self._frames.get("is_pandas", False)
         self._state: Any = None
-        with self._running():
-            self._module = self._modules.import_entry()
-        self._callable = self._find_callable()
+        self._callable = self._load_callable()
+        self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
             with self._running():
                 self._state = pickle.loads(state)
@@ -80,18 +72,37 @@ class Program:
         outputs: list[tuple[str, str]],
         is_dry_run: bool = False,
         connections: dict[str, Connection] | None = None,
+        channel: Channel | None = None,
     ) -> tuple[list[Any], dict[str, Any]]:
-        """A table or a report for each (name, type) of `outputs`, and the step's values. Callables are models."""
-        tables = [value for value in inputs.values() if isinstance(value, Packed)]
-        values = {name: self._open_input(value) for name, value in inputs.items()}
-        ctx = StepContext(is_dry_run=is_dry_run, connections=connections)
+        """The packed result for each (name, type) of `outputs`, and the step's values.
+
+        It empties `inputs`, so that no table stays in memory beside its frame.
+        """
+        is_large = any(isinstance(sent, TableInput) and len(sent.packed.table) > LARGE_ROWS for sent in inputs.values())
+        values = {name: self._open_input(inputs.pop(name)) for name in list(inputs)}
+        if is_large:
+            release_free_memory()
+        ctx = StepContext(is_dry_run=is_dry_run, connections=connections, channel=channel)
+        ctx.recorder.name_file = self._modules.name_file
         with self._running(), pickle_as_script():
-            returned = self._call(values, ctx)
-        results = [
-            self._pack(value, name, tables) if kind == "Table" else to_report(value, name)
-            for (name, kind), value in zip(outputs, _by_port(returned, [name for name, _ in outputs]), strict=True)
-        ]
+            returned = split_returned(self._call(values, ctx), outputs)
+            note_outputs(returned, outputs, ctx.recorder)
+        values.clear()
+        results = [self._pack_output(returned.pop(0), name, kind) for name, kind in outputs]
+        ctx.recorder.warn_of_discarded(self._modules.folder, self._source["files"])
         return results, ctx.values
+
+    def visit_model(self, port: str, visit: Callable[..., Any], request: object) -> Any:
+        """Calls `visit` in this process with the object that `run` got for a Model output."""
+        with self._running():
+            place = locate_return(self._callable, self._modules.name_file) or self._entry
+            return visit(self._scope.models.pop(port), place, self._modules, request)
+
+    def refuse_output(self, port: str, reason: str) -> NoReturn:
+        place = locate_return(self._callable, self._modules.name_file) or self._entry
+        failure = InvalidParams(f'{place}: the output "{port}" cannot be stored: {reason}')
+        failure.user_traceback = ""
+        raise failure from None
 
     def fit(self, table: pa.Table, target: str | None, notes: Notes | None = None) -> bytes:
         """Returns the fitted state, which a new Program takes. This one goes on with a copy, as a served one does."""
@@ -146,14 +157,20 @@ class Program:
                 returned = self._state.transform(frame)
             else:
                 returned = self._module.transform(frame, self._state, **self._offer_params(self._module.transform))
-        return _by_port(returned, [ports[1]])[0]
+        return split_returned(returned, [(ports[1], "Table")])[0]
 
-    def _open_input(self, value: Any) -> Any:
-        if isinstance(value, Packed):
-            return build_frame(*value)
-        if isinstance(value, Report):
-            return from_report(value, is_pandas=self._is_pandas)
-        return Model(value, is_pandas=self._is_pandas) if callable(value) else value
+    def _open_input(self, sent: Any) -> Any:
+        with self._running() if isinstance(sent, Pickled) else contextlib.nullcontext():
+            return open_input(sent, self._scope)
+
+    def _pack_output(self, value: object, port: str, kind: str) -> Any:
+        # Pickling and lazy queries run the user's code, and relative paths start in the bundle's folder.
+        runs_code = kind not in ("Table", "Report") or is_polars(value)
+        try:
+            with self._running() if runs_code else contextlib.nullcontext():
+                return PACKERS[kind](value, port, self._scope)
+        except Unstorable as problem:
+            self.refuse_output(port, problem.message)
 
     def _pack(self, value: object, port: str, inputs: list[Packed]) -> Packed:
         table = flatten(value, port, inputs, is_pandas=self._is_pandas)
@@ -163,6 +180,11 @@ class Program:
     def _running(self) -> Iterator[None]:
         with self._modules.active(), with_user_errors(self._modules.name_file, self._entry):
             yield
+
+    def _load_callable(self) -> Any:
+        with self._running():
+            self._module = self._modules.import_entry()
+        return self._find_callable()
 
     def _find_callable(self) -> Any:
         """The function or class to call. None stands for the module's `fit` and `transform`."""
@@ -176,12 +198,9 @@ class Program:
         if callable(found) and not inspect.isclass(found):
             return found
         if not all(callable(getattr(found or self._module, method, None)) for method in ("fit", "transform")):
-            raise InvalidParams(
-                f'{self._entry}: the class "{name}" needs the methods fit(frame) and transform(frame)'
-                if name
-                else f"{self._entry} must define run(inputs, params), or fit(frame) and transform(frame, state); "
-                "to call something else, name it in the parameter function"
-            )
+            if not name:
+                raise create_missing_entry(self._entry)
+            raise InvalidParams(f'{self._entry}: the class "{name}" needs the methods fit(frame) and transform(frame)')
         return found
 
     def _call(self, values: dict[str, Any], ctx: StepContext | None = None) -> Any:
@@ -253,19 +272,3 @@ def _name_type(annotation: object) -> str:
 def _positional(function: Callable[..., Any]) -> list[str]:
     parameters = read_signature(function).parameters.values()
     return [each.name for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD and each.name != "params"]
-
-
-def _by_port(returned: Any, names: list[str]) -> list[Any]:
-    """Several outputs come as a tuple or list in the order of the ports, or as a dict by their names."""
-    is_named = isinstance(returned, dict) and bool(names) and returned.keys() == set(names)
-    if is_named and (len(names) > 1 or isinstance(returned[names[0]], pd.DataFrame)):
-        return [returned[name] for name in names]
-    is_several = isinstance(returned, tuple) or (
-        isinstance(returned, list) and (len(names) > 1 or any(isinstance(each, pd.DataFrame) for each in returned))
-    )
-    values = list(returned) if is_several else [] if returned is None and not names else [returned]
-    if len(values) != len(names):
-        got = f"{len(values)} values" if is_several else describe_value(returned)
-        wanted = f"the outputs {', '.join(names)}" if names else "no outputs"
-        raise InvalidParams(f"the step returned {got} but has {wanted}; return one value for each, or change outputs")
-    return values

@@ -6,6 +6,8 @@ import decimal
 import json
 import math
 import numbers
+import os
+import re
 from collections.abc import Container, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -14,7 +16,9 @@ import pandas as pd
 
 from ..dataframes.frame_codec import Unencodable, decode, encode
 from ..dataframes.frames import describe_value
-from ..errors import InvalidParams, InvalidValue
+from ..errors import InvalidParams, InvalidValue, SoftTimeLimitExceeded
+from ..tracking.figures import find_writer
+from ..tracking.recorder import Recorder
 from ..values import Values, to_json
 
 # The sidecar of a report holds its dict.
@@ -70,6 +74,35 @@ def to_report(value: object, port: str) -> Report:
             left_out.append(str(name))
     figures = {name: _to_figure(item) for name, item in leaves.items()}
     return Report(figures, json.dumps(entries), tuple(left_out), tuple(values.items()))
+
+
+def note_outputs(returned: list[Any], outputs: list[tuple[str, str]], recorder: Recorder) -> None:
+    """Keeps the figures of reports, and notes the paths that become outputs. Call it in the step's working folder."""
+    for index, (_, kind) in enumerate(outputs):
+        if kind == "Report":
+            returned[index] = _keep_figures(returned[index], recorder)
+        elif kind in ("Files", "Model") and isinstance(returned[index], (str, os.PathLike)):
+            recorder.mark_kept(returned[index])
+
+
+def _keep_figures(value: Any, recorder: Recorder, path: tuple[str, ...] = ()) -> Any:
+    """Stores the figures in a returned dict as files, and puts the name of its file in place of each."""
+    if isinstance(value, Mapping):
+        entries = dict(value)
+        kept = {key: _keep_figures(item, recorder, (*path, str(key))) for key, item in entries.items()}
+        return value if all(kept[key] is item for key, item in entries.items()) else kept
+    if isinstance(value, (list, tuple)) and value and find_writer(value[0]):
+        return [_keep_figures(item, recorder, (*path, str(index))) for index, item in enumerate(value)]
+    if not path or isinstance(value, _NUMBERS) or not find_writer(value):
+        return value
+    name = re.sub(r"[\\\x00-\x1f]", "_", "_".join(path))
+    try:
+        return recorder.add_figure(name, value, may_replace=False)
+    except SoftTimeLimitExceeded:
+        raise
+    except Exception as problem:  # The step has done its work, so a figure that cannot be drawn must not fail it.
+        recorder.warn("figure_discarded", f'the figure "{name}" of the report was not kept: {problem}')
+        return value
 
 
 def choose_values(reports: Iterable[Report], passed: Mapping[str, Any], metrics: Container[str]) -> dict[str, Any]:

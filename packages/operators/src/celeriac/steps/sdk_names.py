@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any, TypeVar
 
 from ..connections import Connection
 from .program import Model
 from .step_context import StepContext
 
-__all__ = ["Connection", "Model", "Report", "StepContext", "dag", "operator"]
+__all__ = ["Connection", "Model", "Object", "Report", "StepContext", "dag", "operator"]
 
+_T = TypeVar("_T")
+Object = Annotated[_T, "Object"]
 Report = dict[str, Any]
 
 

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping
-from typing import Any, NoReturn
+from pathlib import Path
+from typing import Any, NoReturn, SupportsFloat, SupportsInt
 
 from ..connections import PREFIX, Connection, Definition, define_connection, is_connection_name, read_from_environment
 from ..errors import InvalidParams, Skipped, did_you_mean
 from ..runtime.signatures import read_signature
+from ..tracking.checkpoint import Checkpoint
+from ..tracking.journal import Channel
+from ..tracking.recorder import Recorder
 from ..values import Values
 from .polling import Duration, create_not_yet
 
@@ -20,12 +25,21 @@ class StepContext:
 
     A dry run runs the function too. If `is_dry_run` is true, it should change nothing outside the run.
     A unit test can pass `connections`, as a worker's variables define them. None stands for the variable itself.
+    Afterwards it can check `values`, `metrics`, `curves`, `files` and `links`. Only a worker passes `channel`.
     """
 
-    def __init__(self, *, is_dry_run: bool = False, connections: Mapping[str, Definition | None] | None = None) -> None:
+    def __init__(
+        self,
+        *,
+        is_dry_run: bool = False,
+        connections: Mapping[str, Definition | None] | None = None,
+        channel: Channel | None = None,
+    ) -> None:
         self.is_dry_run = is_dry_run
         self._connections = {name.lower(): each for name, each in (connections or {}).items()}
         self._values = Values()
+        self.recorder = Recorder(channel)
+        self._checkpoint = Checkpoint(self.recorder)
 
     @property
     def values(self) -> dict[str, Any]:
@@ -35,6 +49,46 @@ class StepContext:
     def value(self, name: str, value: object) -> None:
         """Passes a small JSON value to other operators, which read it as `${{ operators.ID.NAME }}`."""
         self._values.set(name, value)
+
+    def metric(self, name: str, value: SupportsFloat, step: SupportsInt | None = None) -> None:
+        """Records a number. The last one becomes a metric of the operator. With `step`, it is a point of a curve."""
+        self.recorder.add_metric(name, value, step)
+
+    def figure(self, name: str, figure: object) -> None:
+        """Keeps a figure of matplotlib or plotly, or an image of PIL, as a file of the run."""
+        self.recorder.add_figure(name, figure)
+
+    def file(self, path: str | os.PathLike[str], name: str | None = None) -> None:
+        """Keeps a file, or the files of a folder, as they are now. A later file of the same name replaces it."""
+        self.recorder.add_files(path, name)
+
+    def link(self, label: str, url: str) -> None:
+        """Shows an http or https link with the operator, such as one to its run in another tool."""
+        self.recorder.add_link(label, url)
+
+    @property
+    def checkpoint(self) -> Checkpoint:
+        """Saves and restores the state from which the next attempt resumes."""
+        return self._checkpoint
+
+    @property
+    def metrics(self) -> dict[str, float]:
+        """The last value of each metric."""
+        return self.recorder.read().metrics
+
+    @property
+    def curves(self) -> dict[str, dict[int, float]]:
+        """The values of each metric by step."""
+        return self.recorder.read().list_points()
+
+    @property
+    def files(self) -> dict[str, Path]:
+        """The copy of each file and figure. In a run, it is deleted once it is in the artifact store."""
+        return {name: self.recorder.folder / file["id"] for name, file in self.recorder.read().files.items()}
+
+    @property
+    def links(self) -> dict[str, str]:
+        return self.recorder.read().links
 
     def connection(self, name: str) -> Connection:
         """One of the connections that the operator names. Raises InvalidParams for any other."""

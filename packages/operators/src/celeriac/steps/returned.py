@@ -1,0 +1,55 @@
+"""Assigns what a step's function returns to its output ports, and finds the line that returned it."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import linecache
+from collections.abc import Iterator
+from typing import Any
+
+import pandas as pd
+
+from ..dataframes.frames import describe_value
+from ..errors import InvalidParams
+from .failures import NameFile
+
+
+def split_returned(returned: Any, outputs: list[tuple[str, str]]) -> list[Any]:
+    """Several outputs come as a tuple or list in the order of the ports, or as a dict by their names."""
+    names, kinds = [name for name, _ in outputs], [kind for _, kind in outputs]
+    if kinds == ["Object"]:  # The object may itself be a tuple or a dict.
+        return [returned]
+    is_named = isinstance(returned, dict) and bool(names) and returned.keys() == set(names)
+    if is_named and (kinds != ["Report"] or isinstance(returned[names[0]], pd.DataFrame)):
+        return [returned[name] for name in names]
+    is_several = isinstance(returned, tuple) or (
+        isinstance(returned, list) and (len(names) > 1 or any(isinstance(each, pd.DataFrame) for each in returned))
+    )
+    values = list(returned) if is_several else [] if returned is None and not names else [returned]
+    if len(values) != len(names):
+        got = f"{len(values)} values" if is_several else describe_value(returned)
+        wanted = f"the outputs {', '.join(names)}" if names else "no outputs"
+        raise InvalidParams(f"the step returned {got} but has {wanted}; return one value for each, or change outputs")
+    return values
+
+
+def locate_return(function: Any, name_file: NameFile) -> str | None:
+    """The file and line of the function's `return`, or of its `def` if it has several."""
+    code = getattr(inspect.unwrap(function), "__code__", None)
+    if code is None or (name := name_file(code.co_filename)) is None:
+        return None
+    line = code.co_firstlineno
+    for node in ast.walk(ast.parse("".join(linecache.getlines(code.co_filename)).removeprefix("\ufeff"))):
+        if isinstance(node, ast.FunctionDef) and line in (node.lineno, *(each.lineno for each in node.decorator_list)):
+            returns = list(_list_returns(node))
+            return f"{name}, line {returns[0] if len(returns) == 1 else node.lineno}"
+    return f"{name}, line {line}"
+
+
+def _list_returns(scope: ast.AST) -> Iterator[int]:
+    for node in ast.iter_child_nodes(scope):
+        if isinstance(node, ast.Return):
+            yield node.lineno
+        elif not isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)):
+            yield from _list_returns(node)

@@ -1,0 +1,1 @@
+"""Runs a script as `__main__`. Its inputs and outputs are files."""

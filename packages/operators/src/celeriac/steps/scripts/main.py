@@ -1,0 +1,86 @@
+"""Runs in the script's own interpreter, and does what `python FILE ARGS` does."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import os
+import pickle
+import sys
+from pathlib import Path
+from types import ModuleType
+from typing import Any, TypedDict
+
+from ...errors import InvalidParams, OperatorError
+from ..failures import with_user_errors
+from ..mlflow.uris import read_model_uri
+
+
+class Job(TypedDict):
+    file: str
+    name: str  # The name of the file in messages.
+    args: list[str]
+    pickles: dict[str, str]  # For each path that may hold a pickled model, the path of its copy.
+    failure: str  # An exception is pickled to this path.
+
+
+def run_main(job: Job) -> None:
+    folder, pid = Path.cwd(), os.getpid()
+    file, prefix = folder / job["file"], f"{folder}{os.sep}"
+
+    def name_file(filename: str) -> str | None:
+        if filename == str(file):
+            return job["name"]
+        return filename.removeprefix(prefix) if filename.startswith(prefix) else None
+
+    # `runpy` would take the module away at the end, but threads, exit handlers and pickles still need it.
+    main = sys.modules["__main__"] = ModuleType("__main__")
+    main.__file__ = str(file)
+    sys.argv[:] = [job["file"], *job["args"]]
+    sys.path[:0] = [str(file.parent), str(folder)]
+    code = None
+    try:
+        with with_user_errors(name_file, job["name"]):
+            try:
+                exec(compile(file.read_bytes(), str(file), "exec", dont_inherit=True), vars(main))
+            except SystemExit as end:
+                code = end.code
+            if code in (None, 0) and os.getpid() == pid:
+                _flush_files(main)
+                for path, copy in job["pickles"].items():
+                    _copy_model(folder / path, Path(copy))
+    except (OperatorError, MemoryError) as error:
+        Path(job["failure"]).write_bytes(pickle.dumps(error))
+        code = 1
+    sys.exit(code)
+
+
+def load_model(file: Path) -> Any:
+    """joblib also reads the files of pickle and cloudpickle."""
+    import joblib
+
+    try:
+        return joblib.load(file)
+    except MemoryError:
+        raise
+    except Exception as problem:
+        raise InvalidParams(
+            f"{file} cannot be loaded as a model ({type(problem).__name__}: {problem}); save it with pickle, joblib or "
+            "MLflow, or give the output the type Files"
+        ) from None
+
+
+def _copy_model(file: Path, copy: Path) -> None:
+    """The script's pickle only names the classes of `__main__`. The copy holds their code."""
+    if file.is_file() and read_model_uri(file) is None:
+        import cloudpickle
+
+        with contextlib.suppress(InvalidParams):  # The step tries again once this process has ended.
+            copy.write_bytes(cloudpickle.dumps(load_model(file)))
+
+
+def _flush_files(module: ModuleType) -> None:
+    """Scripts often leave their files open until the interpreter ends."""
+    for value in list(vars(module).values()):
+        if type(value) in (io.BufferedWriter, io.BufferedRandom) and not value.closed:
+            value.flush()
