@@ -24,6 +24,8 @@ const value = new RegExp(
   'i',
 )
 const longestValue = 40
+/** Spreadsheets keep 15 digits, and would round a longer id. */
+const longInteger = /(?<![^,\n])-?\d{16,}(?=[,\r\n])/g
 
 export const isChangedBySpreadsheets = (text: string): boolean =>
   formula.test(text) || (text.length <= longestValue && value.test(text))
@@ -50,8 +52,9 @@ function markTexts(csv: string): { readonly done: string; readonly open: string 
   let at = 0
   for (;;) {
     const start = csv.indexOf('"', at)
-    if (start < 0) return { done: done.join('') + csv.slice(at), open: '' }
-    done.push(csv.slice(at, start))
+    const plainEnd = start < 0 ? Math.max(at, csv.lastIndexOf(',') + 1, csv.lastIndexOf('\n') + 1) : start
+    done.push(csv.slice(at, plainEnd).replaceAll(longInteger, "'$&"))
+    if (start < 0) return { done: done.join(''), open: csv.slice(plainEnd) }
     const end = closingQuote(csv, start + 1)
     if (end < 0) return { done: done.join(''), open: csv.slice(start) }
     const text = csv.slice(start + 1, end)

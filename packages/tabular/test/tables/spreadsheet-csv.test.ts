@@ -39,3 +39,8 @@ test('the result is the same however the file is cut', async () => {
   for (const bytes of [1, 2, 3, 5]) expect(await converted(csv, bytes)).toBe(whole)
   expect(await converted('')).toBe('\uFEFF')
 })
+
+test.each([1, 7, 100])('an id of over 15 digits gets an apostrophe, in chunks of %i bytes', async (bytes) => {
+  const id = '1234567890123456789'
+  expect(await converted(`${id},0.${id},"a,b",${id}`, bytes)).toBe(`\uFEFF'${id},0.${id},"a,b",'${id}`)
+})

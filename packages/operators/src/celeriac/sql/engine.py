@@ -10,7 +10,7 @@ import shutil
 import signal
 import tempfile
 import threading
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 import pyarrow as pa
@@ -37,19 +37,26 @@ SETTINGS = {
 
 
 @contextlib.contextmanager
-def connect(memory_bytes: int | None = None) -> Iterator[DuckDBPyConnection]:
-    """An empty database whose settings cannot be changed. Beyond `memory_bytes` it spills to disk."""
+def connect(
+    memory_bytes: int | None = None, *, files: Sequence[str] = (), threads: int = 1
+) -> Iterator[DuckDBPyConnection]:
+    """An empty database whose settings cannot be changed. Beyond `memory_bytes` it spills to disk.
+
+    It may read and write `files`, and no others.
+    """
     # Queries may read the directory that DuckDB spills to, so each database has its own.
     with tempfile.TemporaryDirectory(prefix="celeriac-sql-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")) as folder:
         spilling = {"temp_directory": folder, "max_temp_directory_size": f"{shutil.disk_usage(folder).free // 2}B"}
-        with _open(spilling, memory_bytes or query_memory_bytes()) as database:
+        with _open(spilling | {"threads": str(threads)}, memory_bytes or query_memory_bytes(), files) as database:
             yield database
 
 
-def _open(settings: dict[str, str], memory_bytes: int) -> DuckDBPyConnection:
+def _open(settings: dict[str, str], memory_bytes: int, files: Sequence[str] = ()) -> DuckDBPyConnection:
     duckdb = import_extra("duckdb")
     with _interruptible():
         database = duckdb.connect(config=SETTINGS | settings | {"memory_limit": f"{memory_bytes}B"})
+        if files:
+            database.execute("SET allowed_paths = ?", [list(files)])
         # External access goes off only now, because DuckDB refuses a temp_directory without it.
         return database.execute(
             "SET enable_external_access = false;"

@@ -1,0 +1,64 @@
+"""Writes the selected rows as CSV or Parquet."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pyarrow as pa
+import pyarrow.parquet as pq
+
+from ..data.files.text_rows import FORMULA, LOOKS_LIKE_VALUE
+from ..sql.engine import read_batches
+from .columns import Column
+from .selection import Selection
+
+_LONGEST_VALUE = 40
+_TEXT_KINDS = ("text", "nested", "other")
+
+
+def write_csv(selection: Selection, path: Path, *, for_spreadsheets: bool = False) -> None:
+    columns = selection.columns
+    # DuckDB's own header would rename columns that differ only by case.
+    names = [_mark_name(column.name) if for_spreadsheets else column.name for column in columns]
+    header = "\ufeff" * for_spreadsheets + ",".join('"' + name.replace('"', '""') + '"' for name in names) + "\n"
+    cells = [_mark_cell(column) if for_spreadsheets else column.text for column in columns]
+    options = "FORMAT csv, HEADER false, PREFIX $header, SUFFIX $ending, USE_TMP_FILE false"
+    if quoted := [column.stored for column in columns if column.kind in _TEXT_KINDS]:
+        options += f", FORCE_QUOTE ({', '.join(quoted)})"
+    if len(columns) == 1:  # Most readers skip an empty line, and would lose the row.
+        cells = [f"coalesce({cells[0]}, '')"]
+    named = ", ".join(f"{cell} AS c{at}" for at, cell in enumerate(cells))
+    statement = f"COPY (SELECT {named} FROM ({selection.build_select(['*'])})) TO $path ({options})"
+    if selection.run(statement, path=str(path), header=header, ending="\n").fetchall() == [(0,)]:
+        path.write_bytes(header.encode())
+
+
+def write_parquet(selection: Selection, path: Path) -> None:
+    schema = pa.schema([(column.name, column.type) for column in selection.columns])
+    cells = [column.value if column.kind == "float" else column.stored for column in selection.columns]
+    reader = selection.stream(cells)
+    with pq.ParquetWriter(path, schema) as writer:
+        for batch in read_batches(reader):
+            writer.write_table(pa.table(batch.columns, schema.names).cast(schema))
+
+
+def _mark_name(name: str) -> str:
+    is_changed = re.match(FORMULA, name) or (len(name) <= _LONGEST_VALUE and re.match(LOOKS_LIKE_VALUE, name))
+    return f"'{name}" if is_changed else name
+
+
+def _mark_cell(column: Column) -> str:
+    text = column.text
+    if column.kind in ("integer", "decimal"):
+        is_changed = column.exceeds_excel
+    elif column.kind == "float":
+        is_changed = f"isinf({column.stored})"
+    elif column.kind == "duration":
+        is_changed = f"{column.stored} < 0"
+    elif column.kind in _TEXT_KINDS:
+        is_value = f"length({text}) <= {_LONGEST_VALUE} AND regexp_matches({text}, '{LOOKS_LIKE_VALUE}')"
+        is_changed = f"regexp_matches({text}, '{FORMULA}') OR ({is_value})"
+    else:
+        return text
+    return f"CASE WHEN {is_changed} THEN '''' || {text} ELSE {text} END"
