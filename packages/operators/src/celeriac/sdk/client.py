@@ -6,7 +6,7 @@ import datetime
 import os
 import re
 import tempfile
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
@@ -22,6 +22,7 @@ from .estimators import export_estimator
 from .expressions import omit_none, to_json
 from .frames import Dataset
 from .models import Model
+from .projects import find_project
 from .runs import Run
 from .target import find_target
 from .transport import Transport, route
@@ -42,8 +43,11 @@ class Client:
         token: str | None = None,
         context: str | None = None,
         data_dir: str | os.PathLike[str] | None = None,
+        team: str | None = None,
     ) -> None:
-        self._transport = Transport(find_target(server, token, context, os.fspath(data_dir) if data_dir else None))
+        self._transport = Transport(
+            find_target(server, token, context, os.fspath(data_dir) if data_dir else None, team)
+        )
         self.server = self._transport.target.server
 
     def __repr__(self) -> str:
@@ -139,7 +143,9 @@ class Client:
             return Run(self._transport, view["id"])
         query = {**options, "parameters": values or None}
         with _locating_problems(document):
-            view = self._transport.send("POST", "runs", self._send_code(document), query=query, key=key)
+            view = self._transport.send(
+                "POST", "runs", self._send_code(document), query=query, key=key, origin=_describe_origin(document)
+            )
         _report(view, document)
         return Run(self._transport, view["id"], document.relocate)
 
@@ -149,9 +155,35 @@ class Client:
         if document is None:
             raise CeleriacError(f"{dag!r} is neither a @dag function, a YAML file nor YAML text")
         with _locating_problems(document):
-            view = self._transport.send("POST", "dags", self._send_code(document), query={"name": name})
+            view = self._transport.send(
+                "POST", "dags", self._send_code(document), query={"name": name}, origin=_describe_origin(document)
+            )
         _report(view, document)
         return view
+
+    def dags(self, *, tag: str | None = None, owner: str | None = None, archived: bool = False) -> list[Json]:
+        """The published DAGs, or only the archived ones."""
+        return list(self._transport.paginate("dags", tag=tag, owner=owner, archived=archived or None))
+
+    def dag_versions(self, dag: str) -> list[Json]:
+        """The versions of a DAG with their authors and origins, highest first. The live one has `is_live`."""
+        return list(self._transport.paginate(route("dags", dag, "versions")))
+
+    def rename_dag(self, dag: str, name: str, *, free_names: bool = False) -> Json:
+        """Renames a DAG with its history. Its former names keep working for callers, unless you free them."""
+        return self._change_dag(dag, "rename", {"name": name, "free_names": free_names})
+
+    def archive_dag(self, dag: str, *, force: bool = False) -> Json:
+        """Stops the schedules of a DAG and refuses new runs. One that others call or follow needs `force`."""
+        return self._change_dag(dag, "archive", {"force": force})
+
+    def restore_dag(self, dag: str) -> Json:
+        """Restores an archived DAG. Its schedules continue with their next due time."""
+        return self._change_dag(dag, "restore", None)
+
+    def delete_dag(self, dag: str) -> None:
+        """Deletes an archived DAG that has no runs, with all its versions."""
+        self._transport.send("DELETE", route("dags", dag))
 
     def schedule(
         self,
@@ -218,11 +250,13 @@ class Client:
         """The pending approvals of all runs, oldest first."""
         return list_approvals(self._transport)
 
-    def model(self, reference: str) -> Model:
+    def model(self, reference: str, *, version: int | None = None) -> Model:
         """A model by `name@alias`, `name/version`, or just `name` for the version that serves."""
         found = re.fullmatch(r"(.+?)(?:@([^@/]+)|/([1-9][0-9]{0,8}))", reference)
         if found is None:
-            return Model(self._transport, reference)
+            return Model(self._transport, reference, version=version)
+        if version is not None:
+            raise CeleriacError(f"{reference} already names a version; write model({found[1]!r}, version={version})")
         return Model(self._transport, found[1], alias=found[2], version=int(found[3]) if found[3] else None)
 
     def register_model(
@@ -233,33 +267,57 @@ class Client:
         sample: pd.DataFrame | None = None,
         alias: str | None = None,
         progress: bool = True,
+        requirements: Sequence[str] = (),
         **options: Any,
     ) -> Model:
-        """Registers a fitted scikit-learn, LightGBM or XGBoost model, and waits until a worker has checked it.
+        """Registers any object with `predict` together with its code, and waits until a worker has checked it.
 
-        `sample` holds input rows, on which the worker must reproduce the answers that the model gives here. `options`
-        are those of the HTTP API, such as `description` and `positive`.
+        `sample` holds input rows, on which the worker must reproduce the answers that the model gives here. For an
+        object that travels with its code, only some of them are compared. `options` are those of the HTTP API, such
+        as `description` and `positive`. `requirements` are installed for its code.
         """
         with tempfile.TemporaryFile() as file:
-            query, rows = export_estimator(estimator, file, sample, options)
+            query, rows = export_estimator(estimator, file, sample, options, requirements)
             if rows is not None:
                 query["sample"] = self.upload(rows, f"{name} sample", index=False).id
             path = route("models", name, "versions")
             task = self._transport.send("POST", path, file, query={**query, "alias": alias}, key=_create_key())
         return Run(self._transport, task["run_id"]).wait(progress=progress).model
 
+    def _change_dag(self, dag: str, action: str, body: Json | None) -> Json:
+        view = self._transport.send("POST", route("dags", dag, action), body)
+        for note in view["notes"]:
+            notify(f"note: {note}")
+        return view
+
     def _find_dataset_id(self, data: pd.DataFrame | Dataset | int) -> int:
         return data if isinstance(data, int) else (data if isinstance(data, Dataset) else self.upload(data)).id
 
     def _send_code(self, document: Document) -> Json:
         """Uploads the bundles, and returns the request body for the document."""
+        if document.project is not None:
+            document.project.require_server(self.server)
         for files in document.bundles.values():
             self._transport.send("POST", "bundles", {"files": files}, is_repeatable=True)
         return {"source": document.source}
 
 
 def _load_document(dag: DagSource) -> Document | None:
-    return dag.compile() if isinstance(dag, Dag) else read_document(dag)
+    if isinstance(dag, Dag):
+        return dag.compile()
+    document = read_document(dag)
+    if document is not None and document.filename is not None and find_project(document.filename) is not None:
+        from .dag_files import load_dag
+
+        return load_dag(document.filename).pack()
+    return document
+
+
+def _describe_origin(document: Document) -> Json:
+    # The file name of a notebook's cell is made up.
+    is_file = document.filename is not None and os.access(document.filename, os.F_OK)
+    project = document.project.describe() if document.project else {}
+    return {"kind": "sdk", **project, **({"file": Path(str(document.filename)).name} if is_file else {})}
 
 
 @contextmanager
@@ -274,6 +332,11 @@ def _locating_problems(document: Document) -> Iterator[None]:
 def _report(answer: Json, document: Document | None) -> None:
     for warning in answer.get("warnings", []):
         notify(f"warning: {describe_problem({**warning, 'place': document and document.find_place(warning)})}")
+    if replaced := answer.get("replaced"):
+        name, version = answer.get("dag_name") or answer["name"], answer.get("dag_version") or answer["version"]
+        author = f" by {replaced['author']}" if "author" in replaced else ""
+        source = f" ({origin.get('file', origin['kind'])})" if (origin := replaced.get("origin")) else ""
+        notify(f"{name} is now v{version}, was v{replaced['version']}{author}{source}")
     schedule = answer.get("schedule")
     if schedule and schedule["change"] != "unchanged":
         is_due = schedule["change"] != "removed" and schedule["enabled"]

@@ -6,26 +6,29 @@ import datetime
 import functools
 import inspect
 import re
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack, overload
 
 from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
-from .documents import Document, dump_yaml
+from .documents import Document, dump_yaml, write_docstring
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
+from .projects import Project, find_project
 
 if TYPE_CHECKING:
     from .differences.report import Difference
     from .runs import Run
 
 _WORKFLOW_KEYS = {"wait", "run", "for_each", "allow_failure", "on_timeout"}
-_WORKFLOW_ALGORITHMS = {"command", "http", "values", "wait_file", "wait_sql"}
+_WORKFLOW_ALGORITHMS = {"command", "http", "values", "wait_file", "wait_sql", "wait_http"}
 
 
 @dataclass(frozen=True)
@@ -35,10 +38,24 @@ class Drift:
     model: str
 
 
+class OperatorDefaults(TypedDict, total=False):
+    """For each operator that has no such setting of its own, except waits and child runs."""
+
+    retries: int | Mapping[str, Any]
+    retry_delay: Duration
+    timeout: Duration
+    resources: Mapping[str, Any]
+
+
 class DagSettings(TypedDict, total=False):
-    """The top-level keys in docs/reference/document-format.md. `after` is that of `schedule`."""
+    """The top-level keys in docs/reference/document-format.md. `after` and `start_paused` are those of `schedule`."""
 
     name: str
+    description: str | None
+    owner: str
+    tags: Sequence[str]
+    operator_defaults: OperatorDefaults
+    start_paused: bool
     schedule: str | Mapping[str, Any] | None
     after: Events
     timeout: Duration
@@ -46,41 +63,15 @@ class DagSettings(TypedDict, total=False):
     cache: bool
     frames: Literal["pandas", "plain"]
     notify: Mapping[str, Any]
+    callers: list[str] | Mapping[str, list[str]]
     max_active_runs: int
     pool: str
     priority: int
 
 
-class Dag(Displayed):
-    """The function runs each time that the DAG is compiled, so it sees the current state of a notebook."""
-
-    def __init__(self, function: Callable[..., Any], settings: DagSettings) -> None:
-        if not inspect.isfunction(function):
-            raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
-        for key in settings.keys() - DagSettings.__annotations__.keys():
-            raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
-        if settings.get("frames") not in (None, "pandas", "plain"):
-            raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
-        functools.update_wrapper(self, function)
-        self.name = settings.get("name", function.__name__)
-        self.function = function
-        self._settings = settings
-
-    def __call__(self, /, *args: Any, **keywords: Any) -> Any:
-        """Inside another DAG, adds this one's operators to it."""
-        if (graph := building.get()) is not None:
-            known = len(graph.nodes)
-            result = self.function(*args, **keywords)
-            for node in list(graph.nodes.values())[known:]:
-                if (frames := self._settings.get("frames")) and node.details.get("algo_name") == "python":
-                    node.details.setdefault("params", {}).setdefault("frames", frames)
-            return result
-        if args or keywords:
-            raise DagError(f'pass values to a run, as in client.run({self.function.__name__}, {{"name": value}})')
-        return self
-
-    def to_yaml(self) -> str:
-        return self.compile().source
+class Testable(ABC):
+    @abstractmethod
+    def compile(self) -> Document: ...
 
     def test(
         self,
@@ -105,6 +96,55 @@ class Dag(Displayed):
         walk = Walk(self.compile(), parameters or {}, inputs or {}, interval, connections or {})
         return walk.run().wait(progress=False, check=check)
 
+
+# Called for each new DAG while the command line imports a file.
+on_creation: ContextVar[Callable[[Dag], None] | None] = ContextVar("on_creation", default=None)
+
+
+class Dag(Displayed, Testable):
+    """The function runs each time that the DAG is compiled, so it sees the current state of a notebook."""
+
+    def __init__(self, function: Callable[..., Any], settings: DagSettings) -> None:
+        if not inspect.isfunction(function):
+            raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
+        for key in settings.keys() - DagSettings.__annotations__.keys():
+            raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
+        if settings.get("frames") not in (None, "pandas", "plain"):
+            raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
+        for key in settings.get("operator_defaults", {}).keys() - OperatorDefaults.__annotations__.keys():
+            raise DagError(f"operator_defaults has no {key}; it has {', '.join(OperatorDefaults.__annotations__)}")
+        functools.update_wrapper(self, function)
+        self.name = settings.get("name", function.__name__)
+        self.function = function
+        self._settings = settings
+        if (listener := on_creation.get()) is not None:
+            listener(self)
+
+    def __call__(self, /, *args: Any, **keywords: Any) -> Any:
+        """Inside another DAG, adds this one's operators to it."""
+        if (graph := building.get()) is not None:
+            known = len(graph.nodes)
+            result = self.function(*args, **keywords)
+            for node in list(graph.nodes.values())[known:]:
+                if (frames := self._settings.get("frames")) and node.details.get("algo_name") == "python":
+                    node.details.setdefault("params", {}).setdefault("frames", frames)
+                self._pass_defaults(node)
+            return result
+        if args or keywords:
+            raise DagError(f'pass values to a run, as in client.run({self.function.__name__}, {{"name": value}})')
+        return self
+
+    def _pass_defaults(self, node: Node) -> None:
+        """Operators keep this DAG's defaults inside another one."""
+        defaults = to_json(self._settings.get("operator_defaults", {}), "operator_defaults")
+        if "task" in node.details:
+            defaults.pop("resources", None)
+        if node.details.keys().isdisjoint(["wait", "run"]):
+            node.details |= {key: value for key, value in defaults.items() if key not in node.details}
+
+    def to_yaml(self) -> str:
+        return self.compile().source
+
     def compile(self) -> Document:
         """Raises DagError with the user's line, and prints a warning for each line that differs in a run."""
         document, differences = self._compile()
@@ -126,7 +166,11 @@ class Dag(Displayed):
             self.function(**arguments)
             if not graph.nodes:
                 raise DagError(f"{self.name} calls no operator; call ops.… or an @operator function in it")
-            settings = self._write_settings()
+            if (project := find_project(code.co_filename)) is not None:
+                from .capture.variables import refuse_travelling_variables
+
+                refuse_travelling_variables(node.bundle for node in graph.nodes.values() if node.bundle)
+            settings = self._write_settings(project)
         except DagError as error:
             line, step = code.co_firstlineno, error.__traceback__
             while step is not None:
@@ -148,15 +192,22 @@ class Dag(Displayed):
         warnings = secrets.check(list_pieces(content, graph.nodes, code.co_filename, code.co_firstlineno))
         differences = find_differences(inspect.unwrap(self.function), arguments, list(graph.nodes.values()))
         source = secrets.mark_dismissed(dump_yaml(content))
-        return Document(source, graph.nodes, code.co_filename, code.co_firstlineno), [*warnings, *differences]
+        if "description" not in self._settings:
+            source = write_docstring(inspect.getdoc(self.function) or "") + source
+        document = Document(source, graph.nodes, code.co_filename, code.co_firstlineno, project=project)
+        return document, [*warnings, *differences]
 
-    def _write_settings(self) -> Json:
+    def _write_settings(self, project: Project | None) -> Json:
         settings: Json = {"name": self.name, **self._settings}
         if (after := settings.pop("after", None)) is not None:
             schedule = settings.get("schedule") or {}
             if isinstance(schedule, str):
                 schedule = {"cron": schedule}
             settings["schedule"] = {**schedule, "after": write_events(after)}
+        paused = settings.pop("start_paused", (project and project.read_target().get("start_paused")) or None)
+        if paused is not None and (schedule := settings.get("schedule")) and str(schedule).strip().lower() != "none":
+            schedule = {"cron": schedule} if isinstance(schedule, str) else schedule
+            settings["schedule"] = {"start_paused": paused, **schedule}
         return dict(to_json(settings, "an option of @dag"))
 
     def _declare_parameters(self) -> tuple[Json, dict[str, Expression]]:
@@ -274,7 +325,7 @@ def _write_edges(graph: Graph) -> dict[str, list[str | Json]]:
 
 
 def _list_short_edges(source: Node, target: Node) -> list[tuple[int, int]]:
-    """The ports that an id alone can mean. This is `shortEdgePorts` of packages/dag."""
+    """The ports that an id alone can mean. This is `shortEdgePorts` of packages/dag, without its rule for `t1`."""
     pairs = {
         (output_index, input_index): port.is_required
         for output_index, output in enumerate(source.outputs or ())

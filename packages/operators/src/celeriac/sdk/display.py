@@ -74,14 +74,15 @@ class Progress:
         self._handle: Any = None
         self._last = ""
         self._is_terminal = sys.stderr.isatty()
+        self.shows_cards = _is_in_notebook()
 
     def show(self, card: Card, state: str, detail: str) -> None:
-        if _is_in_notebook():
+        if self.shows_cards:
             if self._handle is None:
                 self._handle = sys.modules["IPython.display"].display(card, display_id=True)
-            elif str(card) != self._last:
+            elif card._repr_html_() != self._last:
                 self._handle.update(card)
-            self._last = str(card)
+            self._last = card._repr_html_()
         elif self._is_terminal:
             self._last = _one_line(f"{state} {detail}")[: shutil.get_terminal_size().columns - 1]
             print(f"\r\x1b[K{self._last}", end="", file=sys.stderr, flush=True)

@@ -14,8 +14,10 @@ from .errors import CeleriacError, Json
 
 if TYPE_CHECKING:
     from .graph import Node
+    from .projects import Project
 
 LONGEST_FLOW = 80
+LONGEST_DOCSTRING = 5_000
 
 
 @dataclass(frozen=True)
@@ -26,11 +28,14 @@ class Document:
     nodes: Mapping[str, Node] = field(default_factory=dict)
     filename: str | None = None
     line: int | None = None
+    # The bundles that the command line has packed for a file.
+    packed: Mapping[str, Json] = field(default_factory=dict)
+    project: Project | None = None
 
     @property
     def bundles(self) -> dict[str, Json]:
         """The files of each bundle, by its id."""
-        return {node.bundle.id: node.bundle.files for node in self.nodes.values() if node.bundle}
+        return {**self.packed, **{node.bundle.id: node.bundle.files for node in self.nodes.values() if node.bundle}}
 
     def find_place(self, problem: Json) -> str | None:
         from .capture.sources import name_place
@@ -74,6 +79,17 @@ def read_document(source: str | os.PathLike[str]) -> Document | None:
     except UnicodeDecodeError as problem:
         raise CeleriacError(f"{path} cannot be read as text ({problem}); save it as UTF-8") from None
     return Document(text, filename=str(path))
+
+
+def write_docstring(docstring: str) -> str:
+    """The first line of a document, or nothing. By its comment, the server finds versions from before descriptions."""
+    import yaml
+
+    # Parameters have descriptions of their own.
+    text = re.split(r"^(?:Args:|Arguments:|Parameters:?)$|^:param ", docstring, maxsplit=1, flags=re.M)[0]
+    text = re.sub("[\0\ud800-\udfff]", "", text).strip()[:LONGEST_DOCSTRING]
+    quoted = yaml.safe_dump(text, default_style='"', allow_unicode=True, width=1_000_000).strip()
+    return f"description: {quoted} # docstring\n" if text else ""
 
 
 def dump_yaml(content: Json) -> str:

@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 import pickle
+from collections.abc import Sequence
+from dataclasses import replace
 from typing import IO, TYPE_CHECKING, Any
 
+from ..steps.models import DescribedModel, UnusableModel
+from .display import notify
 from .errors import CeleriacError, Json
 
 if TYPE_CHECKING:
@@ -16,11 +20,38 @@ MAX_SAMPLE_ROWS = 20_000
 
 
 def export_estimator(
-    estimator: Any, file: IO[bytes], sample: pd.DataFrame | None, options: Json
+    estimator: Any, file: IO[bytes], sample: pd.DataFrame | None, options: Json, requirements: Sequence[str] = ()
 ) -> tuple[Json, pd.DataFrame | None]:
     """Writes the model to `file`. Returns the query of the import, and the sample with the model's own answers."""
-    if not hasattr(estimator, "predict"):
-        raise CeleriacError(f"a {type(estimator).__name__} cannot predict; pass the fitted model or pipeline")
+    from .model_objects import LiveObject
+
+    given = estimator if isinstance(estimator, DescribedModel) else DescribedModel(estimator)
+    if not hasattr(given.model, "predict"):
+        raise CeleriacError(f"a {type(given.model).__name__} cannot predict; pass the fitted model or pipeline")
+    if isinstance(requirements, str):
+        raise CeleriacError(f"requirements is a list, as in requirements=[{requirements!r}]")
+    is_explicit = given is estimator or bool(requirements)
+    given = replace(
+        given, sample=given.sample if sample is None else sample, target=given.target or options.get("expect")
+    )
+    live = None
+    try:
+        live = LiveObject(given)
+        # These options describe a plain pickle, whose modules may be installed on the workers.
+        is_described = live.is_importable and not {"input", "zeros", "allow_other_version"}.isdisjoint(options)
+        if is_explicit or not (live.is_ordinary or is_described):
+            rows = live.export(file, requirements)
+            return dict(options), sample.head(MAX_SAMPLE_ROWS) if "expect" in options and sample is not None else rows
+    except UnusableModel as problem:
+        if is_explicit or live is None or not live.may_work_as_pickle:
+            raise CeleriacError(problem.message) from problem.__cause__
+        notify(f"warning: the model is sent without its code, because {problem.message}")
+    return _export_plain(estimator, file, sample, options)
+
+
+def _export_plain(
+    estimator: Any, file: IO[bytes], sample: pd.DataFrame | None, options: Json
+) -> tuple[Json, pd.DataFrame | None]:
     library = type(estimator).__module__.partition(".")[0]
     is_booster = type(estimator).__name__ == "Booster"
     # A booster's own format holds no code, so an editor may register it. Wrappers add labels and options to it.

@@ -14,6 +14,7 @@ from .errors import DagError, Json
 from .frames import Dataset
 
 DATE_PARTS = {"%Y": "year", "%m": "month", "%d": "day", "%H": "hour", "%M": "minute"}
+SHIFT_SECONDS = {"w": 604_800, "d": 86_400, "h": 3_600, "m": 60}
 
 
 def _infix(sign: str, *, is_reflected: bool = False) -> Callable[[Expression, object], Expression]:
@@ -115,13 +116,27 @@ class DateExpression(Expression):
     """A date or a time of the run. Use its parts as `day.month`, or in an f-string as `{day:%Y/%m/%d}`.
 
     A part is a number in a condition, and zero-padded text anywhere else. The parts of a time are in UTC.
+    Move it by adding or subtracting a `timedelta`.
     """
 
-    def __init__(self, name: str) -> None:
+    def __init__(self, name: str, shift: datetime.timedelta = datetime.timedelta()) -> None:
+        self._base, self._shift = name, shift
+        name += _write_shift(shift)
         super().__init__(name, is_name=True)
         self.year, self.month, self.day, self.hour, self.minute = (
             Expression(f"{part}({name})", is_name=True, reference=f"{name}.{part}") for part in DATE_PARTS.values()
         )
+
+    def __add__(self, other: object) -> Expression:
+        if isinstance(other, datetime.timedelta):
+            return DateExpression(self._base, self._shift + other)
+        return _infix("+")(self, other)
+
+    def __radd__(self, other: object) -> Expression:
+        return self + other if isinstance(other, datetime.timedelta) else _infix("+", is_reflected=True)(self, other)
+
+    def __sub__(self, other: object) -> Expression:
+        return self + -other if isinstance(other, datetime.timedelta) else _infix("-")(self, other)
 
     def strftime(self, pattern: str) -> str:
         def write_part(found: re.Match[str]) -> str:
@@ -133,6 +148,15 @@ class DateExpression(Expression):
 
     def __format__(self, spec: str) -> str:
         return self.strftime(spec) if spec else super().__format__(spec)
+
+
+def _write_shift(shift: datetime.timedelta) -> str:
+    seconds = shift.total_seconds()
+    for unit in "dhm":
+        count, rest = divmod(abs(seconds), SHIFT_SECONDS[unit])
+        if rest == 0 and count < 10_000:
+            return f".{'minus' if seconds < 0 else 'plus'}_{count:.0f}{unit}" if count else ""
+    raise DagError(f"a date cannot be moved by {abs(shift)}; use up to 9,999 whole days, hours or minutes")
 
 
 class Item:

@@ -1,7 +1,8 @@
-"""Draws the curves of reports and the graphs of DAGs as inline SVG, in the text colour of the notebook's theme."""
+"""Draws curves and the graphs of DAGs as inline SVG in the colour of the notebook's text, and embeds users' files."""
 
 from __future__ import annotations
 
+from base64 import b64encode
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from html import escape
@@ -11,6 +12,9 @@ from .errors import Json
 COLOURS = ["#2a78d6", "#e0762b", "#2f9e62", "#c8455c", "#8a63c9", "#8a8a8a"]
 BOX_WIDTH, BOX_HEIGHT, COLUMN_WIDTH, ROW_HEIGHT = 130, 28, 160, 44
 MAX_OPERATORS = 200
+MAX_EMBEDDED_BYTES = 20_000_000
+_IMAGE_TYPES = {"png": "png", "jpg": "jpeg", "jpeg": "jpeg", "gif": "gif", "webp": "webp", "svg": "svg+xml"}
+_POLICY = "default-src 'unsafe-inline' 'unsafe-eval' data: blob:"
 
 
 def draw_curve(chart: Json) -> str:
@@ -36,6 +40,30 @@ def draw_curve(chart: Json) -> str:
         parts.append(f'<polyline points="{line}" fill="none" stroke="{colour}" stroke-width="1.5"/>')
         parts.append(_text(320, 34 + 14 * index, str(name)[:16], colour))
     return _svg(370, 240, parts)
+
+
+def draw_metric(title: str, curve: Json) -> str:
+    """NaN and infinity arrive as text, and are left out of the line."""
+    points, last = [point for point in curve["points"] if not isinstance(point[1], str)], curve["points"][-1][1]
+    series = [{"name": f"last {float(last):.4g}", "points": points}]
+    return draw_curve({"title": title, "x": "step", "y": "", "series": series})
+
+
+def draw_link(label: str, url: str) -> str:
+    return f'<p><a href="{escape(url)}" target="_blank" rel="noopener noreferrer">{escape(label)}</a></p>'
+
+
+def can_embed(name: str, size: int) -> bool:
+    return size <= MAX_EMBEDDED_BYTES and name.rpartition(".")[2].lower() in (*_IMAGE_TYPES, "html", "htm")
+
+
+def embed_file(name: str, content: bytes) -> str:
+    """A script in the notebook's origin could use its kernel. So SVG becomes an image, and HTML gets a sandbox."""
+    if kind := _IMAGE_TYPES.get(name.rpartition(".")[2].lower()):
+        return f'<img alt="{escape(name)}" src="data:image/{kind};base64,{b64encode(content).decode()}">'
+    page = f'<meta http-equiv="Content-Security-Policy" content="{_POLICY}">{content.decode(errors="replace")}'
+    style = "width:100%;height:520px;border:0;background:white"
+    return f'<iframe title="{escape(name)}" sandbox="allow-scripts" style="{style}" srcdoc="{escape(page)}"></iframe>'
 
 
 def draw_graph(upstream: Mapping[str, Sequence[str]]) -> str:

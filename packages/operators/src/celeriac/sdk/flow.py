@@ -68,6 +68,23 @@ class Waits:
         spec = {"sql": query, "connection": connection, "every": every, "parameters": parameters}
         return _add_wait("wait_sql", spec, options)
 
+    def http(
+        self,
+        path: str | Expression = "",
+        /,
+        *,
+        connection: str | Expression,
+        expect: Mapping[str, Any] | None = None,
+        fail_on: Mapping[str, Any] | None = None,
+        every: Duration | None = None,
+        query: Mapping[str, Any] | None = None,
+        headers: Mapping[str, Any] | None = None,
+        **options: Unpack[StepOptions],
+    ) -> Step:
+        """Waits until a GET succeeds and its JSON has the values of `expect`. Its keys are the step's values."""
+        spec = {"http": path, "connection": connection, "expect": expect, "fail_on": fail_on, "every": every}
+        return _add_wait("wait_http", {**spec, "query": query, "headers": headers}, options)
+
     def approval(
         self,
         message: str | Expression | None = None,

@@ -60,6 +60,7 @@ class Port:
     name: str
     types: tuple[str, ...]
     is_required: bool = True
+    container: str = "pandas"  # What a Python operator gets for a table.
 
 
 @dataclass(eq=False)
@@ -114,7 +115,7 @@ class Step:
                 'or for a table write ops.values(table, column="…").items'
             )
         given = list(items) if isinstance(items, Iterator) else items
-        if self._node.details.get("algo_name") == "python":
+        if self._node.details.get("algo_name") == "python" and not self._node.details.get("params", {}).get("script"):
             listed, types = ArgumentWriter(self._node.changes).write_items(given)
             if types:
                 self._node.details.setdefault("python_types", {})["for_each"] = types
@@ -207,6 +208,8 @@ class Graph:
         if not isinstance(value, Step):
             is_frame = type(value).__name__ == "DataFrame"
             advice = "pass client.upload(frame) instead" if is_frame else "pass parameters by name"
+            if port is not None and port.types == ("Files",):
+                advice = "hint a path on the worker as str, or send the file along with @operator(files=[…])"
             raise DagError(f"{what} takes a step or a data set, not a {type(value).__name__}; {advice}")
         source = value._node
         if self.nodes.get(source.id) is not source:

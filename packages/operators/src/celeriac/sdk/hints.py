@@ -5,11 +5,12 @@ from __future__ import annotations
 import collections.abc
 import datetime
 import inspect
+import pathlib
 import re
 import sys
 import types
 from collections.abc import Callable
-from typing import Annotated, Any, Literal, Union, get_args, get_origin
+from typing import Annotated, Any, Literal, TypeVar, Union, get_args, get_origin
 
 from ..connections import Connection
 from ..steps.step_context import StepContext
@@ -19,6 +20,20 @@ from .models import Model
 # The metrics of a report, as an `@operator` receives or returns them.
 Report = Annotated[dict[str, Any], Literal["Report"]]
 
+_T = TypeVar("_T")
+# `Object[Vectorizer]` declares a port whose value is pickled. Type checkers see a plain `Vectorizer`.
+Object = Annotated[_T, Literal["Object"]]
+
+# The `as` of a Table port, by the package and the name of its hint.
+_CONTAINERS = {
+    ("pandas", "DataFrame"): "pandas",
+    ("pandas", "Series"): "series",
+    ("numpy", "ndarray"): "numpy",
+    ("numpy", "NDArray"): "numpy",
+    ("polars", "DataFrame"): "polars",
+    ("polars", "LazyFrame"): "polars_lazy",
+    ("polars", "Series"): "polars_series",
+}
 EMPTY = inspect.Parameter.empty
 _TYPES: dict[object, str] = {
     str: "string",
@@ -39,19 +54,24 @@ _SECTION = re.compile(r"^(?:(?:Args|Arguments|Parameters|Attributes|Returns|Rais
 
 
 def resolve_hint(hint: object, owner: Callable[..., Any]) -> Any:
-    """Evaluates a hint that is a string. pandas and our own names may have been imported only for type checkers."""
+    """Evaluates a hint that is a string. The names of port types may have been imported only for type checkers."""
     if not isinstance(hint, str):
         return hint
     function = inspect.unwrap(owner)
     names = getattr(function, "__globals__", None) or getattr(sys.modules.get(owner.__module__), "__dict__", {})
-    frame = type("DataFrame", (), {"__module__": "pandas"})
-    pandas = types.SimpleNamespace(DataFrame=frame)
-    known = {"pd": pandas, "pandas": pandas, "DataFrame": frame, "Model": Model, "Report": Report}
+    pandas, numpy, polars = map(_imitate_package, ("pandas", "numpy", "polars"))
+    known = {"pd": pandas, "pandas": pandas, "np": numpy, "npt": numpy, "numpy": numpy, "pl": polars, "polars": polars}
+    known |= vars(pandas) | vars(numpy) | {"Path": pathlib.Path, "Model": Model, "Report": Report, "Object": Object}
     known |= {"StepContext": StepContext, "Connection": Connection}
     try:
         return resolve_hint(eval(hint, known | names), owner)
     except (NameError, AttributeError, SyntaxError, TypeError) as problem:
         raise DagError(f"the type hint {hint} cannot be read ({problem}); import its names at the top") from None
+
+
+def _imitate_package(package: str) -> Any:
+    members = {"__module__": package, "__class_getitem__": lambda kind, _: kind}
+    return types.SimpleNamespace(**{name: type(name, (), members) for owner, name in _CONTAINERS if owner == package})
 
 
 def list_choices(hint: object) -> list[Any]:
@@ -61,9 +81,23 @@ def list_choices(hint: object) -> list[Any]:
     return list_choices(get_args(hint)[0]) if get_origin(hint) is Annotated and hint != Report else [hint]
 
 
+def find_container(hint: object) -> str | None:
+    """In a union, a pandas DataFrame takes precedence."""
+    kinds = [get_origin(choice) or choice for choice in list_choices(hint)]
+    names = [(getattr(kind, "__module__", "").partition(".")[0], getattr(kind, "__name__", "")) for kind in kinds]
+    return next((container for name, container in _CONTAINERS.items() if name in names), None)
+
+
 def find_port_type(hint: object) -> str | None:
-    for choice in list_choices(hint):
-        if getattr(choice, "__name__", "") == "DataFrame" and choice.__module__.partition(".")[0] == "pandas":
+    members = get_args(hint) if get_origin(hint) in (Union, types.UnionType) else [hint]
+    if any(Literal["Object"] in getattr(member, "__metadata__", ()) for member in members):
+        return "Object"
+    choices = [choice for choice in list_choices(hint) if choice is not type(None)]
+    if choices == [pathlib.Path]:
+        return "Files"
+    for choice in choices:
+        # `Any | np.ndarray` is a parameter.
+        if (container := find_container(choice)) and (container == "pandas" or choices[0] not in (Any, object)):
             return "Table"
         if choice is Model or choice == Report:
             return "Model" if choice is Model else "Report"
@@ -95,15 +129,12 @@ def describe_type(hint: object, name: str) -> Json:
                 if "x-connection" in items:
                     raise DagError(f"{name} cannot be a list of connections; name them in @operator(connections=[…])")
                 schema["items"] = items
-        elif getattr(origin, "__name__", "") == "Series":
-            raise DagError(
-                f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
-                f"pass it a Series with to_frame(), and select the column with {name}.iloc[:, -1]"
-            )
         else:
             raise DagError(
                 f"the parameter {name} cannot have the type {inspect.formatannotation(choice)}; use pandas.DataFrame, "
-                "str, int, float, bool, date, datetime, Literal, list, tuple or dict"
+                "str, int, float, bool, date, datetime, Literal, list, tuple or dict. To get it from another "
+                "operator, use a Series, an array, a Polars frame, a Path, celeriac.Model for a model, "
+                "or celeriac.Object[…] for anything else"
             )
     kinds = list(dict.fromkeys(kinds))
     if "enum" in schema and "null" in kinds and None not in schema["enum"]:

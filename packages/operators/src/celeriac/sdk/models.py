@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, ParamSpec
 
+from ..steps.models import from_object
 from . import frames
 from .display import Card, Displayed, notify
 from .errors import ApiError, CeleriacError, Json
@@ -21,8 +22,18 @@ MAX_CELLS = 100_000
 MAX_CHARACTERS = 1_000_000
 
 
+_P = ParamSpec("_P")
+
+
+def _type_as_model(function: Callable[_P, Any]) -> Callable[_P, Model]:
+    """Lets a strict type checker accept the result in an operator with `-> Model`."""
+    return function
+
+
 class Model(Displayed):
     """Refers to a version by its number, by an alias, or as the one that serves. Only a number is fixed."""
+
+    from_object = staticmethod(_type_as_model(from_object))
 
     def __init__(self, transport: Transport, name: str, *, version: int | None = None, alias: str | None = None):
         self.name = name
@@ -80,6 +91,10 @@ class Model(Displayed):
         result = pd.concat(parts).set_axis(frame.index)
         result.attrs = {"model": self.name, "version": query["version"] or self.version}
         return result
+
+    def unwrap(self) -> Any:
+        """In an operator that takes a Model, the object that the training step has returned."""
+        raise CeleriacError("only the Model input of an operator can be unwrapped; use predict here")
 
     def set_alias(self, alias: str) -> Model:
         """Moves an alias to this version."""

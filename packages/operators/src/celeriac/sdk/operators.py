@@ -37,7 +37,8 @@ class Decorator:
     settings: Json = field(default_factory=dict)
 
     def __call__(self, target: Any) -> Any:
-        if self.params.get("connections") and (self.params["row_wise"] or inspect.isclass(target)):
+        has_connections = self.params.get("connections") or self.params.get("mlflow")
+        if has_connections and (self.params["row_wise"] or inspect.isclass(target)):
             raise DagError("a class or a row-wise operator cannot have connections, because a served model repeats it")
         if self.params.get("connections") and "ctx" not in read_signature(target).parameters:
             raise DagError(
@@ -162,6 +163,7 @@ def operator(
     reads: Sequence[str] = (),
     files: Sequence[str | os.PathLike[str]] = (),
     connections: Sequence[str] = (),
+    mlflow: str | None = None,
     **settings: Unpack[Settings],
 ) -> _Decorates: ...
 def operator(
@@ -174,6 +176,7 @@ def operator(
     reads: Sequence[str] = (),
     files: Sequence[str | os.PathLike[str]] = (),
     connections: Sequence[str] = (),
+    mlflow: str | None = None,
     **settings: Unpack[Settings],
 ) -> Any:
     """Makes a function, or a class with `fit` and `transform`, usable in a `@dag`.
@@ -185,6 +188,7 @@ def operator(
         reads: Columns that a served operator always gets from a request, even if no training row needs them.
         files: Data files or glob patterns to send along, relative to the file that defines the operator.
         connections: The names of the connections that it gets from `ctx.connection(name)`.
+        mlflow: The name of the connection to the MLflow server that it logs to.
     """
     if isinstance(requirements, str) or isinstance(files, str | os.PathLike):
         raise DagError('requirements and files are lists, as in requirements=["holidays==0.60"]')
@@ -193,7 +197,9 @@ def operator(
     if isinstance(connections, str) or not all(map(is_connection_name, connections)):
         raise DagError('connections is a list of names, as in connections=["shop"] for CELERIAC_CONNECTION_SHOP')
     params = {"requirements": list(requirements), "row_wise": row_wise, "target": target, "reads": list(reads)}
-    params["connections"] = list(connections)
+    if mlflow is not None and not is_connection_name(mlflow):
+        raise DagError('mlflow is the name of a connection, as in mlflow="tracking" for CELERIAC_CONNECTION_TRACKING')
+    params |= {"connections": list(connections), "mlflow": mlflow}
     decorator = Decorator(params, [os.fspath(file) for file in files], check_settings(settings))
     return decorator if function is None else decorator(function)
 
@@ -223,7 +229,9 @@ def _read_interface(target: Any) -> tuple[list[Port], Json, inspect.Signature]:
             raise DagError(f"only a function can take a StepContext, and it must name it ctx, not {name}")
         kind = "Table" if hint is each.empty and not has_default else hints.find_port_type(hint)
         if kind is not None and not is_class:
-            inputs.append(Port(name, (kind,), not has_default and type(None) not in hints.list_choices(hint)))
+            is_required = not has_default and type(None) not in hints.list_choices(hint)
+            container = hints.find_container(hint) if kind == "Table" else None
+            inputs.append(Port(name, (kind,), is_required, container or "pandas"))
             continue
         spec = properties[name] = hints.describe_type(
             hints.infer_hint(each.default) if hint is each.empty else hint, name
@@ -257,7 +265,7 @@ def _read_outputs(function: Callable[..., Any]) -> list[Port]:
     hint = hints.resolve_hint(read_signature(function).return_annotation, function)
     if hint is None:
         return []
-    names = getattr(hint, "_fields", ())
+    names = () if hints.find_port_type(hint) else getattr(hint, "_fields", ())
     members = list(get_args(hint)) if get_origin(hint) is tuple else [hint]
     if names:
         fields = read_signature(get_origin(hint) or hint).parameters.values()
@@ -268,11 +276,17 @@ def _read_outputs(function: Callable[..., Any]) -> list[Port]:
         origin = get_origin(member) or member
         is_dict = inspect.isclass(origin) and issubclass(origin, Mapping)
         is_table = member is hints.EMPTY or getattr(member, "__name__", "") == "Series"
-        kind = "Report" if is_dict else "Table" if is_table else hints.find_port_type(member)
-        if kind not in ("Table", "Report"):
+        kind = hints.find_port_type(member) or ("Report" if is_dict else "Table" if is_table else None)
+        if hint is tuple or member is ...:
+            raise DagError(
+                f"{function.__name__} cannot return {inspect.formatannotation(hint)}; "
+                "give the type of each output, as in tuple[pd.DataFrame, pd.Series]"
+            )
+        if kind is None:
             raise DagError(
                 f"{function.__name__} cannot return {inspect.formatannotation(member)}; return a pandas DataFrame, "
-                "a dict of metrics, a tuple of those, or None"
+                "a Series, an array, a Polars frame, a Path, a dict of metrics, a tuple of those, or None. "
+                "Write -> Model for a model, and -> celeriac.Object[…] to pickle anything else"
             )
         count = sum(port.types == (kind,) for port in ports)
         ports.append(Port(names[index] if names else kind.lower() + (f"_{count + 1}" if count else ""), (kind,)))
@@ -280,6 +294,7 @@ def _read_outputs(function: Callable[..., Any]) -> list[Port]:
 
 
 def _write_port(port: Port) -> str | Json:
-    if port.types == ("Table",) and port.is_required:
-        return port.name
-    return {"name": port.name, "type": port.types[0], **({} if port.is_required else {"required": False})}
+    options: Json = {} if port.is_required else {"required": False}
+    options |= {} if port.container == "pandas" else {"as": port.container}
+    is_usual = port.types == ("Table",) and not options
+    return port.name if is_usual else {"name": port.name, "type": port.types[0], **options}

@@ -1,15 +1,17 @@
-"""The output of an operator: a table, a report, a model, a transform or a deployment."""
+"""The output of an operator: a table, a report, a model, a transform, a deployment, files or an object."""
 
 from __future__ import annotations
 
+import atexit
 import io
 import os
+import shutil
 import tempfile
 import warnings
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any, cast
 
-from ..errors import InvalidInput
+from ..errors import InvalidInput, OperatorError
 from . import frames
 from .display import Card, Displayed
 from .errors import CeleriacError, Json
@@ -38,11 +40,48 @@ class Output(Displayed):
         With `frames="pandas"`, the output of a Python operator is the frame that it returned.
         """
         from ..dataframes import frame_notes
-        from ..dataframes.frame_packing import build_frame
+
+        if self.type != "Table" or not frame_notes.read_shared_notes(self.sidecar).get("is_pandas"):
+            return frames.to_pandas(self.to_arrow())
+        return self._build_table("pandas")
+
+    def to_numpy(self) -> Any:
+        """The array that the operator returned. Any other table gives a matrix, or a vector if it has one column."""
+        return self._build_table("numpy")
+
+    def to_polars(self) -> Any:
+        return self._build_table("polars")
+
+    def load(self, *, allow_pickle: bool = False) -> Any:
+        """The table, path or object as the operator returned it. A path is deleted when this process ends.
+
+        An Object needs `allow_pickle=True`, because loading it runs its author's code on your machine.
+        """
+        if self.type == "Files":
+            atexit.register(shutil.rmtree, folder := tempfile.mkdtemp(prefix="celeriac-output-"), ignore_errors=True)
+            return self.download(Path(folder, Path(self.sidecar["name"]).name))
+        if self.type != "Object":
+            return self._build_table(None)
+        name = self._view["operator_id"]
+        if not allow_pickle:
+            raise CeleriacError(
+                f"this output of {name} is a pickle, which can run any code; "
+                "if you trust its author, call load(allow_pickle=True)"
+            )
+        from ..steps.objects import Pickled, load_object
+
+        with tempfile.TemporaryDirectory() as folder:
+            path = self.download(Path(folder, "object.pkl"))
+            try:
+                return load_object(Pickled(name, path, self.sidecar["class_name"], self.sidecar["versions"]))
+            except InvalidInput as problem:
+                raise CeleriacError(problem.message) from None
+
+    def _build_table(self, container: str | None) -> Any:
+        from ..dataframes import frame_notes
+        from ..dataframes.containers import build_container, find_container
 
         table, notes = self.to_arrow(), frame_notes.read_shared_notes(self.sidecar)
-        if not notes.get("is_pandas"):
-            return frames.to_pandas(table)
         if frame_notes.HASH_FACT in self.sidecar:
             file = io.BytesIO()
             self._transport.download(f"{self._download_path()}?format=frame", file)
@@ -50,7 +89,7 @@ class Output(Displayed):
         for loss in notes.get("losses", []):
             warnings.warn(loss, stacklevel=2)
         try:
-            return build_frame(table, notes)
+            return build_container(table, {**notes, "is_pandas": True}, container or find_container(notes))
         except InvalidInput as problem:
             raise CeleriacError(f"{problem.message}, or read the plain table with to_arrow()") from None
 
@@ -62,8 +101,13 @@ class Output(Displayed):
             return pq.ParquetFile(file).read()
 
     def download(self, path: str | os.PathLike[str]) -> Path:
-        """Saves a table as a Parquet file, without holding it in memory. The file appears once it is complete."""
+        """Saves a table as Parquet, Files as the file or folder, or an Object as its pickle.
+
+        Nothing is held in memory, and `path` appears once it is complete.
+        """
         target = Path(path)
+        if self.type in ("Files", "Object"):
+            return self._download_stored(target)
         partial = target.with_name(f".{target.name}.{os.getpid()}.part")
         try:
             with partial.open("wb") as file:
@@ -72,10 +116,32 @@ class Output(Displayed):
         finally:
             partial.unlink(missing_ok=True)
 
+    def _download_stored(self, target: Path) -> Path:
+        from ..storage.folders import Stored, restore_path
+
+        if target.exists() and target.is_dir() != self.sidecar["is_folder"]:
+            raise CeleriacError(f"{target} is a {'folder' if target.is_dir() else 'file'}; name a new path")
+        if target.is_dir() and any(target.iterdir()):
+            raise CeleriacError(f"{target} is not empty; name a new folder")
+        url, stored = f"{self._path}/download?format=file", cast(Stored, self.sidecar)
+        with tempfile.TemporaryDirectory(prefix=".celeriac-", dir=target.absolute().parent) as folder:
+            try:
+                partial = restore_path(lambda file: self._transport.download(url, file), stored, Path(folder, "part"))
+            except OperatorError as problem:
+                raise CeleriacError(problem.message) from None
+            return partial.replace(target)
+
     def _download_path(self) -> str:
         if self.type != "Table":
             name = self._view["operator_id"]
-            raise CeleriacError(f"this output of {name} is a {self.type}, not a table; read its metrics or sidecar")
+            if self.type in ("Files", "Object"):
+                raise CeleriacError(f"this output of {name} is not a table; use load() or download(path)")
+            advice = "read its .metrics, or its description in .sidecar"
+            if self.type == "Model":
+                advice = "deploy it and call run.model.predict, or pass it to an operator that takes a Model"
+                if self.sidecar.get("imported", {}).get("is_object"):
+                    advice += ". To load the object here, have that operator return model.unwrap() as an Object[…]"
+            raise CeleriacError(f"this output of {name} is a {self.type}, not a table; {advice}")
         return f"{self._path}/download"
 
     def _describe(self) -> Card:
@@ -83,6 +149,9 @@ class Output(Displayed):
         card = Card(f"{self.type} of {self._view['operator_id']}{size}")
         if preview := self._view["preview"]:
             card.add_table(preview["columns"], preview["rows"][:10])
+        if self.type == "Object":
+            card.add_line(self.sidecar["class_name"])
+        card.add_table(["file", "bytes"], self.sidecar.get("listing", [])[:20])
         card.add_table(["metric", "value"], list(self.metrics.items()))
         for chart in self.charts:
             if chart["kind"] == "curve":

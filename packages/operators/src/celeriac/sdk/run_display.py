@@ -34,7 +34,7 @@ def draw_run(view: Json, url: str, relocate: Relocate) -> Card:
     return card.add_table(["operator", "state", "time", "detail"], rows)
 
 
-def list_warnings(view: Json) -> list[str]:
+def list_warnings(view: Json, relocate: Relocate = lambda _, text: text) -> list[str]:
     warnings = [(each["id"], w["message"]) for each in view["operators"] for w in each.get("warnings", [])]
     warnings += [
         (each["id"], f"failed, which the DAG allows: {each['error']['message']}")
@@ -45,7 +45,7 @@ def list_warnings(view: Json) -> list[str]:
         (held["operator_id"], f"{held['model']} version {held['version']} got no alias ({held['reason']})")
         for held in view.get("held_versions", [])
     ]
-    return [f"{name}: {message}" for name, message in warnings]
+    return [f"{name}: {relocate(name, message)}" for name, message in warnings]
 
 
 def _describe_detail(operator: Json, relocate: Relocate) -> str:

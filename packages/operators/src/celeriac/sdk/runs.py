@@ -17,6 +17,7 @@ from .errors import ApiError, CeleriacError, Json, legible
 from .models import Model
 from .outputs import Output
 from .run_display import FINAL_STATES, Relocate, draw_run, list_warnings, summarize_run
+from .tracked import Curves, RunFile, RunTracking
 from .transport import Transport, route
 
 MAX_OUTAGE_S = 600
@@ -33,6 +34,7 @@ class Run(Displayed):
         self._relocate = relocate
         self._view: Json = {}
         self._finder = ApprovalFinder(transport, run_id)
+        self._tracking = RunTracking(transport)
 
     @property
     def state(self) -> str:
@@ -51,7 +53,7 @@ class Run(Displayed):
     @property
     def warnings(self) -> list[str]:
         """The warnings that `wait` prints. Each starts with the id of its operator."""
-        return list_warnings(self._read())
+        return list_warnings(self._read(), self._relocate)
 
     @property
     def model(self) -> Model:
@@ -158,7 +160,10 @@ class Run(Displayed):
                         display.show(Card(state), state, "")
                 else:
                     if display is not None:
-                        display.show(draw_run(self._view, self.url, self._relocate), *summarize_run(self._view))
+                        card = draw_run(self._view, self.url, self._relocate)
+                        if display.shows_cards:
+                            self._tracking.add_to(card, self._view)
+                        display.show(card, *summarize_run(self._view))
                     if self._view["state"] in FINAL_STATES:
                         return
                     yield pending
@@ -197,6 +202,19 @@ class Run(Displayed):
         if outputs and not ports:
             raise CeleriacError(f"{operator} has no report; use output({operator!r})")
         return self.output(operator, *ports[:1])
+
+    def curves(self, operator: str, attempt: int | None = None) -> Curves:
+        """Every point that a step has recorded so far, as in `run.curves("train")["loss"][epoch]`."""
+        return Curves(self._transport, *self._load_record(operator, attempt))
+
+    def files(self, operator: str, attempt: int | None = None) -> dict[str, RunFile]:
+        """The files and figures that a step has kept, by name."""
+        path, record = self._load_record(operator, attempt)
+        return {each["name"]: RunFile(self._transport, path, record["attempt"], each) for each in record["files"]}
+
+    def links(self, operator: str, attempt: int | None = None) -> dict[str, str]:
+        """The URLs that a step has linked to, by label."""
+        return {each["label"]: each["url"] for each in self._load_record(operator, attempt)[1]["links"]}
 
     def logs(self, operator: str, attempt: int | None = None) -> str:
         """Everything that an operator has printed so far."""
@@ -237,6 +255,12 @@ class Run(Displayed):
     def _read(self) -> Json:
         return self._view if self._view.get("state") in FINAL_STATES else self.refresh()._view
 
+    def _load_record(self, operator: str, attempt: int | None) -> tuple[str, Json]:
+        if "items" in self._find(operator):
+            raise CeleriacError(f"{operator} has a for_each; name one of its items, such as {operator + '.0'!r}")
+        path = route("runs", self.id, "operators", operator, "tracking")
+        return path, self._transport.get(path, attempt=attempt)
+
     def _find(self, name: str) -> Json:
         operators = self.operators
         owner, _, index = name.rpartition(".")
@@ -272,6 +296,9 @@ class Run(Displayed):
 
     def _describe(self) -> Card:
         return draw_run(self._read(), self.url, self._relocate)
+
+    def _repr_html_(self) -> str:
+        return self._tracking.add_to(self._describe(), self._view)._repr_html_()
 
 
 def _announce(pending: list[Approval], announced: set[Approval]) -> None:

@@ -29,6 +29,7 @@ class Target:
     data_dir: Path
     login_dir: Path
     token: str | None = field(repr=False)
+    team: str | None = None
 
     def load_token(self) -> str | None:
         """The given token, else the login, else the admin token. Read for each request, so a new login applies."""
@@ -55,7 +56,9 @@ class Target:
         return None
 
 
-def find_target(server: str | None, token: str | None, context: str | None, data_dir: str | None) -> Target:
+def find_target(
+    server: str | None, token: str | None, context: str | None, data_dir: str | None, team: str | None = None
+) -> Target:
     """Arguments take precedence over variables, then the configuration file, then the current context."""
     if server is not None and context is not None:
         raise CeleriacError("give either server or context, not both")
@@ -79,7 +82,8 @@ def find_target(server: str | None, token: str | None, context: str | None, data
     own_dir = read("data_dir", data_dir).value or chosen.get("data_dir")
     login_dir = _user_folder() / "logins" / quote(address.partition("://")[2], safe="!*'()")
     token = read("api_token", token if token is not None else _read_token_file()).value
-    return Target(address, Path(own_dir or ".celeriac").absolute(), Path(own_dir or login_dir).absolute(), token)
+    team = read("team", team).value or chosen.get("team")
+    return Target(address, Path(own_dir or ".celeriac").absolute(), Path(own_dir or login_dir).absolute(), token, team)
 
 
 def _find_context(name: str | None) -> Json:

@@ -70,11 +70,12 @@ class Transport:
         key: str | None = None,
         is_repeatable: bool = False,
         patience_s: float = PATIENCE_S,
+        origin: Json | None = None,
     ) -> Json:
         """Returns the JSON answer. A request with an idempotency `key` is repeatable."""
 
         def attempt() -> Json:
-            response = self._open(method, path, body, query or {}, key)
+            response = self._open(method, path, body, query or {}, key, origin)
             answer = _parse_object(response.read())
             if answer is None:
                 raise ApiError(response.status, {"detail": f"{self.target.server} did not answer like a scheduler"})
@@ -120,13 +121,23 @@ class Transport:
             delay_s = min(delay_s * 2, 5)
 
     def _open(
-        self, method: str, path: str, body: Body, query: Mapping[str, object], key: str | None
+        self,
+        method: str,
+        path: str,
+        body: Body,
+        query: Mapping[str, object],
+        key: str | None,
+        origin: Json | None = None,
     ) -> urllib3.BaseHTTPResponse:
         import urllib3
 
         headers = {"idempotency-key": _check_header("the idempotency key", key)} if key is not None else {}
         # Without this header, the server reports a waiting operator as running.
         headers["x-celeriac-api"] = "3"
+        if self.target.team:
+            headers["x-celeriac-team"] = _check_header("the team", self.target.team)
+        if origin is not None:
+            headers["x-celeriac-origin"] = quote(json.dumps(origin))
         if token := self.target.load_token():
             headers["authorization"] = f"Bearer {_check_header('the API token', token.strip())}"
         content: bytes | IO[bytes] | None = None

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import base64
+import codecs
 import contextlib
 import hashlib
 import inspect
 import json
+import os
 import re
 import sys
 from collections.abc import Sequence
@@ -16,6 +18,7 @@ from typing import Any
 
 from ...masking.stored import NOT_A_SECRET
 from ..errors import DagError, Json
+from ..projects import find_project
 from .imports import collect_local_modules
 from .sources import Namespace, Spot, list_functions
 from .statements import Collector, Decoration, Statement
@@ -36,7 +39,7 @@ class Bundle:
     # The names that the entry defines, and those of them that it has as finished values.
     names: frozenset[str]
     constants: frozenset[str]
-    # The live function or class, and the globals of its module.
+    # The live function or class, and the globals of its module. A script has neither.
     target: Any = field(compare=False)
     globals: dict[str, Any] = field(compare=False, repr=False)
     # The name, the text and the assignment of each constant that the entry holds.
@@ -52,7 +55,7 @@ class Bundle:
         return re.sub(rf'(?<![\w/.]){re.escape(self.entry)}("?, line )(\d+)', replace, text)
 
 
-def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration) -> Bundle:
+def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration, others: Sequence[Any] = ()) -> Bundle:
     """Raises DagError if something that the function or class uses cannot travel."""
     functions = list_functions(target if inspect.isclass(target) else inspect.unwrap(target))
     values = functions[0].__globals__ if functions else vars(sys.modules[target.__module__])
@@ -61,6 +64,8 @@ def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration) -
         raise DagError("an operator needs a name; define it with def")
     collector = Collector(namespace, decoration)
     function = collector.add_definition(target)
+    for other in others:
+        collector.add_definition(other)
     collector.fill_registries()
     statements = collector.statements
     if collector.has_lazy_annotations:
@@ -75,14 +80,41 @@ def capture_code(target: Any, patterns: Sequence[str], decoration: Decoration) -
         places, collector.values = {}, []
     data = _read_files(patterns, namespace.file.parent if namespace.file else Path.cwd(), entry)
     contents = data | {entry: text.encode()} | {path: file.read_bytes() for path, file in modules.items()}
+    if namespace.file and find_project(namespace.file):
+        # A checkout on Windows gets the same hash. Outside a project, released DAGs keep theirs.
+        contents |= {path: contents[path].removeprefix(codecs.BOM_UTF8).replace(b"\r\n", b"\n") for path in modules}
     origins = {path: str(file.absolute()) for path, file in {entry: namespace.file, **modules}.items() if file}
-    # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
-    files = {path: _encode(contents[path]) for path in sorted(contents, key=lambda path: path.encode("utf-16-be"))}
-    stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":"))
-    digest, constants = hashlib.sha256(stored.encode()).hexdigest(), frozenset(collector.constants)
+    (digest, files), constants = _pack(contents), frozenset(collector.constants)
     return Bundle(
         digest, files, entry, function, places, origins, collector.names, constants, target, values, collector.values
     )
+
+
+def capture_script(file: Path, folder: Path, patterns: Sequence[str]) -> Bundle:
+    """The script runs as if it were started in `folder`, or in its own folder if it is not below that."""
+    folder, file = Path(os.path.abspath(folder)), Path(os.path.abspath(folder / file))  # noqa: PTH100  keeps links
+    if not file.is_file() or file.suffix != ".py":
+        raise DagError(f"there is no Python file {file}; give the script's path from {folder}")
+    root = folder if file.is_relative_to(folder) else file.parent
+    entry, found = file.relative_to(root).as_posix(), dict[str, Path]()
+    try:
+        collect_local_modules(file.read_bytes(), "", found, [str(file.parent), str(root)])
+    except SyntaxError as problem:
+        raise DagError(f"SyntaxError: {problem.msg}", f"{file}, line {problem.lineno}") from None
+    beside = entry.removesuffix(file.name)
+    modules = {beside + path if each == file.parent / path else path: each for path, each in found.items()}
+    modules[entry] = file
+    digest, files = _pack(_read_files(patterns, root, "") | {path: each.read_bytes() for path, each in modules.items()})
+    origins = {path: str(each) for path, each in modules.items()}
+    return Bundle(digest, files, entry, entry, {}, origins, frozenset(), frozenset(), None, {})
+
+
+def _pack(contents: dict[str, bytes]) -> tuple[str, Json]:
+    """The bundle's id and its files."""
+    # These are the bytes that `encodeBundle` of packages/artifacts hashes. JavaScript sorts by UTF-16 code units.
+    files = {path: _encode(contents[path]) for path in sorted(contents, key=lambda path: path.encode("utf-16-be"))}
+    stored = json.dumps({"files": files}, ensure_ascii=False, separators=(",", ":"))
+    return hashlib.sha256(stored.encode()).hexdigest(), files
 
 
 def _keep_lines(statements: Sequence[Statement]) -> tuple[str, dict[int, tuple[str, int]]]:

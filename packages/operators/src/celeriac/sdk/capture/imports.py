@@ -9,6 +9,7 @@ import importlib.util
 import inspect
 import sys
 import sysconfig
+from collections.abc import Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from typing import Any
@@ -48,12 +49,15 @@ def derive_import(value: Any, name: str) -> str | None:
     return None
 
 
-def collect_local_modules(source: str | bytes, package: str, found: dict[str, Path]) -> None:
-    """Adds the user's modules that the source imports to `found`, by their paths in a bundle."""
+def collect_local_modules(source: str | bytes, package: str, found: dict[str, Path], roots: Sequence[str] = ()) -> None:
+    """Adds the user's modules that the source imports to `found`, by their paths in a bundle.
+
+    `roots` are searched before `sys.path`.
+    """
     for node in _list_imports(source):
         prefix = f"{resolve_module(node, package)}." if isinstance(node, ast.ImportFrom) else ""
         for alias in node.names:
-            _collect(f"{prefix}{alias.name}".split("."), found)
+            _collect(f"{prefix}{alias.name}".split("."), found, roots)
 
 
 @functools.lru_cache(maxsize=1024)
@@ -61,11 +65,11 @@ def _list_imports(source: str | bytes) -> list[ast.Import | ast.ImportFrom]:
     return [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
 
 
-def _collect(parts: list[str], found: dict[str, Path]) -> None:
+def _collect(parts: list[str], found: dict[str, Path], roots: Sequence[str]) -> None:
     spec = None
     if parts[0] not in ("", "celeriac", "__main__"):
         with contextlib.suppress(ImportError, ValueError):
-            spec = importlib.util.find_spec(parts[0])
+            spec = PathFinder.find_spec(parts[0], roots) or importlib.util.find_spec(parts[0])
     for depth in range(1, len(parts) + 1):
         if spec is None or _is_library(spec):
             return
@@ -76,7 +80,9 @@ def _collect(parts: list[str], found: dict[str, Path]) -> None:
                 raise DagError(f"the module {spec.name} is compiled, so it cannot travel; name it in requirements")
             found[path] = Path(spec.origin).absolute()
             try:
-                collect_local_modules(found[path].read_bytes(), ".".join(parts[: depth - (folders is None)]), found)
+                collect_local_modules(
+                    found[path].read_bytes(), ".".join(parts[: depth - (folders is None)]), found, roots
+                )
             except SyntaxError as problem:
                 raise DagError(f"SyntaxError: {problem.msg}", f"{spec.origin}, line {problem.lineno}") from None
         # Unlike `importlib.util.find_spec`, this does not run the package.

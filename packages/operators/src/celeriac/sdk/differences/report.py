@@ -93,7 +93,7 @@ def _check(function: FunctionType, arguments: Mapping[str, object], nodes: Seque
     list_past = functools.cache(lambda entry: list(_list_past_changes([entry, *scopes])))
     reaches: dict[str, Reach] = {}
     for bundle, node in {node.bundle.id: (node.bundle, node) for node in nodes if node.bundle}.values():
-        if entry := project.open_module(bundle.globals, is_own=True):
+        if bundle.target is not None and (entry := project.open_module(bundle.globals, is_own=True)):
             reach = reaches[bundle.id] = Reach(bundle, entry)
             sent += _list_sent_values(bundle, node, reach, entry)
             reason = f"runs only on this machine, so {bundle.function} will not see its effect in a run; move it into "

@@ -33,7 +33,7 @@ def find_lost_changes(
     last_calls = {node.bundle.id: node for node in nodes if node.bundle and node.bundle.id in reaches}
     changes: dict[str, list[Change]] = {}
     for node in nodes:
-        if node.bundle is None:
+        if node.bundle is None or node.bundle.target is None:
             continue
         if (own := node.bundle.id) not in changes:
             changes[own] = list(_list_own_changes(project, node.bundle.target, node.inputs or ()))

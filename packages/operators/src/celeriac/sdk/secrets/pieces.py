@@ -50,7 +50,7 @@ def list_pieces(content: Json, nodes: Mapping[str, Node], filename: str, line: i
 
 def _find_header(bundle: Bundle) -> Spot | None:
     """The decorator and parameters of the operator. Those of a class are its `__init__`'s."""
-    functions = list_functions(inspect.unwrap(bundle.target))
+    functions = [] if bundle.target is None else list_functions(inspect.unwrap(bundle.target))
     code = next((each.__code__ for each in functions if each.__name__ in ("__init__", bundle.function)), None)
     return code and find_spot(code.co_filename, code.co_firstlineno)
 

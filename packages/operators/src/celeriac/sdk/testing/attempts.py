@@ -3,18 +3,14 @@
 from __future__ import annotations
 
 import os
-import sys
 from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass
 from typing import Any
-
-from packaging.requirements import Requirement
 
 from ...artifacts.tables import read_sidecar
 from ...connections import PREFIX, Definition, define_connection, is_connection_name, read_from_environment
 from ...connections.named_connections import list_connection_names
 from ...data.files.file_set import LAYOUT_OPTIONS, NOTATION_OPTIONS
-from ...environments.requirements import find_versions, parse_requirements
 from ...errors import InvalidInput, InvalidParams, NotYet
 from ...manifests import registry
 from ...manifests.plain_names import find_full_name
@@ -27,6 +23,7 @@ from ..errors import CeleriacError, Json
 from ..graph import Node
 from .bodies import fill_body
 from .references import Filler
+from .requirements import check_requirements
 from .supplied import Inputs, store_result, suggest_result
 from .user_code import list_bypassed_mocks
 from .workspace import Workspace
@@ -51,7 +48,9 @@ class Attempts:
         algo_name = manifest.get("algo_name", "")
         arguments = _fill_arguments(node.details, manifest, look_up)
         if algo_name == _PYTHON:
-            params = self.frames | node.details["params"] | {"params": arguments}
+            params = (
+                self.frames | node.details["params"] | {"args" if isinstance(arguments, list) else "params": arguments}
+            )
         else:
             params = _rename_params(manifest, arguments) if manifest else {}
         if (key := name if name in self.inputs.results else node.id) in self.inputs.results:
@@ -73,13 +72,14 @@ class Attempts:
         if not _stays_inside(manifest, params):
             raise _ask_for_result(node, f"a test does not run {name}, which needs a server or another system")
         if algo_name == _PYTHON:
-            _check_requirements(name, params.pop("requirements", []))
+            params.pop("requirements", None)
         if node.bundle and (mocked := next(list_bypassed_mocks(node.bundle), None)):
             raise _ask_for_result(node, f"{mocked} is replaced here, but {name} would import the real one, as in a run")
         self._load_datasets(name, manifest, params)
         connections = self._load_connections(name, params) if algo_name == _PYTHON else None
         try:
-            return self.workspace.execute(name, algo_name, params, wired, connections)
+            with check_requirements(name, node):
+                return self.workspace.execute(name, algo_name, params, wired, connections)
         except NotYet as wait:
             raise _ask_for_result(node, f"{name} called ctx.not_yet({str(wait)!r}), and a test does not wait") from None
 
@@ -141,6 +141,8 @@ def _stays_inside(manifest: Json, params: Json) -> bool:
 def _fill_arguments(details: Json, manifest: Json, look_up: Callable[[str], Any]) -> Any:
     """What the DAG passes to the operator, under the names that it uses."""
     if manifest.get("algo_name") == _PYTHON:
+        if details["params"].get("script"):
+            return Filler(look_up).fill(details["params"].get("args", []))
         types = details.get("python_types", {}).get("params")
         return Filler(look_up).fill(decode(details["params"].get("params", {}), types))
     if "task" in details:
@@ -175,13 +177,3 @@ def _rename_params(manifest: Json, written: Json) -> Json:
         if isinstance(params.get(name), dict) and (nested := find_manifest(params.get(spec.get("x-params-of"), ""))):
             params[name] = _rename_params(nested, params[name])
     return params
-
-
-def _check_requirements(name: str, written: list[str]) -> None:
-    for requirement in map(Requirement, parse_requirements(written)):
-        version = find_versions([requirement.name], sys.path).get(requirement.name)
-        if version is None or not requirement.specifier.contains(version, prereleases=True):
-            notify(
-                f"warning: {name} requires {requirement}, but a test uses your packages, "
-                f"and you have {version or 'none'}; install it"
-            )

@@ -6,14 +6,14 @@ import shutil
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import IO
-from urllib.parse import unquote
+from urllib.parse import parse_qs, unquote
 
 import pyarrow.parquet as pq
 
 from ...artifacts.tables import TableArtifact, read_sidecar
 from ...dataframes import frame_notes
 from ...errors import describe
-from ...storage import storage, uris
+from ...storage import folders, storage, uris
 from ...values.forms import decode
 from ..documents import Document
 from ..errors import CeleriacError, Json
@@ -21,6 +21,7 @@ from ..runs import Run, RunFailed
 from ..target import Target
 from ..transport import Transport
 from .run_values import RUN_ID
+from .tracked import StoredRecord
 from .workspace import Workspace
 
 
@@ -79,6 +80,9 @@ class StoredAnswers(Transport):
                 output = self.outcomes[name].result["outputs"][port]
                 sidecar = read_sidecar(output["uri"])
                 return {"operator_id": name, "rows": sidecar.get("rows"), "sidecar": sidecar, "preview": None, **output}
+            case ["runs", _, "operators", name, "tracking", *part]:
+                record = StoredRecord(self._workspace.folders.get(name))
+                return record.read_curve(str(query["name"])) if part else record.view
             case [*_, "logs"]:
                 raise CeleriacError("a test keeps no logs; its operators print to the output of your process")
         raise CeleriacError("a test registers no model; read the output of the operator that trained it")
@@ -89,10 +93,17 @@ class StoredAnswers(Transport):
         return self.get(path)
 
     def download(self, path: str, file: IO[bytes]) -> None:
+        operator, _, query = path.partition("/tracking/file?")
+        if query:
+            record = StoredRecord(self._workspace.folders[unquote(operator.rpartition("/")[2])])
+            storage.download(str(record.find_file(parse_qs(query)["name"][0])), file)
+            return
         uri = self.get(path.rpartition("/")[0])["uri"]
         if path.endswith("format=frame"):
             with storage.open_read(uris.join(uri, frame_notes.FILE)) as stored:
                 shutil.copyfileobj(stored, file)
+        elif path.endswith("format=file"):
+            storage.download(uris.join(uri, folders.CONTENT_FILE), file)
         else:
             pq.write_table(TableArtifact(uri).read(), file)
         file.seek(0)

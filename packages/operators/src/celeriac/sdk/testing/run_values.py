@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import datetime as dt
 import json
+import re
 from collections.abc import Mapping
 from typing import Any
 from zoneinfo import ZoneInfo
@@ -12,10 +13,12 @@ from ...errors import did_you_mean
 from ...manifests import params
 from ..arguments import write_parameters
 from ..errors import CeleriacError, Json
+from ..expressions import SHIFT_SECONDS
 from .references import Filler
 
 RUN_ID = "test"
 _PARTS = {"year": (0, 4), "month": (5, 7), "day": (8, 10), "compact": (0, 10), "hour": (11, 13), "minute": (14, 16)}
+_SHIFT = re.compile(r"((?:run|parameters)\.\w+)\.(minus|plus)_(\d{1,4})([wdhm])\b")
 _SCALARS = ["string", "number", "boolean"]
 _EXPECTED = {"datetime": "a datetime with a time zone", "list": "a list of strings, numbers or booleans"}
 
@@ -48,6 +51,18 @@ class RunValues:
             kind = declared[name].get("type", "string")
             value = self.context["parameters"][name] = _read_parameter(name, kind, declared[name].get("enum"), written)
             self._add(f"parameters.{name}", kind, value)
+        for shift in _SHIFT.finditer(str(content)):
+            self._add_shifted(shift)
+
+    def _add_shifted(self, shift: re.Match[str]) -> None:
+        name, sign, count, unit = shift.groups()
+        if (kind := self.typed.get(name, {}).get("type")) not in ("date", "datetime"):
+            return
+        span = dt.timedelta(seconds=int(count) * SHIFT_SECONDS[unit])
+        if kind == "date" and span.seconds:
+            raise CeleriacError(f"{name} is a date, so it moves only by whole days")
+        moved = dt.datetime.fromisoformat(self.look_up(name)) + (span if sign == "plus" else -span)
+        self._add(shift[0], kind, moved.date().isoformat() if kind == "date" else _write_instant(moved))
 
     def look_up(self, name: str) -> Any:
         if name not in self.typed:

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-import pickle
+import os
 from collections.abc import Mapping
+from pathlib import Path
 from typing import Any
 
+import cloudpickle
+import numpy as np
 import pandas as pd
 
+from ...dataframes.polars_frames import is_polars
 from ...errors import did_you_mean
 from ...values import Values
 from ...values.forms import decode, encode
@@ -56,7 +60,7 @@ class Inputs:
 def suggest_result(node: Node) -> str:
     if "task" in node.details:
         return "its_result"
-    kinds = {"Table": "frame", "Report": "metrics"}
+    kinds = {"Table": "frame", "Report": "metrics", "Files": "path", "Object": "an_object"}
     parts = [kinds.get(port.types[0], "output_of_another_test") for port in _list_ports(node, 1)]
     return f"({', '.join(parts)})" if len(parts) > 1 else parts[0] if parts else "{}"
 
@@ -66,6 +70,8 @@ def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames
     if "task" in node.details:
         return add_values({}, _check_values({"result": given, **(given if isinstance(given, dict) else {})}))
     parts = list(given) if isinstance(given, tuple) else [] if given is None else [given]
+    if [port.types for port in node.outputs or ()] == [("Object",)]:  # It may itself be a tuple.
+        parts = [given]
     ports = _list_ports(node, sum(not isinstance(part, Mapping) for part in parts))
     values = parts.pop() if len(parts) > len(ports) else {}
     if len(parts) != len(ports) or not isinstance(values, Mapping) or not all(map(_fits, parts, ports)):
@@ -74,7 +80,8 @@ def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames
         )
     result: Json = {"outputs": {}}
     if own := [index for index, part in enumerate(parts) if not isinstance(part, Output)]:
-        (path := workspace.create_path()).write_bytes(pickle.dumps(tuple(parts[index] for index in own)))
+        returned = [Path(parts[at]).absolute() if "Files" in ports[at].types else parts[at] for at in own]
+        (path := workspace.create_path()).write_bytes(cloudpickle.dumps(returned if own[1:] else returned[0]))
         outputs = [{"name": ports[index].name, "type": ports[index].types[0]} for index in own]
         params = {"code": _RETURN_PICKLE, "params": {"path": str(path)}, "inputs": [], "outputs": outputs}
         result = workspace.execute(name, "algo_local_python", params | frames)
@@ -108,8 +115,6 @@ def _list_ports(node: Node, tables: int) -> list[Port]:
 def _fits(part: object, port: Port) -> bool:
     if isinstance(part, Output):
         return part.type in port.types and isinstance(part._transport, StoredAnswers)
-    return (
-        "Report" in port.types
-        if isinstance(part, Mapping)
-        else "Table" in port.types and isinstance(part, pd.DataFrame)
-    )
+    kinds: Json = {"Table": pd.DataFrame | pd.Series | np.ndarray, "Report": Mapping, "Files": str | os.PathLike}
+    kind = port.types[0]
+    return kind == "Object" or isinstance(part, kinds.get(kind, ())) or (kind == "Table" and is_polars(part))

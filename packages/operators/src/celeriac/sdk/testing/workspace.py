@@ -31,6 +31,7 @@ class Workspace:
         self._root, self._scratch = folder / "artifacts", folder / "scratch"
         self._bundles, self._context = bundles, context
         self._datasets: dict[str, Json] = {}
+        self.folders: dict[str, Path] = {}  # Of each operator that has run.
         self._numbers = itertools.count()
         for each in (self._scratch, self._root / "bundles", self._root / "runs" / RUN_ID):
             each.mkdir(parents=True)
@@ -56,6 +57,7 @@ class Workspace:
     ) -> Json:
         """Returns the result as a worker sends it, and raises whatever the operator raises."""
         plain, form = encode(params)
+        self.folders[name] = self.create_path()
         task = {
             "run_id": RUN_ID,
             "operator_id": name,
@@ -63,7 +65,7 @@ class Workspace:
             "params": json.loads(json.dumps(plain), parse_float=_read_number),
             "params_form": form,
             "inputs": inputs or {},
-            "output_prefix": uris.from_path(self.create_path() / "1"),
+            "output_prefix": uris.from_path(self.folders[name] / "1"),
             "artifact_root": uris.from_path(self._root),
             "datasets": self._datasets,
             "context": self._context,

@@ -1,0 +1,1 @@
+"""Finds, compiles and checks the Python and SQL of a folder, for the command line."""
