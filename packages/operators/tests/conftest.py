@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import gzip
 import os
 import secrets
@@ -33,6 +34,11 @@ def pytest_runtest_makereport():
 @pytest.hookimpl(wrapper=True)
 def pytest_make_collect_report():
     return mark_missing_library((yield))
+
+
+def pytest_collection_finish():
+    """Every full collection would otherwise search all imported libraries and collected tests for garbage."""
+    gc.freeze()
 
 
 @pytest.fixture(scope="session", autouse=True)

@@ -86,6 +86,24 @@ def test_a_run_of_hits_deploys_and_feeds_the_cache_after_the_first_run_is_remove
     assert Run(workspace, "c").train()[2].raw["reuse"] == {"kind": "hit", "run": "a"}
 
 
+def test_a_returned_model_from_the_cache_predicts_after_the_first_run_is_removed(workspace: Workspace) -> None:
+    source = "class Rule:\n    def predict(self, rows): return rows.x * 1.5\ndef run(inputs, params): return Rule()"
+    params = {"code": source, "outputs": [{"name": "model", "type": "Model"}]}
+    first, second = Run(workspace, "a"), Run(workspace, "b")
+    computed, cached = (run("python", params, run.read().out()) for run in (first, second))
+    assert kinds(computed, cached) == ["miss", "hit"]
+    shutil.rmtree(first.folder)
+    scored = second("model_predict", {}, workspace.table({"x": [2, 3]}), cached.out())
+    assert scored.columns()["predict_result"] == [3, 4.5]
+
+
+def test_a_dag_under_another_name_hits_and_still_explains_a_miss(workspace: Workspace) -> None:
+    Run(workspace, "a").train(C=1)
+    renamed = Run(workspace, "b", cache={"dag": "renamed", "refresh": False}).train(C=2)
+    assert kinds(*renamed) == ["hit", "hit", "miss"]
+    assert differing(renamed[-1]) == ["params.C"]
+
+
 def test_a_miss_names_the_parameter_and_both_values_stay_cached(workspace: Workspace) -> None:
     Run(workspace, "a").train(C=1.5)
     change = {"field": "params.C", "was": "1.5", "is": "2.5"}

@@ -200,3 +200,26 @@ def test_a_failure_passes_on_how_long_the_server_asks_to_wait(call, algorithm, p
     with pytest.raises(OperatorError) as raised:
         call(answer(429, **headers), algorithm=algorithm, **params)
     assert raised.value.details.get("retry_after_ms") == delay_ms
+
+
+JOB = {"algorithm": "wait_http", "expect": {"job.state": ["done", "empty"]}, "fail_on": {"job.state": "failed"}}
+
+
+@pytest.mark.parametrize(
+    ("given", "ending"),
+    [
+        *((answer(status), NotYet) for status in (200, 202, 404, 503)),
+        (b"", NotYet),
+        (answer(200, json.dumps({"job": {"state": SECRET}})), NotYet),
+        (answer(200, '{"job": {"state": "failed"}}'), InvalidInput),
+        (answer(401), InvalidInput),
+    ],
+)
+def test_a_wait_for_an_answer_goes_on_unless_it_cannot_come(call, given, ending):
+    with pytest.raises(ending) as raised:
+        call(given, **JOB)
+    assert SECRET not in str(raised.value)
+
+
+def test_the_expected_answer_ends_a_wait_and_becomes_its_values(call):
+    assert call(answer(200, '{"job": {"state": "done"}}'), **JOB)["values"]["job"] == {"state": "done"}

@@ -248,3 +248,11 @@ def test_settings_that_only_mlflow_applies_get_a_warning(workspace, tmp_path, mo
     imported(workspace, directory)
     assert ("ignored_settings" in warnings) == bool(named)
     assert not named or (named in warnings["ignored_settings"] and "python_function" in warnings["ignored_settings"])
+
+
+def test_a_classifier_keeps_the_method_that_mlflow_would_call(workspace, tmp_path):
+    directory = shutil.copytree(MODELS / "mlflow-sklearn", tmp_path / "model")
+    (directory / "MLmodel").write_text((directory / "MLmodel").read_text().replace("fn: predict", "fn: predict_proba"))
+    pipeline = make_pipeline(make_column_transformer((OneHotEncoder(), [3])), LogisticRegression())
+    import_extra("skops.io").dump(pipeline.fit(MIXED.to_numpy(), IS_WIDE), directory / "model.skops")
+    assert imported(workspace, directory).model.sidecar["predict_fn"] == "predict_proba"

@@ -170,6 +170,7 @@ def test_code_runs_only_on_request_and_a_writer_never(workspace, monkeypatch) ->
     read, trace, target = read_sorted(workspace), workspace.root / "trace", workspace.root.parent / "preview-out"
     code = f"def run(inputs, params):\n    open({str(trace)!r}, 'w').close()\n    return inputs[0]"
     assert Step(workspace, "python", {"code": code}, read).skipped == "needs_code"
+    assert Step(workspace, "python", {"code": code, "mlflow": "team"}, read, runs_code=True).skipped == "side_effect"
     assert not trace.exists()
     assert not Step(workspace, "python", {"code": code}, read, runs_code=True).table["is_exact"]
     assert trace.exists()

@@ -106,6 +106,29 @@ def test_a_store_that_was_copied_key_for_key_is_read_on_either_side(on_s3, tmp_p
         assert Deployment.load(deployed.out()["uri"]).predict(ROWS) == answers
 
 
+def test_a_cached_folder_and_object_outlive_the_run_that_made_them(on_s3):
+    ports = [{"name": kind, "type": kind} for kind in ("Files", "Object")]
+    give = "import os\ndef run(inputs, params):\n    os.makedirs('a/b 读')\n    return 'a', {2}"
+    take = "def run(inputs, params):\n    return {'n': (inputs[0] / 'b 读').is_dir() + max(inputs[1])}"
+    (first, folder), (second, _) = (start_run(on_s3, cache={"dag": "d", "refresh": False}) for _ in range(2))
+    _, made = (run("python", {"code": give, "outputs": ports}) for run in (first, second))
+    assert made.raw["reuse"]["kind"] == "hit"
+    storage.remove_tree(folder)
+    params = {"code": take, "inputs": ports, "outputs": [{"name": "report", "type": "Report"}]}
+    assert on_s3.run("algo_local_python", params, made.out(0), made.out(1)).metrics == {"n": 3}
+
+
+def test_a_cached_model_of_a_step_is_deployed_after_its_run_is_gone(on_s3):
+    fit = "from sklearn.linear_model import Ridge\ndef run(inputs, params):\n    return Ridge().fit([[0], [1]], [0, 1])"
+    params = {"code": fit, "outputs": [{"name": "model", "type": "Model"}]}
+    (first, folder), (second, _) = (start_run(on_s3, cache={"dag": "d", "refresh": False}) for _ in range(2))
+    _, made = (run("python", params) for run in (first, second))
+    assert made.raw["reuse"]["kind"] == "hit"
+    storage.remove_tree(folder)
+    deployed = second("model_deploy", {}, made.out()).out()["uri"]
+    assert Deployment.load(deployed).predict([[0.5]]) == [{"predict_result": pytest.approx(0.5)}]
+
+
 def on_host(host, workspace, name, params, *inputs):
     return Result(host.run(lambda: workspace.run(f"algo_local_{name}", params, *inputs).raw))
 

@@ -32,3 +32,10 @@ def test_a_run_takes_a_due_date_but_no_datetime_without_a_time_zone(monkeypatch)
     assert sent == [{"due_at": "2026-01-31"}]
     with pytest.raises(CeleriacError, match="time zone"):
         client.run("sales", due_at=datetime.datetime.fromisoformat("2026-01-31T02:00"))
+
+
+def test_a_model_version_is_named_by_a_keyword_or_in_the_reference():
+    client = Client("http://127.0.0.1:1", token="unused")
+    assert client.model("price", version=3).version == client.model("price/3").version == 3
+    with pytest.raises(CeleriacError, match="already names a version"):
+        client.model("price@champion", version=3)

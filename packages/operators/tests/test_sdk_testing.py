@@ -353,14 +353,6 @@ def test_a_series_that_arrives_as_a_frame_gives_one_warning(frames, capsys):
     assert capsys.readouterr().err.count("a Series is now a DataFrame") == (frames != "plain")
 
 
-def test_a_series_argument_is_refused_with_advice():
-    @operator
-    def count(labels: pd.Series) -> None: ...
-
-    with pytest.raises(CeleriacError, match=r"labels.iloc\[:, -1\]"):
-        dag(lambda: count(ops.read_file(dataset=7))).compile()
-
-
 def test_none_is_accepted_only_where_it_is_the_default():
     @operator
     def limit(most: int = None, least: int = 0) -> dict:  # noqa: RUF013

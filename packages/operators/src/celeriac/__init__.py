@@ -12,17 +12,20 @@ if TYPE_CHECKING:
     from .sdk.algorithms import ops
     from .sdk.approvals import Approval
     from .sdk.client import Client
+    from .sdk.dag_files import load_dag
     from .sdk.dags import Dag, Drift, dag
     from .sdk.errors import ApiError, CeleriacError, DagError
     from .sdk.expressions import Expression, current_run, item
     from .sdk.flow import run_dag, send_task, wait
     from .sdk.frames import Dataset
     from .sdk.graph import Step
-    from .sdk.hints import Report
+    from .sdk.hints import Object, Report
     from .sdk.models import Model
     from .sdk.operators import operator
     from .sdk.outputs import Output
+    from .sdk.projects import variable
     from .sdk.runs import Run, RunFailed
+    from .sdk.scripts import script
     from .steps.step_context import StepContext
 
 __all__ = [
@@ -37,6 +40,7 @@ __all__ = [
     "Drift",
     "Expression",
     "Model",
+    "Object",
     "Output",
     "Report",
     "Run",
@@ -46,10 +50,13 @@ __all__ = [
     "current_run",
     "dag",
     "item",
+    "load_dag",
     "operator",
     "ops",
     "run_dag",
+    "script",
     "send_task",
+    "variable",
     "wait",
 ]
 
@@ -58,17 +65,20 @@ _MODULES = {
     "algorithms": ["ops"],
     "approvals": ["Approval"],
     "client": ["Client"],
+    "dag_files": ["load_dag"],
     "dags": ["Dag", "Drift", "dag"],
     "errors": ["ApiError", "CeleriacError", "DagError"],
     "expressions": ["Expression", "current_run", "item"],
     "flow": ["run_dag", "send_task", "wait"],
     "frames": ["Dataset"],
     "graph": ["Step"],
-    "hints": ["Connection", "Report", "StepContext"],
+    "hints": ["Connection", "Object", "Report", "StepContext"],
     "models": ["Model"],
     "operators": ["operator"],
     "outputs": ["Output"],
+    "projects": ["variable"],
     "runs": ["Run", "RunFailed"],
+    "scripts": ["script"],
 }
 
 install_finder()

@@ -143,7 +143,10 @@ NAMES = {
     "data.files.column_types": {"deprecated": ["EXAMPLE_LENGTH", "TextSurvey"]},
     "data.files.readers": {"data.files.csv_reader": ["CsvReader"]},
     "dataframes.frames": {"steps.reports": ["to_report"]},
-    "imported.predictor": {"imported.input_columns": ["column_of", "numbered", "type_of"]},
+    "imported.predictor": {
+        "imported.input_columns": ["column_of", "numbered", "type_of"],
+        "imported.reasons": ["reason_of"],
+    },
     "imported.pyfunc.model": {"imported.formats": ["read_pyfunc"]},
     "runner.operator_task": {"execution.attempt": ["RESULT_LIMIT_BYTES"]},
     "runtime.descendants": {"runtime.system": ["adopt_orphans"]},

@@ -14,6 +14,7 @@ from typing import Any, NamedTuple
 from ..context import Context
 from ..data.permissions import require_language, runnable
 from ..errors import OperatorError, did_you_mean
+from ..python_operator.tracked import track
 from ..spark.failures import failure, is_from_spark
 from ..spark.lazy import LazyModule, sql
 from ..spark.session import session
@@ -55,7 +56,8 @@ def run(ctx: Context) -> None:
             module = code.load()
             if not callable(getattr(module, "run", None)):
                 raise ctx.invalid(code.param, "must define run(spark, inputs, params)")
-            step = StepContext(is_dry_run=ctx.is_dry_run)
+            step = StepContext(is_dry_run=ctx.is_dry_run, channel=ctx.hold(track).channel)
+            step.recorder.name_file = code.name_file
             offered = {PARAMETER: step} if takes_context(module.run, skipped=3) else {}
             returned = module.run(
                 spark, inputs, decode(ctx.params["params"], ctx.params.get("python_types")), **offered
@@ -118,6 +120,7 @@ def open_source(ctx: Context, param: str, name: str, source: str | bytes, folder
         # Last, so that a neighbour never hides a library.
         sys.path += [str(folder)] if folder else []
         neighbours = read_neighbours(source, folder) if folder else {}
+        ctx.hold(track).outside_code = [source, neighbours]
         yield UserCode(param, name, name_file, load, neighbours)
 
 

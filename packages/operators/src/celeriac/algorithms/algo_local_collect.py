@@ -17,6 +17,7 @@ from ..context import Context
 from ..data.table_parts import store_parts
 from ..errors import ArtifactNotFound, InvalidInput
 from ..preparing.preparation import find_common_type, integer_as_decimal
+from ..python_operator.file_ports import gather_files
 from ..runtime.compat import zip
 from ..storage import inventory, references, storage
 from ..values import LARGEST_INTEGER
@@ -30,14 +31,18 @@ Item = dict[str, Any]
 
 def run(ctx: Context) -> None:
     listed = read_list(ctx)
-    ctx.declare_tables(listed["ports"])
+    kinds = {int(port): each.get("type") for item in listed["items"] for port, each in item["outputs"].items()}
+    files = [port for port in listed["ports"] if kinds.get(port) == "Files"]
+    ctx.declare_tables(listed["ports"], files=files)
     for port in listed["ports"]:
         uris = {
             item["index"]: references.resolve(output["uri"], ctx.artifact_root)
             for item in listed["items"]
-            if (output := item["outputs"].get(str(port))) and output.get("type", "Table") == "Table"
+            if (output := item["outputs"].get(str(port))) and output.get("type", "Table") in ("Table", "Files")
         }
-        if uris:
+        if port in files:
+            gather_files(ctx, port, uris)
+        elif uris:
             schema, facts = survey(ctx, port, uris)
             store_parts(ctx, port, read_parts(ctx, uris, schema), facts)
         else:

@@ -16,7 +16,8 @@ def run(ctx: Context) -> None:
             print(f"{name} = {summary[name]:.6f} ± {summary[f'{name}_std']:.6f}")
         else:
             print(f"{name} is not defined on every fold; fewer folds may help")
-    ctx.write_report(0, summary, [trial.chart()], algorithm=trainer.name, evaluated=ctx.table(0).uri)
+    facts = {"algorithm": trainer.name, "evaluated": ctx.table(0).uri, "positive": trial.outcomes[0].positive}
+    ctx.write_report(0, summary, [trial.chart()], **facts)
     steps = total_steps(ctx, 1)
     ctx.progress(steps, steps, "measured")
 

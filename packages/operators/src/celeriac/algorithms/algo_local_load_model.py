@@ -30,8 +30,7 @@ def run(ctx: Context) -> None:
             "check its name and its version or alias with `celeriac models list`, then start a new run"
         )
     deployment = read_sidecar(pin["uri"])
-    # An imported version has no other model artifact than its deployment.
-    uri = pin["uri"] if "imported" in deployment else deployment["model"]
+    uri = pin["uri"] if ModelArtifact(pin["uri"], deployment).is_uploaded else deployment["model"]
     if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
         raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
     model = ModelArtifact(uri)

@@ -17,6 +17,7 @@ from ..drift.reference import build_input_reference, build_score_reference
 from ..drift.score_histogram import Sampler
 from ..drift.spaced_rows import SpacedRows
 from ..errors import OperatorError
+from ..imported.pyfunc.answers import TOLERANCE, are_close
 from ..runtime.compat import zip
 from ..runtime.extras import import_extra
 from ..serving.answerable import answerable_rows
@@ -27,6 +28,7 @@ from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
 from ..serving.kept_tokens import find_kept_tokens
 from ..serving.model_preparation import read_raw_table, reading_steps
 from ..storage.strict_json import dumps
+from ..tabular.columns import label_text
 from ..transforms import Transform
 from ..transforms.python_step import PythonStep
 
@@ -50,6 +52,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     if ctx.has_input(1):
         metrics |= ctx.report_input(1)["metrics"]
         warn_of_other_threshold(ctx, ctx.report_input(1), threshold.get("threshold"))
+    positive = (ctx.report_input(1) if ctx.has_input(1) else model.sidecar).get("positive")
     accepted, raw = signature(model, chain), read_raw_table(model)
     sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
@@ -63,7 +66,9 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "signature": accepted,
         "classes": model.sidecar.get("classes"),
         **threshold,
+        **({"predict_fn": method} if (method := model.sidecar.get("predict_fn")) else {}),
         "metrics": metrics,
+        **({} if positive is None else {"positive_label": label_text(positive)}),
         "algorithm": model.sidecar["algorithm"],
         "params": model.sidecar["params"],
         "data_hash": model.sidecar.get("data_hash"),
@@ -74,7 +79,12 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         "score_histogram": build_score_reference(ctx, model, sampler),
         "input_histograms": build_input_reference(model, chain, raw, accepted["inputs"], sampler),
     }
-    verify(model, chain, sample)
+    verify(
+        model,
+        chain,
+        sample,
+        max(TOLERANCE, ctx.params["tolerance"]) if "imported" in model.sidecar else ANSWER_TOLERANCE,
+    )
     written: list[tuple[Deployment, list[pa.Table]]] = []
     uri = ctx.write_deployment(0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample)))
     report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
@@ -134,10 +144,17 @@ def write(
     sidecar = lineage | created_by | {"reading": raw.sidecar.get("reading"), "kept_tokens": kept_tokens}
     if any(read_sidecar(uri)["kind"] == PythonStep.kind for uri in chain_uris):
         sidecar["isolated"] = True
+    runtime = ctx.params["runtime"]
+    if "imported" in model.sidecar:
+        reason = "the model of a Python step runs in Python"
+        if runtime == "native":
+            raise ctx.invalid("runtime", f"{reason}; choose auto or python")
+        runtime = "python"
+        sidecar |= {"imported": model.sidecar["imported"], "isolated": True, "scorer": {"file": None, "reason": reason}}
     if rules.columns:
         sidecar["as_trained"] = rules.state
     extremes = partial(choose_extremes, model, chain, raw, sample)
-    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, ctx.params["runtime"], extremes)
+    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, runtime, extremes)
 
 
 def sample_rows(
@@ -165,6 +182,8 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
         row = apply_chain(chain, sample.slice(index, 1), serving=True)
         alone = model.score(model.matrix(row))
         same = alone.labels[0] == together.labels[index]
+        if model.is_custom:
+            same = are_close(alone.labels[0], together.labels[index], tolerance)
         if model.is_regression:  # sums over features may be taken in another order
             same = np.isclose(alone.labels[0], together.labels[index], rtol=tolerance, atol=tolerance)
         if same and alone.probabilities is not None and together.probabilities is not None:
@@ -195,6 +214,10 @@ def library_versions(model: ModelArtifact) -> dict[str, str]:
 
     import pandas
 
+    if imported := model.sidecar.get("imported"):
+        own = {model.sidecar["library"].lower(): model.sidecar["library_version"], "python": platform.python_version()}
+        used = own | imported.get("libraries", {}) | imported.get("versions", {})
+        return {name.replace("-", "_"): version for name, version in used.items()}
     if model.file == PLAIN_FILE:
         version = model.sidecar.get("library_version", "unknown")
         library = "spark" if model.sidecar.get("library") == "spark.ml" else "scikit_learn"

@@ -26,6 +26,7 @@ from ..imported.input_columns import type_of
 from ..imported.mlflow_directory import PYFUNC_HINT
 from ..imported.model import ImportedModel
 from ..imported.predictor import Predictor
+from ..imported.pyfunc.answers import TOLERANCE
 from ..serving.deployments import SAMPLE_CELLS, write_deployment
 from ..serving.importing import registration
 from ..serving.importing.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
@@ -34,7 +35,7 @@ from ..serving.importing.sample_check import nullable_inputs, require_expected, 
 from ..serving.importing.sparse_training import require_dense_training
 from ..storage import storage, uris
 from ..tabular.columns import label_text
-from .algo_local_model_deploy import description, store_threshold, verify
+from .algo_local_model_deploy import description, library_versions, store_threshold, verify
 
 STORED_ROWS = 50
 LEAST_HISTOGRAM_ROWS = 100
@@ -54,6 +55,9 @@ def run(ctx: Context) -> None:
     if (pyfunc := predictor.pyfunc) is not None:
         predictor, environment = registration.install_and_load(ctx, predictor, pyfunc)
         imported |= environment
+    if predictor.stored is not None:
+        imported |= predictor.stored.start(may_substitute=ctx.params["allow_other_version"])
+        predictor.stored.require_own_answers()
 
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
@@ -74,12 +78,14 @@ def run(ctx: Context) -> None:
     threshold = store_threshold(ctx, model)  # Only now: the expected labels follow the model's own rule.
     stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
     if pyfunc is None:
-        verify(model, [], stored, ctx.params["tolerance"])
+        verify(model, [], stored, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
     else:
         registration.require_row_wise(model, stored, ctx.params["tolerance"])
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
     if pyfunc is not None:
         facts |= registration.serving_facts(model, pyfunc)
+    if model.is_object:
+        facts |= {"isolated": True, "library_versions": library_versions(model)}
 
     def write(place: str) -> None:
         source, target = uris.join(upload, "model"), uris.join(place, model.file)
@@ -118,6 +124,8 @@ def read_sample(ctx: Context, predictor: Predictor) -> tuple[pa.Table | None, pa
     if not ctx.has_input(0):
         if name is not None:
             raise ctx.invalid("expected_col", "there is no sample to take it from")
+        if predictor.stored is not None:
+            return predictor.stored.rows, None
         return None if predictor.example is None else pa.Table.from_pandas(predictor.example), None
     sample = ctx.table(0).read().slice(0, ROWS)
     if sample.num_rows == 0:
@@ -131,6 +139,8 @@ def read_sample(ctx: Context, predictor: Predictor) -> tuple[pa.Table | None, pa
 
 def with_integers(model: ImportedModel, inputs: Inputs, rows: pa.Table, *, is_made_up: bool) -> Inputs:
     """The inputs, with the type `integer` where the model tells 1 from 1.0."""
+    if model.is_object:
+        return inputs  # It has recorded its types.
     if is_made_up and (known := model.estimator.integer_categories):
         rows, values = rows.take([0] * len(known)), pa.array(known, pa.float64())
         rows = pa.table({name: values if name in inputs.maybe_integers else rows[name] for name in rows.column_names})
@@ -168,14 +178,13 @@ def choose_zeros(ctx: Context, model: ImportedModel, sample: pa.Table | None, ex
 def model_facts(ctx: Context, predictor: Predictor, inputs: Inputs) -> dict[str, Any]:
     classes = class_names(predictor, ctx.params["classes"])
     types = {column.name: column.type for column in inputs.columns}
-    return {
-        "task": predictor.task,
-        "algorithm": predictor.algorithm,
-        "library": predictor.library,
-        "library_version": predictor.version,
+    positive, own = ctx.params["positive"], predictor.stored and predictor.stored.meaning["positive"]
+    if positive is None and own is not None:
+        positive = label_text(classes[predictor.classes.index(own)])
+    return predictor.describe() | {
         "features": [{"name": name, "dtype": types[name]} for name in inputs.features],
         "classes": classes or None,
-        "positive": positive_class(classes, ctx.params["positive"]),
+        "positive": positive_class(classes, positive),
         "fitted_on": ctx.table(0).uri if ctx.has_input(0) else None,
     }
 
@@ -224,6 +233,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
             "outputs": output_signature(model, has_probabilities=predictor.has_probabilities),
         },
         "classes": model.sidecar["classes"],
+        **({"predict_fn": predictor.predict_fn} if predictor.predict_fn else {}),
         "metrics": {},
         "algorithm": predictor.algorithm,
         "params": {"sha256": ctx.params["sha256"]},

@@ -37,7 +37,7 @@ def run(ctx: Context) -> None:
     uri = ctx.write_model(0, model.estimator, facts | {"metrics": facts.get("metrics", {}) | metrics})
     ctx.compat(facts.get("compat") or [])
     charts = [trials_chart(ranked, metric), best.chart()]
-    ctx.write_report(1, metrics, charts, model=uri, best_params=best.candidate)
+    ctx.write_report(1, metrics, charts, model=uri, best_params=best.candidate, positive=facts.get("positive"))
     # As metrics of the operator, the chosen numbers get columns in the table of experiments.
     for name, value in best.candidate.items():
         if type(value) in (int, float):

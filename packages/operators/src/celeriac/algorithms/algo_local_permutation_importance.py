@@ -13,6 +13,7 @@ from ..artifacts import reports
 from ..artifacts.models import ModelArtifact
 from ..artifacts.partial_reads import column_groups
 from ..context import Context
+from ..errors import InvalidInput
 from ..learning.importances import BARS
 from ..serving.model_preparation import Preparation
 from ..tabular.columns import with_columns
@@ -21,6 +22,8 @@ from ..validation.measures import Truth, chosen_metric, measured, merit, read_tr
 
 def run(ctx: Context) -> None:
     source, model = ctx.table(0), ctx.model(1)
+    if "imported" in model.sidecar and not (model.is_regression or model.has_probabilities):
+        raise InvalidInput("permutation importance needs a regression, or a classifier with predict_proba")
     if source.uri == model.sidecar.get("fitted_on"):
         print("warning: these are the training rows, on which a feature that the model has memorised looks important")
     target, weight = ctx.params["y_col"] or model.sidecar.get("target"), ctx.params["weight_col"]
@@ -66,10 +69,14 @@ def shuffled_losses(ctx: Context, model: ModelArtifact, x: np.ndarray, truth: Tr
     repeats, seed, done = ctx.params["n_repeats"], ctx.params["random_state"], itertools.count()
 
     def score(_estimator: Any, shuffled: np.ndarray, _y: Any) -> float:
+        if model.is_object:
+            shuffled = pa.table([column.take(shuffled[:, at]) for at, column in enumerate(x.columns)], model.features)
         value = measured(model, shuffled, truth).get(metric, math.nan)
         ctx.progress(next(done), x.shape[1] * repeats, "shuffling")
         return merit(metric, value)
 
+    # An object takes a table of any types, so the numbers of its rows are shuffled instead.
+    cells = np.indices(x.shape)[0] if model.is_object else x
     # scikit-learn insists on an estimator of its own kind, but only hands it to `score`.
-    found = permutation_importance(DummyRegressor(), x, None, scoring=score, n_repeats=repeats, random_state=seed)
+    found = permutation_importance(DummyRegressor(), cells, None, scoring=score, n_repeats=repeats, random_state=seed)
     return found.importances

@@ -1,28 +1,26 @@
-"""Runs the user's Python code on DataFrames. See `celeriac.steps`."""
+"""Runs the user's Python code. See `celeriac.steps`."""
 
 from __future__ import annotations
 
 import contextlib
 from typing import Any
 
-from ..artifacts import reports
 from ..connections import Connection
 from ..connections.named_connections import load_named_connections
 from ..context import Context
-from ..dataframes import frame_notes
-from ..dataframes.frame_packing import Packed
-from ..environments import Callback
-from ..environments.placement import AnyProgram, open_program, prepare_step, report_versions
+from ..environments.placement import AnyProgram, prepare_step, report_versions
 from ..errors import did_you_mean
 from ..manifests import params as schemas
-from ..python_operator.frame_inputs import choose_notes
 from ..python_operator.learnt_columns import describe_learning
-from ..python_operator.model_input import open_predictor
+from ..python_operator.opening import open_step
+from ..python_operator.ports import WRITERS, RunningStep, read_input
 from ..python_operator.served import apply_wired, fit_and_apply, is_transform_wired
+from ..python_operator.tracked import track
 from ..runtime.compat import zip
 from ..steps.reports import Report, choose_values
 from ..steps.source import Source, read_bundle
 from ..storage import storage
+from ..storage.folders import Unstorable
 
 
 def run(ctx: Context) -> None:
@@ -34,16 +32,20 @@ def run(ctx: Context) -> None:
     environment = prepare_step(requirements) if requirements else None
     if environment is not None:
         report_versions(environment, requirements, ctx.warn)
-    with contextlib.closing(open_program(environment, source)) as program:
+    versions = environment.versions if environment else {}
+    with contextlib.closing(open_step(ctx, environment, source, connections)) as program:
         if program.call("has_fit") or ctx.params["row_wise"]:
             if connections:
                 problem = "an operator that is row-wise or has fit and transform cannot have them"
                 raise ctx.invalid("connections", f"{problem}, because a served model repeats it")
-            fit_and_apply(ctx, program, source, environment.versions if environment else {})
+            if any(port.get("as", "pandas") != "pandas" for port in ctx.ports("inputs")):
+                problem = "an operator that is row-wise or has fit and transform takes a pandas DataFrame"
+                raise ctx.invalid("inputs", f"{problem}; convert it in the code")
+            fit_and_apply(ctx, program, source, versions)
         elif any(port["type"] == "Transform" for port in (*ctx.ports("inputs"), *ctx.ports("outputs"))):
             raise ctx.invalid("row_wise", "a step with a Transform port must be row-wise, or have fit and transform")
         else:
-            run_once(ctx, program, source, connections)
+            run_once(ctx, program, source, connections, versions)
 
 
 def read_source(ctx: Context) -> Source:
@@ -80,32 +82,32 @@ def check_values(ctx: Context) -> dict[str, Any]:
     return given | {name: spec["default"] for name, spec in specs.items() if "default" in spec and name not in given}
 
 
-def run_once(ctx: Context, program: AnyProgram, source: Source, connections: dict[str, Connection]) -> None:
+def run_once(
+    ctx: Context,
+    program: AnyProgram,
+    source: Source,
+    connections: dict[str, Connection],
+    versions: dict[str, str] | None = None,
+) -> None:
     """A model cannot repeat this step, so one that is trained downstream takes the columns as they leave it."""
     inputs, outputs = ctx.ports("inputs"), ctx.ports("outputs")
     values = {port["name"]: read_input(ctx, port, source) for port in inputs}
     ctx.progress(1, 3, "running", at_once=True)
     wanted = [(port["name"], port["type"]) for port in outputs]
-    results, passed = program.call("run", values, wanted, ctx.is_dry_run, connections)
+    results, passed = program.call("run", values, wanted, ctx.is_dry_run, connections, ctx.hold(track).channel)
+    del values
     made = [result for port, result in zip(outputs, results, strict=True) if port["type"] == "Table"]
     if len(made) == 1 and [port["type"] for port in inputs] == ["Table"] and ctx.has_input(0):
-        ctx.learning = describe_learning(source, values[inputs[0]["name"]].table, made[0].table)
-    del values
+        ctx.learning = describe_learning(source, ctx.table(0), made[0].table)
     for name, value in passed.items():
         ctx.value(name, value)
     ctx.progress(2, 3, "writing", at_once=True)
-    tables = 0
+    step = RunningStep(ctx, source, program, versions or {})
     for port, result in zip(outputs, results, strict=True):
-        if port["type"] == "Table":
-            facts = frame_notes.write_notes(ctx.outputs.place(str(port["index"])), result.notes)
-            ctx.write_table(port["index"], result.table, facts=facts | {"transforms": []})
-            ctx.metric(f"{port['name']}_rows" if tables else "rows", result.table.num_rows)
-            tables += 1
-        else:
-            texts = [[name, value] for name, value in result.figures.items() if isinstance(value, str)]
-            metrics = {name: value for name, value in result.figures.items() if not isinstance(value, str)}
-            charts = [reports.table("values", "Other values", ["name", "value"], texts)] if texts else []
-            ctx.write_report(port["index"], metrics, charts, entries=result.entries, left_out=result.left_out)
+        try:
+            WRITERS[port["type"]](step, port, result)
+        except Unstorable as problem:
+            program.call("refuse_output", port["name"], problem.message)
     returned = [result for result in results if isinstance(result, Report)]
     for name, value in choose_values(returned, passed, ctx.result()["metrics"]).items():
         ctx.value(name, value)
@@ -113,20 +115,3 @@ def run_once(ctx: Context, program: AnyProgram, source: Source, connections: dic
         # Only an attempt that wrote something is committed, and without a commit a redelivery would run it again.
         storage.write_bytes(ctx.outputs.place("ran"), b"")
     ctx.progress(3, 3, "written")
-
-
-def read_input(ctx: Context, port: dict[str, Any], source: Source) -> Any:
-    index = port["index"]
-    if not ctx.has_input(index):
-        return None
-    if port["type"] == "Model":
-        tables = [each["index"] for each in ctx.ports("inputs") if each["type"] == "Table"]
-        return Callback(open_predictor(ctx, index, [each for each in tables if ctx.has_input(each)]))
-    if port["type"] == "Report":
-        report = ctx.report_input(index)
-        for name in report.get("left_out", []):
-            reason = "is too large or is not plain data; return it as a table, or convert it"
-            ctx.warn("report_entry_left_out", f'the input "{port["name"]}" lacks "{name}", which {reason}')
-        return Report(report["metrics"], report.get("entries"))
-    table = ctx.table(index).read(ctx.table(index).schema.names)
-    return Packed(table, choose_notes(ctx, index, table, source))

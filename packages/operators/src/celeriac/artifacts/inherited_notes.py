@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 
 # These move cells without changing them.
 _MOVING = {"split_data", "filter", "sample", "select_columns", "select_features", "append", "join"}
+_MOVING |= {"sort", "deduplicate"}
 # These change no columns but those of their transform.
 _TRANSFORMING = {"binning", "cast", "date_parts", "derive", "fill_missing", "label_encode", "one_hot", "pca", "scale"}
 _TRANSFORMING |= {"standardize", "target_encode", "tfidf"}

@@ -39,7 +39,7 @@ def integer_type(categories: Iterable[Any]) -> str | None:
 
 def find_long_inputs(model: ModelArtifact, chain: list[Transform]) -> dict[str, str]:
     """The integer inputs from which an encoder or the model gets long categories, each with its type."""
-    if "imported" in model.sidecar:
+    if "imported" in model.sidecar and not model.is_object:
         return {name: kind for name, known in feature_categories(model).items() if (kind := integer_type(known))}
     needed = _find_long_columns(feature_categories(model), model.sidecar["features"])
     for step in reversed(chain):
@@ -63,9 +63,10 @@ def _find_long_columns(categories: dict[str, list[Any]], specs: list[dict[str, A
     }
 
 
-def _find_computed_inputs(chain: list[Transform]) -> set[str]:
-    """The 64-bit integers that reach an expression or a Python operator, where any digit may matter."""
-    needed: dict[str, Need] = {}
+def _find_computed_inputs(model: ModelArtifact, chain: list[Transform]) -> set[str]:
+    """The 64-bit integers that reach an expression or a user's code, where any digit may matter."""
+    taken = model.sidecar.get("imported", {}).get("integers", [])
+    needed: dict[str, Need] = {name: {"dtype": "int64", "nullable": True} for name in taken}
     for step in reversed(chain):
         if isinstance(step, Derive):
             needed |= {spec["name"]: {"dtype": None, "nullable": True} for spec in step.state["columns"]}
@@ -76,7 +77,7 @@ def _find_computed_inputs(chain: list[Transform]) -> set[str]:
 
 def mark_long_inputs(inputs: list[dict[str, Any]], model: ModelArtifact, chain: list[Transform]) -> None:
     """Adds the flags by which gateways refuse rounded numbers and let digits through."""
-    names, computed = find_long_inputs(model, chain), _find_computed_inputs(chain)
+    names, computed = find_long_inputs(model, chain), _find_computed_inputs(model, chain)
     for spec in inputs:
         if spec["name"] in names and spec["type"] == "number":
             spec.update(integer=True, long=True)

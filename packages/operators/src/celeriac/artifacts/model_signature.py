@@ -27,7 +27,7 @@ def signature(model: ModelArtifact, chain: list[Transform]) -> dict[str, Any]:
         for name, need in needed.items()
     ]
     mark_long_inputs(inputs, model, chain)
-    return {"inputs": inputs, "outputs": output_signature(model)}
+    return {"inputs": inputs, "outputs": output_signature(model, has_probabilities=model.has_probabilities)}
 
 
 def output_signature(model: ModelArtifact, *, has_probabilities: bool = True) -> list[dict[str, str]]:
@@ -42,7 +42,7 @@ def output_signature(model: ModelArtifact, *, has_probabilities: bool = True) ->
     outputs = [{"name": "predict_result", "type": kind}]
     if has_probabilities:
         outputs.append({"name": "predict_probability", "type": "number"})
-    if model.has_points:
+    if "imported" not in model.sidecar and model.has_points:
         outputs.append({"name": "predict_points", "type": "number"})
     return outputs
 

@@ -73,6 +73,16 @@ class ModelArtifact:
         """Whether an answer may be any JSON value, as those of MLflow's python_function models are."""
         return self.sidecar["task"] == "custom"
 
+    @property
+    def is_object(self) -> bool:
+        """Whether it is a user's Python object, which is stored with its code."""
+        return bool(self.sidecar.get("imported", {}).get("is_object"))
+
+    @property
+    def is_uploaded(self) -> bool:
+        """Such a model has no training table, and no other artifact than its deployment."""
+        return "imported" in self.sidecar and not self.sidecar["imported"].get("is_from_step")
+
     def result_columns(self, name: str, labels: np.ndarray) -> dict[str, pa.Array]:
         return {name: label_array(labels)}
 
@@ -195,11 +205,15 @@ def write_model(place: str, estimator: Any, facts: dict[str, Any]) -> dict[str, 
     files = _model_files(estimator)
     for name, content in files.items():
         storage.write_bytes(uris.join(place, name), content)
+    return write_model_sidecar(place, {name: len(content) for name, content in files.items()}, facts)
+
+
+def write_model_sidecar(place: str, sizes: dict[str, int], facts: dict[str, Any]) -> dict[str, Any]:
     sidecar = {
         "format": 1,
         "type": "Model",
-        "files": list(files),
-        "bytes": sum(map(len, files.values())),
+        "files": list(sizes),
+        "bytes": sum(sizes.values()),
         "created_at": commit.utc_now(),
         **facts,
     }
@@ -240,7 +254,7 @@ def label_array(values: np.ndarray) -> pa.Array:
 
 def feature_categories(model: ModelArtifact) -> dict[str, list[Any]]:
     """The known categories of each feature that the model encodes itself."""
-    if "imported" in model.sidecar:
+    if model.is_uploaded or ("imported" in model.sidecar and not model.is_object):
         own = zip(model.features, model.estimator.columns, strict=False)
         return {name: list(column.categories) for name, column in own if len(column.categories)}
     return {each["name"]: each["categories"] for each in model.sidecar["features"] if "categories" in each}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import sys
@@ -9,7 +10,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import unquote
 
+from ..connections.allow_lists import ALLOW_LIST_KEYS, find_refusal, read_allow_list
 from ..context import Context
+from ..errors import InvalidParams
 from ..storage import references, uris
 
 # Ends the name of the default data directory, and of the folders in which `write_file` keeps its receipts.
@@ -63,6 +66,7 @@ def writable(ctx: Context, uri: str) -> str:
         raise ctx.invalid(
             "path", f"{uri} is among Celeriac's own data or code; to keep a table there, use write_dataset"
         )
+    _require_own_root(ctx, str(path))
     return target
 
 
@@ -81,6 +85,7 @@ def writable_on_cluster(ctx: Context, uri: str) -> str:
     store = ctx.artifact_root
     if store and (_is_within(target, store) or _is_within(store, target)):
         raise ctx.invalid("path", f"{uri} holds Celeriac's own data; choose another directory")
+    _require_own_root(ctx, target)
     return target
 
 
@@ -113,6 +118,7 @@ def _writable_key(ctx: Context, uri: str) -> str:
     holds_store = _is_within(unquote(ctx.artifact_root or ""), uri)
     if holds_store or any(name.endswith(PRIVATE_SUFFIX) for name in uri.split("/")[3:]):
         raise ctx.invalid("path", f"{uri} holds Celeriac's own data; choose another prefix")
+    _require_own_root(ctx, uri)
     return target
 
 
@@ -149,7 +155,39 @@ def _is_within(uri: str, root: str) -> bool:
 
 
 def _listed(variable: str) -> list[str]:
+    if variable == "CELERIAC_WRITE_ROOTS" and (reserved := _read_root_users()) is not None:
+        return list(reserved)
     return _ROOT.findall(os.environ.get(variable, ""))
+
+
+def _read_root_users() -> dict[str, dict[str, list[str]]] | None:
+    """The allow list of each write root, if the variable has its JSON form."""
+    text = os.environ.get("CELERIAC_WRITE_ROOTS", "")
+    if not text.lstrip().startswith("{"):
+        return None
+    try:
+        roots = json.loads(text)
+        for root, users in roots.items():
+            # A misspelt key would open the root to everyone.
+            if not isinstance(users, dict) or users.keys() - ALLOW_LIST_KEYS:
+                raise ValueError(f'{root} may have only "teams" and "dags"')
+        return {root: read_allow_list(users) for root, users in roots.items()}
+    except ValueError as problem:
+        example = '{"/data/risk": {"teams": ["risk"]}, "/data/shared": {}}'
+        raise InvalidParams(f"CELERIAC_WRITE_ROOTS must be JSON such as {example}: {problem}") from None
+
+
+def _require_own_root(ctx: Context, target: str) -> None:
+    """The innermost root around the target decides. So does every root inside it, which the write would replace."""
+    roots = [
+        (str(_resolve_local([root])[0]) if uris.is_local(root) else root.rstrip("/"), lists)
+        for root, lists in (_read_root_users() or {}).items()
+    ]
+    innermost = max((root for root, _ in roots if _is_within(target, root)), key=len, default=None)
+    for root, lists in roots:
+        is_touched = root == innermost or _is_within(root, target)
+        if is_touched and (refusal := find_refusal(f"the write root {root}", lists, ctx.owner)):
+            raise ctx.invalid("path", refusal)
 
 
 def _resolve_local(places: Sequence[str]) -> list[Path]:

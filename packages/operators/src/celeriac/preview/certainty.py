@@ -13,7 +13,7 @@ from ..tabular.columns import decoded
 from .row_wise import list_computed_columns
 
 # Their rows may not occur in a run: a join of samples has other gaps, and a sum over a sample is another sum.
-MIXING = ("sql", "join", "group_by", "sample", "model_predict")
+MIXING = ("sql", "join", "group_by", "pivot", "deduplicate", "sample", "model_predict")
 # Each value that they output comes from one value of the same column.
 BY_VALUE = ("select_columns", "filter", "split_data", "sample", "pass_through", "cast", "fill_missing", "derive")
 BY_VALUE_FEATURES = ("standardize", "scale", "one_hot", "label_encode", "date_parts")
@@ -73,6 +73,8 @@ def advance(
         is_mixed=before.is_mixed or name in MIXING,
         complete=list(_still_complete(before.complete, name, params, source, outputs)),
     )
+    if name == "pivot":
+        return after._replace(stems=(), has_open_names=params["names_from"] not in before.complete)
     if name == "group_by" or (name == "select_columns" and params["include"] and not params["regex"]):
         return after._replace(stems=(), has_open_names=False)
     return after._replace(stems=[*before.stems, *_open_stems(before, name, params, source, outputs[0])])
@@ -98,7 +100,7 @@ def _open_stems(before: Certainty, name: str, params: dict[str, Any], source: pa
 def _still_complete(
     columns: Iterable[str], name: str, params: dict[str, Any], source: pa.Table, outputs: list[pa.Table]
 ) -> Iterable[str]:
-    if name not in (*BY_VALUE, *BY_VALUE_FEATURES):
+    if name not in (*BY_VALUE, *BY_VALUE_FEATURES, "sort"):
         return
     replaced = {*(each["name"] for each in params.get("expressions") or ()), *(params.get("rename") or {}).values()}
     least = FREQUENT_ROWS if name in DRAWING else 1

@@ -11,7 +11,13 @@ from ..storage import references
 
 # Built-in algorithms of these categories only compute their outputs.
 PURE_CATEGORIES = ("preprocess", "feature", "train", "predict", "evaluate")
-NEVER_RUN = {"wait_file": "waits", "wait_sql": "waits", "model_batch_predict": "whole_data", "collect": "for_each"}
+NEVER_RUN = {
+    "wait_file": "waits",
+    "wait_sql": "waits",
+    "wait_http": "waits",
+    "model_batch_predict": "whole_data",
+    "collect": "for_each",
+}
 
 
 def find_manifest(algo_name: str) -> dict[str, Any]:
@@ -29,6 +35,8 @@ def why_not_run(ctx: Context, manifest: dict[str, Any], *, runs_code: bool) -> s
         return "side_effect" if manifest.get("category") == "deploy" else on_request
     if name in NEVER_RUN:
         return NEVER_RUN[name]
+    if name == "python" and ctx.params["mlflow"]:
+        return "side_effect"
     if name == "python":
         return "environment" if ctx.params["requirements"] else on_request
     if name == "read_sql":

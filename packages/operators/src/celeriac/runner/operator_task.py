@@ -1,4 +1,4 @@
-"""Reads a worker's task, which asks for an attempt, a step of a preview or the file of a view."""
+"""Reads a worker's task, which asks for an attempt, a step of a preview, a table query or the file of a view."""
 
 from __future__ import annotations
 
@@ -35,6 +35,11 @@ def execute(
         from ..preview.step import run_step
 
         return run_step(task)
+    if "table_query" in task:
+        from ..table_queries.task import run_table_query
+
+        run_table_query(task)
+        return {"outputs": {}, "metrics": {}, "compat": []}
     if "materialize" in task:
         with inventory.session():
             materialize(task["materialize"])

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from ..connections.allow_lists import ALLOW_LIST_KEYS, find_refusal, read_allow_list
 from ..context import Context
 from ..errors import did_you_mean
 from ..masking import create_masker, find_secrets
@@ -42,7 +43,13 @@ def connection(ctx: Context, name: str, *, is_writing: bool = False) -> dict[str
         raise ctx.invalid(
             "connection", f'"{name}" is read-only; an administrator allows writing with "writable": true in {VARIABLE}'
         )
-    return {key: value for key, value in options.items() if key != "writable"}
+    try:
+        lists = read_allow_list(options)
+    except ValueError as problem:
+        raise ctx.invalid("connection", f'"{name}" in {VARIABLE} {problem}') from None
+    if lists and (refusal := find_refusal(f"the connection {name}", lists, ctx.owner)):
+        raise ctx.invalid("connection", refusal)
+    return {key: value for key, value in options.items() if key not in ("writable", *ALLOW_LIST_KEYS)}
 
 
 @contextlib.contextmanager

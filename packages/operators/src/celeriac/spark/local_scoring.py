@@ -122,7 +122,7 @@ def _require_runnable(ctx: Context, model: ModelArtifact, plans: list[Plan]) -> 
             "the model needs a Python environment of its own, which Spark's executors cannot build; "
             "use algo_local_model_predict"
         )
-    if steps:
+    if steps or model.is_object:
         require_language(ctx, "prepare", "python")
 
 
@@ -159,6 +159,8 @@ def _is_pickled(model: ModelArtifact) -> bool:
 def _find_versions(model: ModelArtifact) -> dict[str, str]:
     """The libraries that executors need in this process's version, to give the same answers."""
     estimator, modules = model.estimator, {"sklearn"} if _is_pickled(model) else set()
+    if model.is_object:
+        return {}  # It checks its libraries wherever it is loaded.
     if "imported" in model.sidecar:
         modules.add(estimator.library.replace("scikit-learn", "sklearn"))
     else:

@@ -68,6 +68,8 @@ def fit(sidecar: dict[str, Any]) -> bytes:
 
 def _values(column: pa.ChunkedArray | pa.Array) -> list[Any]:
     """The values as Python's; as text where Python has no such value, such as a date in the year 20000."""
+    if pa.types.is_fixed_size_list(column.type) and column.nbytes > SIDECAR_LIMIT_BYTES:  # Images, for example.
+        return ["[…]" if each.is_valid else None for each in column]
     try:
         return column.to_pylist()
     except UNDESCRIBABLE:

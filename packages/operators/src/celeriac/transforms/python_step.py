@@ -14,6 +14,8 @@ from ..errors import InvalidInput, OperatorError
 from ..tabular.columns import is_numeric, logical_type, normalised, require, with_columns
 from .base import Need, Transform, merged
 
+UNSERVABLE_TYPE = "a request cannot carry the type"
+
 
 class PythonStep(Transform):
     """The state holds all that the step needs, so a model does not depend on the DAG or its bundle.
@@ -111,7 +113,7 @@ class PythonStep(Transform):
         table = with_columns(table, {name: pa.repeat(cell, table.num_rows) for name, cell in blanks.items()})
         present = set(table.column_names)
         fields = [field for field in self._given if field.name in present]
-        restored = {field.name: _restore_type(table[field.name], field.type) for field in fields}
+        restored = {field.name: restore_type(table[field.name], field.type) for field in fields}
         return pa.table(restored) if restored else table.select([])
 
     @functools.cached_property
@@ -168,7 +170,7 @@ def _decode(text: str) -> pa.Table:
     return pa.ipc.open_stream(base64.b64decode(text)).read_all()
 
 
-def _restore_type(column: pa.ChunkedArray, kind: pa.DataType) -> pa.ChunkedArray | pa.Array:
+def restore_type(column: pa.ChunkedArray, kind: pa.DataType) -> pa.ChunkedArray | pa.Array:
     """A value that the type cannot hold, such as 1.5 in a column of integers, is passed as it is."""
     kind = kind.value_type if pa.types.is_dictionary(kind) else kind
     if column.type == kind:

@@ -37,6 +37,7 @@ class Outcome(NamedTuple):
     task: str = ""
     rows: int = 0
     error: OperatorError | None = None
+    positive: Any = None
 
 
 class Trial(NamedTuple):
@@ -139,6 +140,7 @@ def _try(ctx: Context, trainer: Trainer, candidate: dict[str, Any], fold: Fold) 
             model = trainer.fit(scratch, fold.training, candidate)
             held = with_label(TableArtifact(fold.held["uri"]).read(), ctx.params["y_col"])
             truth = read_truth(model, held, ctx.params["y_col"], ctx.params["weight_col"])
-            return Outcome(measured(model, model.matrix(held), truth), model.sidecar["task"], held.num_rows)
+            metrics = measured(model, model.matrix(held), truth)
+            return Outcome(metrics, model.sidecar["task"], held.num_rows, positive=model.sidecar.get("positive"))
     except (InvalidInput, InvalidParams) as error:
         return Outcome({}, error=type(error)(f"fold {fold.number}: {error}"))

@@ -24,9 +24,10 @@ def restore_task(task: dict[str, Any]) -> dict[str, Any]:
     if form is None or not isinstance(given, dict):
         return task
     is_custom = not registry.is_builtin(task["algo_name"])
+    passed_on = (*_PASSED_ON, "args", "env") if task["algo_name"] == "algo_local_python" else _PASSED_ON
     task["params"] = {
         name: restore_json(
-            value, part_of(form, name), floats=is_custom or name in _PASSED_ON or not isinstance(value, (list, dict))
+            value, part_of(form, name), floats=is_custom or name in passed_on or not isinstance(value, (list, dict))
         )
         for name, value in given.items()
     }
