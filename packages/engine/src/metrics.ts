@@ -6,6 +6,7 @@ import {
   finalRunStates,
   isFinalTaskState,
   isInFlightTaskState,
+  defaultTeam,
   type Clock,
   type EngineEvent,
   type Instant,
@@ -169,6 +170,12 @@ export const engineMetricTable = {
     help: 'Runs that reached a final state.',
     labels: { outcome: finalRunStates },
   },
+  teamRuns: {
+    type: 'counter',
+    name: 'team_runs_finished_total',
+    help: 'Runs that reached a final state, by the team of their DAG.',
+    labels: { team: 'open', outcome: finalRunStates },
+  },
   childRuns: {
     type: 'counter',
     name: 'dag_child_runs_finished_total',
@@ -214,7 +221,7 @@ export interface EngineMetrics {
   published(executor: string): void
   /** A stored change of an operator task. */
   task(move: TaskMove): void
-  runFinished(head: RunHead, acceptedAt: number): void
+  runFinished(head: RunHead, acceptedAt: number, team?: string): void
   leaseExpired(): void
   messageLost(): void
   steppedDown(): void
@@ -224,6 +231,7 @@ export interface EngineMetrics {
 export function createEngineMetrics(
   registry: MetricsRegistry,
   algorithms: readonly Pick<AlgorithmManifest, 'algo_name' | 'executor'>[] = [],
+  listTeams: () => readonly string[] = () => [defaultTeam],
 ): EngineMetrics {
   const metrics = registry.register(engineMetricTable)
   const known = new Set(algorithms.map((algorithm) => algorithm.algo_name))
@@ -232,6 +240,9 @@ export function createEngineMetrics(
   const events = new Tally<EventName, EventDisposition | 'parked'>()
   const tasks = new Tally<'published' | 'finished' | 'items', string>()
   registry.onExpose(() => {
+    // An alert on `increase` would miss a team's first failure unless its series begins at 0.
+    for (const team of listTeams())
+      for (const outcome of finalRunStates) metrics.teamRuns.inc({ team, outcome }, 0)
     events.take((event, disposition, count) => metrics.events.inc({ event, disposition }, count))
     tasks.take((what, label, count) => {
       if (what === 'published') metrics.published.inc({ executor: label }, count)
@@ -281,7 +292,8 @@ export function createEngineMetrics(
     leaseExpired: () => metrics.leasesExpired.inc(),
     messageLost: () => metrics.messagesLost.inc(),
     steppedDown: () => metrics.stepDowns.inc(),
-    runFinished: (head, acceptedAt) => {
+    runFinished: (head, acceptedAt, team = defaultTeam) => {
+      metrics.teamRuns.inc({ team, outcome: head.state })
       metrics.runs.inc({ outcome: head.state })
       if (head.parent !== undefined) metrics.childRuns.inc({ outcome: head.state })
       if (head.stop?.isTimeout) metrics.runTimeouts.inc()

@@ -23,10 +23,12 @@ export const operatorTaskOf = (attempt: OperatorAttempt): JsonObject => ({
   ...(attempt.grant && { grant: { milli_cpu: attempt.grant.milliCpu, gpus: attempt.grant.gpus } }),
   ...(attempt.resources && { resources: resourcesJson(attempt.resources) }),
   ...(attempt.trace && { trace_context: attempt.trace }),
+  ...(attempt.owner && { owner: attempt.owner }),
   ...(attempt.connections && { connections: attempt.connections }),
   ...(attempt.sensitiveInputs && { sensitive_inputs: attempt.sensitiveInputs }),
   ...(attempt.spark === undefined ? {} : { spark: attempt.spark }),
   ...(attempt.conf && { conf: attempt.conf }),
   ...(attempt.preview && { preview: attempt.preview }),
+  ...(attempt.tableQuery && { table_query: attempt.tableQuery }),
   ...(attempt.materialize === undefined ? {} : { materialize: attempt.materialize }),
 })

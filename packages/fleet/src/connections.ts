@@ -27,9 +27,11 @@ export function listConnections(workers: readonly WorkerInfo[]): ConnectionView[
   const found = new Map<string, ConnectionView>()
   for (const worker of workers)
     for (const [name, kind] of Object.entries(worker.offer?.connections ?? {})) {
-      const connection = found.get(`${name} ${kind}`) ?? { name, kind, workers: [] }
+      const allowList = worker.offer?.allow_lists?.[name]
+      const key = JSON.stringify([name, kind, allowList])
+      const connection: ConnectionView = found.get(key) ?? { name, kind, workers: [], ...allowList }
       connection.workers.push(worker.name)
-      found.set(`${name} ${kind}`, connection)
+      found.set(key, connection)
     }
   return [...found.values()].toSorted((a, b) => a.name.localeCompare(b.name))
 }
@@ -52,11 +54,16 @@ export async function checkConnections(
   connections: readonly ConnectionView[],
   timeoutS: number,
   { broker, topology, clock, logger }: ConnectionCheckDeps,
+  teams?: readonly string[],
 ): Promise<ConnectionCheckView[]> {
   // A command without a destination would go to all workers.
   if (connections.length === 0) return []
   const destination = [...new Set(connections.flatMap(({ workers }) => workers))]
-  const given = { names: connections.map(({ name }) => name), timeout_s: timeoutS }
+  const given = {
+    names: connections.map(({ name }) => name),
+    timeout_s: timeoutS,
+    ...(teams && { teams: [...teams] }),
+  }
   const timeout = timeoutS + connectionCheckMarginS + transitS
   const { prefix } = topology
   const requests = new ControlRequests({

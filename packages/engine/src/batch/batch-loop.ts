@@ -208,7 +208,7 @@ export class BatchLoop {
       attempt !== null &&
       item !== undefined &&
       isAppError(error) &&
-      error.code === 'CONFLICT_DATASET_CHANGED'
+      (error.code === 'CONFLICT_DATASET_CHANGED' || error.code === 'AUTH_FORBIDDEN')
     ) {
       const { code, message, details } = error
       inbox.send(attempt.place.runId, failedForGood(attempt.place, { code, message, details }))

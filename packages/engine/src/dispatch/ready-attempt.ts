@@ -5,6 +5,7 @@ import {
   type PlanOperator,
   type ReadyTask,
   type Run,
+  type RunOwner,
 } from '@celeriac/core'
 import type { Inbox } from '../batch/inbox.ts'
 import type { EngineDeps } from '../engine-deps.ts'
@@ -23,6 +24,7 @@ export interface ReadyAttempt extends ReadyTask {
   readonly operator: PlanOperator
   /** The connections that its worker must have. */
   readonly connections: readonly string[]
+  readonly owner?: RunOwner | undefined
   readonly attempt: number
   readonly attemptId: string
 }
@@ -45,6 +47,7 @@ export function toAttempt(
     runId: run.head.id,
     operator,
     connections,
+    owner: run.owner,
     ordinal,
     executor,
     attempt,

@@ -1,4 +1,4 @@
-import { connectionVariable } from '@celeriac/core'
+import { connectionVariable, describeReservation, isAllowed, runOwnerOf } from '@celeriac/core'
 import { nearestName } from '@celeriac/dag/names'
 import { hasConnections, type Offer } from '../dispatch/placement/offers.ts'
 import { reason } from './explanation.ts'
@@ -19,12 +19,23 @@ export function explainNoConnection(connections: readonly string[], { operator, 
     reasons: [reason('no_connection', message, { connections, variables, known, suggestion })],
     next,
   })
-  const paused = live.filter((offer) => hasConnections(offer, connections)).map(({ worker }) => worker)
+  const owner = runOwnerOf(facts.run)
+  const paused = live.filter((offer) => hasConnections(offer, connections, owner)).map(({ worker }) => worker)
   if (paused.length > 0)
     return tell(
       `no worker with ${connectionsInWords(connections)} is accepting operators: ${listed(paused)}`,
       'such a worker accepts operators again; `celeriac workers` shows why it does not',
     )
+  for (const name of connections) {
+    const lists = live.flatMap((offer) =>
+      offer.connections.includes(name) ? (offer.allowLists?.[name] ?? {}) : [],
+    )
+    if (lists[0] !== undefined && !lists.some((list) => isAllowed(list, owner)))
+      return tell(
+        describeReservation(name, lists[0], owner),
+        'a worker that allows it starts, or you cancel the run',
+      )
+  }
   if (facts.consumersOf(facts.queueOf(operator)).length === 0)
     return tell(
       `no worker of the executor ${operator.executor} is running yet; it needs one with ${connectionsInWords(connections)}`,

@@ -9,6 +9,7 @@ import {
   shortfallOf,
   timesItFits,
   workerDemandOf,
+  runOwnerOf,
   type Amounts,
   type ResourceKind,
   type Resources,
@@ -43,7 +44,9 @@ export function explainPlacement(subject: Subject): Told | null {
   const { operator, task, facts } = subject
   if (facts.offers === undefined || facts.broker !== 'open' || !facts.canHear) return null
   const connections = connectionsOf(operator, facts.run.head)
-  const offers = facts.offers.serving(operator.executor).filter((offer) => hasConnections(offer, connections))
+  const offers = facts.offers
+    .serving(operator.executor)
+    .filter((offer) => hasConnections(offer, connections, runOwnerOf(facts.run)))
   if (connections.length > 0 && offers.length === 0) return explainNoConnection(connections, subject)
   const holder = offers.find(({ attempts }) => attempts.has(task.attemptId ?? ''))
   const asked = workerDemandOf(operator)

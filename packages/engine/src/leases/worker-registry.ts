@@ -31,6 +31,7 @@ export interface WorkerInfo {
   readonly paused?: string | undefined
   readonly offer?: WorkerEvent['offer']
   readonly readsViews?: boolean | undefined
+  readonly queriesTables?: boolean | undefined
   readonly lastSeenAt: Instant
 }
 
@@ -221,6 +222,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     paused: event.paused,
     offer: event.offer,
     readsViews: event.reads_views,
+    queriesTables: event.queries_tables,
     software: event.sw_ident === undefined ? null : `${event.sw_ident} ${event.sw_ver ?? ''}`.trim(),
     lastSeenAt: now,
   },

@@ -4,6 +4,7 @@ import {
   isFinalTaskState,
   isInFlightTaskState,
   withoutItems,
+  runOwnerOf,
   type DagPlan,
   type Instant,
   type OperatorTask,
@@ -94,7 +95,7 @@ export class RunCache {
   add(record: RunRecord): CachedRun {
     this.remove(record.id)
     const cached: CachedRun = {
-      run: assembleRun(record.head, this.#sharePlan(record), record.tasks),
+      run: { ...assembleRun(record.head, this.#sharePlan(record), record.tasks), owner: runOwnerOf(record) },
       storedTasks: record.tasks.map(({ state, attempt }) => ({ state, attempt })),
       storedVersion: record.head.version,
       acceptedAt: (isRerun(record) ? record.head.startedAt : null) ?? record.head.createdAt,

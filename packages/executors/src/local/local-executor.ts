@@ -63,8 +63,8 @@ export interface LocalExecutorOptions {
 
 export interface LocalExecutor extends Executor {
   counts(): ExecutorCounts
-  /** From now on the pool has one process more than its size, for work that takes no slot. Idempotent. */
-  addSpareProcess(): void
+  /** From now on the pool has one more process for each `purpose`, for work that takes no slot. Idempotent. */
+  addSpareProcess(purpose?: string): void
   /** Resolves once `start` has launched Python, long before Python is ready. */
   waitForLaunch?(): Promise<void>
   /** Versions of Python and its libraries; empty before `start`. */
@@ -115,6 +115,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
   })
   const attempts = new Attempts<LocalAttempt>()
   const countTakenCores = (): number => [...attempts.values()].reduce((sum, each) => sum + each.takenCores, 0)
+  const spares = new Set<string>()
   let deliveries = 0
 
   const run = (attempt: OperatorAttempt, listener: AttemptListener): AttemptHandle => {
@@ -158,7 +159,7 @@ export function createLocalExecutor(options: LocalExecutorOptions): LocalExecuto
     cancel: (attemptId, reason) => attempts.get(attemptId)?.cancel(reason),
     adopt: () => Promise.resolve(null),
     counts,
-    addSpareProcess: () => pool.setExtra(1),
+    addSpareProcess: (purpose = 'previews') => pool.setExtra(spares.add(purpose).size),
     get versions() {
       return pool.runner.versions
     },

@@ -1,6 +1,6 @@
 import { identityOf, workerQueue } from '@celeriac/broker'
 import { assignmentTermsOf, resourcesJson, type WorkerOffer } from '@celeriac/contracts/messages'
-import type { Delivery, Instant, Site } from '@celeriac/core'
+import type { Delivery, Instant, Site, AllowList } from '@celeriac/core'
 import { listenPrivately, type StopListening, type WorkerNode } from '@celeriac/queue/worker'
 import { RecentMap } from '@celeriac/runtime'
 import type { OperatorWorker } from './operator-worker.ts'
@@ -11,6 +11,8 @@ export interface PlacementOptions extends Omit<Site, 'worker'> {
   readonly resources: WorkerResources | null
   /** The kind of each connection that it has, by name. */
   readonly connections?: Readonly<Record<string, string>>
+  /** Who may use each connection that is not open to all. */
+  readonly allowLists?: Readonly<Record<string, AllowList>>
 }
 
 const rememberedDeclines = 1_024
@@ -48,7 +50,7 @@ export class AssignmentQueue {
   }
 
   get offer(): WorkerOffer {
-    const { host, zone, connections } = this.#options
+    const { host, zone, connections, allowLists } = this.#options
     const { capacity, room, waiting, attemptIds } = this.placed
     const slots: WorkerOffer['slots'] = {}
     for (const operators of this.#operators) {
@@ -65,6 +67,7 @@ export class AssignmentQueue {
       attempts: attemptIds,
       declined,
       ...(connections && { connections }),
+      ...(allowLists && { allow_lists: allowLists }),
       ...(this.#renamedTo !== undefined && { queue: this.#renamedTo }),
     }
     if (capacity === null) return offer

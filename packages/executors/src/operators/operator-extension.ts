@@ -99,7 +99,7 @@ export class OperatorExtension implements WorkerExtension {
     }
     return {
       slots,
-      ...(this.consumers.length > 0 && { reads_views: true }),
+      ...(this.consumers.length > 0 && { reads_views: true, queries_tables: true }),
       offer: this.#assignments?.offer,
       paused: this.#pauseReason,
       leases: leases.map(({ id }) => id),

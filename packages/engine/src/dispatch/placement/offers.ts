@@ -3,9 +3,12 @@ import {
   noResources,
   timesItFits,
   workerDemandOf,
+  isAllowed,
   type Amounts,
   type Clock,
   type Instant,
+  type AllowList,
+  type RunOwner,
 } from '@celeriac/core'
 import type { PlanOperator, ResourceClass, ResourceDeclaration, Resources, Site } from '@celeriac/core'
 import type { WorkerGroup } from '@celeriac/core'
@@ -20,20 +23,30 @@ const hasGpusOrLabels = ({ gpu, labels }: Resources): boolean => gpu > 0 || Obje
 export interface Needs {
   readonly operator: PlanOperator
   readonly connections: readonly string[]
+  readonly owner?: RunOwner | undefined
 }
 
 /** Operators that ask the same executor for the same resources and connections form a resource class. */
 export const resourceClassKey = ({ operator, connections }: Needs): string =>
   JSON.stringify([operator.executor, workerDemandOf(operator), ...connections])
 
-export const hasConnections = (offer: Offer, names: readonly string[]): boolean =>
-  names.every((name) => offer.connections.includes(name))
+/** A connection may be reserved, so the operators of one DAG must not wait behind those of another that may not use it. */
+export const queueKey = (needs: Needs): string =>
+  resourceClassKey(needs) + (needs.connections.length === 0 ? '' : JSON.stringify(needs.owner ?? null))
+
+export const hasConnections = (
+  offer: Offer,
+  names: readonly string[],
+  owner: RunOwner | undefined,
+): boolean =>
+  names.every((name) => offer.connections.includes(name) && isAllowed(offer.allowLists?.[name], owner))
 
 /** What a worker said last about its room. */
 export interface Offer extends Site {
   readonly capacity: Resources | null
   readonly room: Amounts
   readonly connections: readonly string[]
+  readonly allowLists?: Readonly<Record<string, AllowList>> | undefined
   readonly slots: ReadonlyMap<string, WorkerOffer['slots'][string]>
   readonly attempts: ReadonlySet<string>
   readonly declined: ReadonlySet<string>
@@ -77,6 +90,7 @@ export class Offers {
       capacity: declared,
       room: room === undefined ? noResources : resourcesOfJson(room),
       connections: Object.keys(offer.connections ?? {}),
+      allowLists: offer.allow_lists,
       slots: new Map(Object.entries(slots)),
       attempts: new Set(offer.attempts),
       declined: new Set(offer.declined),
@@ -124,12 +138,18 @@ export class Offers {
     const demand = resources !== undefined && this.isDeclared(executor, resources) ? resources : null
     if (demand === null && needs.connections.length === 0) return null
     let slots = 0
+    const closed: string[] = []
     for (const offer of this.serving(executor)) {
-      if (!hasConnections(offer, needs.connections)) continue
+      if (!needs.connections.every((name) => offer.connections.includes(name))) continue
+      if (!hasConnections(offer, needs.connections, needs.owner)) {
+        closed.push(offer.worker)
+        continue
+      }
       const fitting = demand === null ? Infinity : timesItFits(demand, offer.capacity)
       slots += Math.min(fitting, offer.slots.get(executor)?.all ?? 0)
     }
-    return { key: resourceClassKey(needs), slots }
+    // Owners share a class only if the same workers are open to them.
+    return { key: resourceClassKey(needs) + closed.toSorted().join(), slots }
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { HeldCopy, Instant, Run } from '@celeriac/core'
 import type { ReadyAttempt } from '../ready-attempt.ts'
+import { queueKey } from './offers.ts'
 
 /** A ready attempt for which a worker is sought. */
 export interface PlacementEntry extends ReadyAttempt {
@@ -26,10 +27,11 @@ export class PlacementQueues {
 
   /** A new attempt goes to the end, and one that was declined gets its old place. */
   add(entry: PlacementEntry): void {
-    const queue = this.#queues.get(entry.resourceClass) ?? []
+    const key = queueKey(entry)
+    const queue = this.#queues.get(key) ?? []
     const index = entry.declines === 0 ? -1 : queue.findIndex(({ since }) => since >= entry.since)
     queue.splice(index === -1 ? queue.length : index, 0, entry)
-    this.#queues.set(entry.resourceClass, queue)
+    this.#queues.set(key, queue)
     this.#attemptIds.add(entry.attemptId)
   }
 

@@ -125,7 +125,7 @@ export class Placement {
     entry.run = cache.get(runId)?.run ?? entry.run
     const offers = this.#offers
       .serving(operator.executor)
-      .filter((offer) => hasConnections(offer, connections))
+      .filter((offer) => hasConnections(offer, connections, entry.owner))
     // The previous owner of the run may have assigned it.
     const holder = offers.find(({ attempts }) => attempts.has(attemptId))
     if (holder !== undefined) {

@@ -1,7 +1,7 @@
 import { compareRanks, compareRuns, poolNameOf, priorityOf } from '@celeriac/core'
 import type { Clock, Instant, OperatorTask, PlanOperator, PoolMode, WaitingRun } from '@celeriac/core'
 import type { CachedRun, CacheWatcher } from '../../runs/run-cache.ts'
-import { resourceClassKey, type Needs } from '../placement/offers.ts'
+import { queueKey, type Needs } from '../placement/offers.ts'
 import { toAttempt, type ReadyAttempt } from '../ready-attempt.ts'
 import type { Capacity } from './capacity.ts'
 import { ThroughputMeter } from './throughput.ts'
@@ -50,7 +50,7 @@ export class PoolQueues implements CacheWatcher {
     const pool = poolNameOf(run, operator)
     if (operator.task !== undefined && this.#capacity.poolOf(pool).maxRunning === null) return
     // Resources separate the queues even while no worker declares any, because one may do so later.
-    const key = `${pool}/${resourceClassKey(attempt)}`
+    const key = `${pool}/${queueKey(attempt)}`
     const queue = this.#queues.get(key) ?? new PoolQueue(pool, attempt, this.all())
     this.#queues.set(key, queue)
     const rank = acceptedAt - 1_000 * priorityOf(run, operator)
@@ -96,6 +96,7 @@ export class PoolQueue {
   /** Any operator of the queue. It stands for the executor and the resources of all of them. */
   readonly operator: PlanOperator
   readonly connections: readonly string[]
+  readonly owner: Needs['owner']
   readonly entries = { held: new Set<PoolEntry>(), sent: new Set<PoolEntry>(), started: new Set<PoolEntry>() }
   readonly heldByAlgorithm = new Map<string, number>()
   /** The held entries by run, sorted by rank. Those of one run are in the order in which they became ready. */
@@ -103,7 +104,7 @@ export class PoolQueue {
   readonly #runningByRun: Map<string, number>
 
   /** Queues of the same pool and executor count together what a run has in flight, since its share spans them. */
-  constructor(pool: string, { operator, connections }: Needs, others: readonly PoolQueue[]) {
+  constructor(pool: string, { operator, connections, owner }: Needs, others: readonly PoolQueue[]) {
     const sibling = others.find(
       (other) => other.pool === pool && other.operator.executor === operator.executor,
     )
@@ -111,6 +112,7 @@ export class PoolQueue {
     this.pool = pool
     this.operator = operator
     this.connections = connections
+    this.owner = owner
   }
 
   get isEmpty(): boolean {
