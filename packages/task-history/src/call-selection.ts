@@ -32,6 +32,8 @@ export interface CallDeps {
   readonly logger: Logger
   readonly clock: Clock
   readonly newId: () => string
+  /** Throws if the caller may not change one of these calls. */
+  readonly admitCalls?: (ids: readonly string[]) => Promise<void>
 }
 
 export const unfinishedStates: readonly CallState[] = ['waiting', 'running', 'retrying', 'replaced']
@@ -94,6 +96,7 @@ export async function selectCalls(
   const history = requireHistory(deps)
   if (filter === undefined) {
     const unique = [...new Set(ids)]
+    await deps.admitCalls?.(unique)
     return {
       ids: unique,
       page: { dry_run: isDryRun, matched: isDryRun ? unique.length : null, until: null, next_cursor: null },
@@ -107,6 +110,7 @@ export async function selectCalls(
     limit: maxCallsPerChange,
     ...(cursor !== undefined && { cursor }),
   })
+  await deps.admitCalls?.(found.items.map(({ taskId }) => taskId))
   const matched = isDryRun ? await history.countCalls(query) : null
   return {
     ids: found.items.map(({ taskId }) => taskId),

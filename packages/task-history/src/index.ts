@@ -4,6 +4,7 @@ export { listCalls, measureCalls, readCall, recordedTaskView } from './call-view
 export { historyMetricTable } from './metrics.ts'
 export { Recorder } from './recorder.ts'
 export { createTaskBroker } from './task-broker.ts'
+export { continueInBackground, listCallChanges } from './background-changes.ts'
 export { retryCall, retryCalls } from './retry-calls.ts'
 export { RevocationKeeper } from './revocation-keeper.ts'
 export { endRevokedOperators } from './revoked-operators.ts'

@@ -8,11 +8,19 @@ export { checkDagCalls } from './children/check-calls.ts'
 export { childCreator } from './children/create-children.ts'
 export { DocumentDesk } from './dags/document-desk.ts'
 export type { DocumentChecks } from './dags/document-work.ts'
-export { findDag, registerDocument } from './dags/register-document.ts'
+export { applyProject } from './dags/apply-project.ts'
+export { requestArchive, requestDeletion, requestRename, requestRestore } from './dags/life-cycle.ts'
+export {
+  findDag,
+  findDagHead,
+  publicationView,
+  chooseDagName,
+  registerDocument,
+} from './dags/register-document.ts'
 export type { SentDocument } from './dags/sent-document.ts'
 export { hideBundleSecrets } from './dags/bundle-secrets.ts'
 export { checkBundles, type CodeGate } from './dags/step-code.ts'
-export { dagSummaryView, dagView, listedDagView } from './dags/views.ts'
+export { dagHeadView, dagSummaryView, dagView, listedDagView } from './dags/views.ts'
 export { idOf } from './inputs/dataset-pins.ts'
 export { submitBatchPredict } from './models/batch-predict.ts'
 export { importModel, refuseImportRerun } from './models/import-model.ts'
@@ -39,6 +47,8 @@ export { Intake } from './runs/intake.ts'
 export { listRuns } from './runs/list-runs.ts'
 export { resolveValues } from './runs/values-as-run.ts'
 export { planSelection, type SelectedRun, submitSelection } from './runs/partial/submit-selection.ts'
+export { planImpact } from './runs/impact/plan-impact.ts'
+export { planRerun } from './runs/plan-rerun.ts'
 export { runPlanView, selectionOf } from './runs/partial/views.ts'
 export { StoreProbe } from './runs/store-probe.ts'
 export { type Submission, type SubmissionDeps, submitRun } from './runs/submit-run.ts'
@@ -66,11 +76,25 @@ export { documentOf } from './training/training-steps.ts'
 export { LiveFeed } from './live/live-feed.ts'
 export { LivePublisher } from './live/live-publisher.ts'
 export { hasSeenEnd, parseEventId, runEvents } from './live/run-events.ts'
+export { exportTable, openDatasetTable, openOutputTable, queryTable } from './tables/query-table.ts'
 export { isView, type MaterializeDeps, materializeView } from './tables/materialize-view.ts'
 export { createViewPorts, type TableViewMode } from './tables/view-ports.ts'
 export { validateFully } from './dags/validate-fully.ts'
 export { previewDocument, type PreviewDeps } from './preview/preview-document.ts'
+export { findDatasetReaders } from './dags/dataset-readers.ts'
+export { acknowledgeItem, subjectKinds, undoAcknowledgement } from './attention/acknowledge.ts'
 export { type AttentionDeps, readAttention } from './attention/read-attention.ts'
 export { listReplacedDatasets } from './inputs/replaced-datasets.ts'
 export { pinDags } from './inputs/dag-pins.ts'
 export * from './moved.ts'
+export {
+  checkApprovals,
+  claimObject,
+  requireDagOwner,
+  requireOwner,
+  requireRunOwner,
+  type GuardDeps,
+} from './teams/admit-writes.ts'
+export { moveObjects, notFoundCodes } from './teams/move-objects.ts'
+export { taskQueueOf, type UseDeps } from './teams/plan-uses.ts'
+export { TeamGuard } from './teams/team-guard.ts'

@@ -6,6 +6,7 @@ import {
   type ExecutorUsage,
   type FailureGroup,
   type FailureWindow,
+  type Occurrence,
   type RunFailureGroup,
   type Store,
   type TaskHistoryStore,
@@ -29,8 +30,11 @@ export interface SourceDeps {
   readonly workerGroups?: readonly WorkerGroup[]
 }
 
+/** An item with the failures that it counts, oldest first. A condition, such as a paused pool, has none. */
+export type FoundItem = AttentionItem & { readonly occurrences?: readonly Occurrence[] | undefined }
+
 export interface Finding {
-  readonly items: readonly AttentionItem[]
+  readonly items: readonly FoundItem[]
   readonly isCut?: boolean
   /** Why a part of the source could not be read. */
   readonly unknown?: string | undefined
@@ -44,14 +48,15 @@ const maxStreak = 100
 const maxApprovals = 200
 const schedulesAtOnce = 4
 
-function requireStore({ attentionStore }: SourceDeps): AttentionStore {
+export function requireStore({ attentionStore }: SourceDeps): AttentionStore {
   if (attentionStore === undefined)
     throw new AppError('STORE_UNAVAILABLE', 'this scheduler was started without an `attentionStore`')
   return attentionStore
 }
 
-const toItem = (kind: AttentionItem['kind'], group: FailureGroup): AttentionItem => ({
+const toItem = (kind: AttentionItem['kind'], group: FailureGroup): FoundItem => ({
   kind,
+  occurrences: group.occurrences,
   subject: group.subject,
   count: group.count,
   since: isoOf(group.firstAt),
@@ -109,7 +114,7 @@ const queues: Source = async ({ fleet, recorder }) => {
   return { items: [...unrecorded, ...found], unknown }
 }
 
-const toRunItem = (kind: AttentionItem['kind'], group: RunFailureGroup): AttentionItem => ({
+const toRunItem = (kind: AttentionItem['kind'], group: RunFailureGroup): FoundItem => ({
   ...toItem(kind, group),
   run_id: group.latestRunId,
   ...(group.operatorId !== null && { operator_id: group.operatorId }),
@@ -130,12 +135,12 @@ const tasks: Source = async (deps, window) => {
   const { groups, isCut } = await requireStore(deps).groupFailedCalls(window)
   const shown = groups.slice(0, maxItemsPerSource)
   const calls = shown.length === 0 ? [] : await deps.history.findCalls(shown.map((each) => each.latestTaskId))
-  const items = shown.map((group) => {
+  const items = groups.map((group) => {
     const call = calls.find(({ taskId }) => taskId === group.latestTaskId)
     const message = (call?.error?.message ?? call?.reason)?.slice(0, 500) ?? null
     return { ...toItem('failed_tasks', { ...group, message }), task_id: group.latestTaskId }
   })
-  return { items, isCut: isCut || shown.length < groups.length }
+  return { items, isCut }
 }
 
 async function listMissingIntervals(deps: SourceDeps, { since }: FailureWindow): Promise<AttentionItem[]> {
@@ -176,6 +181,7 @@ const schedules: Source = async (deps, window) => {
   ]
   const isCut =
     skipped.isCut ||
+    missing.length > maxItemsPerSource ||
     failing.some(({ count }) => count >= maxStreak) ||
     missing.some(({ count }) => count >= maxCountedDueTimes)
   return { items, isCut }
@@ -209,11 +215,11 @@ const models: Source = async (deps) => ({
 
 const approvals: Source = async ({ store }) => {
   const page = await store.listOpenApprovals({ limit: maxApprovals })
-  const groups = new Map<string, AttentionItem>()
+  const groups = new Map<string, FoundItem>()
   // The list begins with the oldest, which stands for its group.
-  for (const { dagName, operatorId, runId, question, since } of page.items) {
+  for (const { dagName, operatorId, runId, attempt, question, since } of page.items) {
     const key = `${dagName}\n${operatorId}`
-    const item = groups.get(key) ?? {
+    const item: FoundItem = groups.get(key) ?? {
       kind: 'pending_approvals',
       subject: dagName,
       count: 0,
@@ -222,7 +228,8 @@ const approvals: Source = async ({ store }) => {
       operator_id: operatorId,
       ...(question !== null && { message: question }),
     }
-    groups.set(key, { ...item, count: item.count + 1 })
+    const asked = { key: `${runId} ${operatorId} ${attempt}`, id: runId, at: since, message: question }
+    groups.set(key, { ...item, count: item.count + 1, occurrences: [...(item.occurrences ?? []), asked] })
   }
   return { items: [...groups.values()], isCut: page.cursor !== null }
 }

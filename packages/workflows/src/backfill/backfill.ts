@@ -2,7 +2,7 @@
  * A backfill is nothing but its runs. Each is made by one insert and waits for its admission like any other, so no
  * process has to stay with it, and a request that was cut off is finished by sending it again.
  */
-import type { BackfillBody, BackfillView } from '@celeriac/contracts'
+import type { BackfillBody, BackfillView, RunImpactView } from '@celeriac/contracts'
 import {
   backfillPoolChoice,
   followsPrevious,
@@ -11,9 +11,11 @@ import {
   spellParameters,
   type SubmissionGate,
 } from '@celeriac/core'
+import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { findDag } from '../dags/register-document.ts'
 import type { ChangeRunDeps } from '../runs/change-run.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
+import { planImpact } from '../runs/impact/plan-impact.ts'
 import { submitRun, type Submission, type SubmissionDeps } from '../runs/submit-run.ts'
 import { cancelBackfill } from './cancel-backfill.ts'
 import { chooseSteps, type BackfillPlan } from './choose-steps.ts'
@@ -28,9 +30,10 @@ export interface BackfillRequest extends BackfillBody {
 
 export async function backfill(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillView> {
   if (request.cancel === true && !request.dry_run) return cancel(request, deps)
+  await refuseArchivedDag(request.idOrName, deps.store)
   const planned = await plan(request, deps)
   const steps = request.dry_run ? planned.steps : await carryOut(planned, request, deps)
-  return backfillView({ ...planned, steps }, request, deps)
+  return { ...backfillView({ ...planned, steps }, request, deps), ...planned.impact }
 }
 
 async function cancel(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillView> {
@@ -75,14 +78,25 @@ function backfillView(
   }
 }
 
-async function plan(request: BackfillRequest, deps: BackfillDeps): Promise<BackfillPlan> {
+async function plan(
+  request: BackfillRequest,
+  deps: BackfillDeps,
+): Promise<BackfillPlan & { readonly impact?: RunImpactView }> {
   const planned = await chooseSteps(request, deps.store)
   const { dag, steps, given } = planned
   // A plan tells of a value that an algorithm refuses, or of a missing data set, as the real request would.
   const first = steps.find(({ action }) => action === 'run')
-  if (first !== undefined)
-    await inputsOfPlan(dag.plan, deps)(nextRunId(dag.dagId, first), given, first.context)
-  return planned
+  if (first === undefined) return planned
+  const id = nextRunId(dag.dagId, first)
+  const inputs = await inputsOfPlan(dag.plan, deps)(id, given, first.context)
+  if (!request.dry_run) return planned
+  const origin = {
+    ...(await repeatWork(first, deps)),
+    trigger: 'backfill' as const,
+    movesAliases: request.move_aliases === true,
+  }
+  const head = { ...origin, ...inputs, id, dagId: dag.dagId }
+  return { ...planned, impact: await planImpact({ plan: dag.plan, head }, deps) }
 }
 
 const usualMaxActive = 4

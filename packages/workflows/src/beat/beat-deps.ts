@@ -13,6 +13,7 @@ export interface BeatDeps {
   readonly topology: Topology
   readonly algorithms: AlgorithmCatalog
   readonly clock: Clock
+  readonly hasTeams?: () => boolean
   readonly logger: Logger
   readonly metrics: BeatMetrics
   readonly admission: Pick<Admission, 'gate' | 'kick'>

@@ -12,12 +12,16 @@ import {
 import { derivedId, isoOf } from '@celeriac/runtime'
 import type { BackfillDeps } from '../backfill/backfill.ts'
 import { findDag } from '../dags/register-document.ts'
+import { keepPins } from '../inputs/kept-pins.ts'
 import { refuseImportRerun } from '../models/import-model.ts'
 import { requestCancel, requestRerun, runNotFound } from '../runs/change-run.ts'
+import { planImpact } from '../runs/impact/plan-impact.ts'
+import { planRerun } from '../runs/plan-rerun.ts'
 import { standInFor } from '../runs/replacement.ts'
 import { inputsOf, submitRun } from '../runs/submit-run.ts'
 import { NewestVersions } from './outdated-runs.ts'
 import { planChanges, type PlannedChange } from './plan-changes.ts'
+import { requireRunOwner } from '../teams/admit-writes.ts'
 
 export type ChangeRunsDeps = BackfillDeps & { readonly codeRole: CodeRole }
 
@@ -26,7 +30,7 @@ export interface ChangeRunsRequest extends ChangeRunsBody {
   readonly submittedBy: string
 }
 
-/** Each change waits for the engine. If that is slow, the request answers in time and names the runs that are left. */
+/** Each change waits for the engine. Without `complete`, a slow request answers in time and names the runs that are left. */
 const timeLimitMs = 25_000
 
 export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDeps): Promise<ChangedRunsView> {
@@ -68,7 +72,7 @@ export async function changeRuns(request: ChangeRunsRequest, deps: ChangeRunsDep
 }
 
 type SharedRequest = ChangeRunsRequest & { readonly backfillId: string; readonly deadlineAt: number }
-type Result = Partial<Pick<ChangedRunView, 'outcome' | 'reason' | 'other_run_id'>>
+type Result = Partial<Pick<ChangedRunView, 'outcome' | 'reason' | 'other_run_id' | 'datasets' | 'effects'>>
 
 async function apply(
   { run, outcome }: PlannedChange,
@@ -76,13 +80,19 @@ async function apply(
   request: SharedRequest,
   deps: ChangeRunsDeps,
 ): Promise<Result> {
-  if (!request.dry_run && deps.clock.now() > request.deadlineAt)
+  if (!request.dry_run && request.complete !== true && deps.clock.now() > request.deadlineAt)
     return { outcome: 'refused', reason: 'time_limit' }
+  await requireRunOwner(run.id, deps, { runsAgain: outcome !== 'cancelled' && outcome !== 'replaced' })
   if (outcome !== 'cancelled') await refuseImportRerun(run.id, request.caller, deps)
   if (outcome === 'replaced') return replace(run, newest, request, deps)
-  if (request.dry_run) return {}
+  const rerun = { runId: run.id, from: 'failed', only: false }
+  if (request.dry_run) {
+    if (outcome === 'cancelled' || request.details !== true) return {}
+    const { datasets, effects } = await planRerun(rerun, deps)
+    return { datasets, effects }
+  }
   if (outcome === 'cancelled') await requestCancel(run.id, deps)
-  else await requestRerun({ runId: run.id, from: 'failed', only: false }, deps)
+  else await requestRerun(rerun, deps)
   return {}
 }
 
@@ -112,8 +122,15 @@ async function replace(
     { dag, parameters, times: inheritTimes({ context: run.context ?? undefined }) },
     deps,
   )
-  if (request.dry_run) return {}
+  if (request.dry_run && request.details !== true) return {}
   const origin = await standInFor(run, dag.plan, { ...deps, newId: () => request.backfillId })
+  if (request.dry_run) {
+    const datasets = origin.redoes
+      ? await keepPins(inputs.datasets, dag.plan, origin.redoes, deps.store)
+      : inputs.datasets
+    const head = { ...origin, ...inputs, datasets, id: runId, dagId: dag.dagId, originalId: run.originalId }
+    return planImpact({ plan: dag.plan, head }, deps)
+  }
   const { submittedBy } = request
   await submitRun(
     { ...origin, runId, dag, inputs, submittedBy, idempotencyKey: null, isVersionExplicit: true },

@@ -91,6 +91,14 @@ async function checkCall(
   const dag = await graph.find(name)
   if (dag === null)
     return [{ code: 'unknown_dag', path: ['dag'], message: `there is no DAG ${name}; register it first` }]
+  if (dag.isArchived)
+    return [
+      {
+        code: 'unknown_dag',
+        path: ['dag'],
+        message: `the DAG ${name} is archived; restore it, or remove the call`,
+      },
+    ]
   const faults = checkParameters(operator, dag)
   const ids = dag.plan.operators.map(({ id }) => id)
   if (output === undefined || ids.includes(output)) return faults

@@ -1,5 +1,6 @@
 import {
   AppError,
+  dagArchived,
   dagPinKey,
   inheritOrigin,
   inheritTimes,
@@ -15,21 +16,20 @@ import {
   type Store,
   type TaskFailure,
 } from '@celeriac/core'
-import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { runTimes } from '@celeriac/dag'
 import type { ChildCreation, ChildRequest, CreateChildren } from '@celeriac/engine'
 import { isOutage } from '@celeriac/runtime'
 import { findPinnedDag } from '../inputs/dag-pins.ts'
 import { createPinInheritance } from '../inputs/inherited-pins.ts'
 import { inputsOfPlan, type InputsOf } from '../inputs/run-inputs.ts'
 import { findFormerChildren } from './former-children.ts'
+import { admitChild, type StartRuleDeps } from '../teams/admit-starts.ts'
 
-export interface ChildCreatorDeps {
-  readonly store: Store
-  readonly algorithms: AlgorithmCatalog
+export interface ChildCreatorDeps extends StartRuleDeps {
   readonly admission: { kick(): void }
 }
 
-type CalledVersion = Pick<DagVersionRecord, 'dagId' | 'version' | 'plan'>
+type CalledVersion = Pick<DagVersionRecord, 'dagId' | 'version' | 'plan' | 'isArchived'>
 
 interface CalledDag {
   readonly dag: CalledVersion
@@ -57,7 +57,12 @@ export const childCreator =
     const refusals = new Map<string, TaskFailure>()
     for (const request of requests) {
       try {
-        const child = await planChild(request, called.get(request.dag) ?? null, times)
+        // A parent that pinned the DAG before it was archived may finish its work.
+        if (called.get(request.dag)?.dag.isArchived && parent.datasets[dagPinKey(request.dag)] === undefined)
+          throw dagArchived(request.dag)
+        const callee = called.get(request.dag) ?? null
+        if (callee !== null) await admitOnce(parent, callee.dag, deps)
+        const child = await planChild(request, callee, times)
         const datasets = { ...(await inheritPins(child.datasets)), ...toPinNotes('read', request.bases) }
         const former = formerOf(child)
         const origin = inheritOrigin({ kind: 'child', source: parent, step: request.step, former })
@@ -80,6 +85,15 @@ export const childCreator =
         },
     )
   }
+
+/** The items of a list share one version, so they also share one check. */
+const admitted = new WeakSet<CalledVersion>()
+
+async function admitOnce(parent: RunHead, dag: CalledVersion, deps: StartRuleDeps): Promise<void> {
+  if (admitted.has(dag)) return
+  await admitChild(parent.dagId, dag, deps)
+  admitted.add(dag)
+}
 
 /** The keys are the pins of parents, so an entry is freed when its parent leaves memory. */
 const pinnedVersions = new WeakMap<object, CalledVersion>()

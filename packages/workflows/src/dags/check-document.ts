@@ -5,6 +5,7 @@ import {
   partOf,
   placeholdersIn,
   planFormatOf,
+  type DagLabels,
   type DagPlan,
   type Parameter,
   type PlanOperator,
@@ -12,6 +13,7 @@ import {
 import {
   dagNameFault,
   datasetUsesOf,
+  formerSourceOf,
   parseDagDocument,
   readTrails,
   type AlgorithmCatalog,
@@ -52,6 +54,8 @@ export interface CheckedDocument {
   readonly planJson: string
   readonly operatorCount: number
   readonly contentHash: string
+  readonly formerContentHash?: string
+  readonly labels: DagLabels
   readonly maxActiveRuns: number | null
   readonly datasetUses: readonly DatasetUse[]
   readonly bundleUses: readonly BundleUse[]
@@ -71,17 +75,23 @@ export function checkDocument(
   rules: DocumentRules,
 ): CheckedDocument {
   const { source, name, parsed } = parse(sent, givenName, rules)
-  const contentHash = contentHashOf(source, parsed.plan)
+  const hasForms = dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
+  function hashContent(text: string): string {
+    const plain = contentHashOf(text, parsed.plan)
+    const hash = hasForms ? saltHash(plain, 'forms') : plain
+    return parsed.hasOperatorDefaults ? saltHash(hash, 'operator_defaults') : hash
+  }
+  const contentHash = hashContent(source)
+  const formerSource = formerSourceOf(source)
   return {
     name: name ?? nameByHash(contentHash),
     source,
     documentJson: JSON.stringify(parsed.document),
     planJson: JSON.stringify(parsed.plan),
     operatorCount: parsed.plan.operators.length,
-    contentHash:
-      dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
-        ? hashWithForms(contentHash)
-        : contentHash,
+    contentHash,
+    ...(formerSource !== null && { formerContentHash: hashContent(formerSource) }),
+    labels: parsed.metadata,
     maxActiveRuns: parsed.maxActiveRuns,
     datasetUses: datasetUsesOf(parsed.plan, rules.algorithms),
     bundleUses: parsed.bundleUses ?? [],
@@ -175,8 +185,9 @@ export function contentHashOf(source: string, plan: DagPlan): string {
   return hashOf(planFormatOf(plan) === 1 ? source : `${source}\0plan format 2`)
 }
 
-/** Release 0.3 stored the plan of the same source without forms and encodings. The digits that name a nameless DAG stay. */
-const hashWithForms = (hash: string): string => hash.slice(0, 12) + hashOf(`${hash}\0forms`).slice(12)
+/** Release 0.3 stored the plan of the same source without forms, encodings and defaults. The digits that name a nameless DAG stay. */
+const saltHash = (hash: string, salt: string): string =>
+  hash.slice(0, 12) + hashOf(`${hash}\0${salt}`).slice(12)
 
 const hasEncodings = ({ operators }: DagPlan): boolean =>
   operators.flatMap(placeholdersIn).some(({ encoding }) => encoding !== undefined)
@@ -202,7 +213,7 @@ function dependsOnForms(
   )
 }
 
-const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
+export const nameByHash = (contentHash: string): string => `dag-${contentHash.slice(0, 12)}`
 
 export const invalidDag = (problems: readonly ProblemView[]): AppError =>
   new AppError('VALIDATION_DAG_INVALID', 'the DAG document has problems', {

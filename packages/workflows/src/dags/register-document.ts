@@ -1,7 +1,9 @@
-import type { ProblemView } from '@celeriac/contracts'
+import type { ProblemView, RegisteredDagView } from '@celeriac/contracts'
 import {
   AppError,
+  type DagHead,
   type DagPlan,
+  type DagVersionRecord,
   type JsonObject,
   type NewDag,
   type RegisteredDag,
@@ -14,16 +16,33 @@ import { checkDocumentSources } from '../schedules/check-sources.ts'
 import { effectsOf } from '../schedules/event-graph.ts'
 import { checkNextFirings, followsNewest } from '../schedules/dag-schedules.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
-import { checkChangedTimes, checkSchedule } from '../schedules/schedule-warnings.ts'
+import { checkChangedTimes, checkSchedule, toWarning } from '../schedules/schedule-warnings.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
-import { contentHashOf, invalidDag } from './check-document.ts'
+import { documentScheduleView } from '../schedules/views.ts'
+import { contentHashOf, invalidDag, nameByHash, type CheckedDocument } from './check-document.ts'
+import { findBrokenCallers, toCalleeWarning } from './dependents.ts'
 import type { DocumentChecks } from './document-work.ts'
 import { sentText, type SentDocument } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
 import { checkTaskOperators, type TaskOperatorDeps } from './task-operators.ts'
 import { checkConnectionUses, connectionUsesOf, type ConnectionDeps } from './unknown-connections.ts'
+import { replacedView } from './views.ts'
+import { checkApprovals, claimDag, type GuardDeps } from '../teams/admit-writes.ts'
+import { addTeamSuffix } from '../teams/team-guard.ts'
+
+export interface RegistrationDeps extends ConnectionDeps, GuardDeps, TaskOperatorDeps {
+  readonly store: Store
+  readonly algorithms: AlgorithmCatalog
+  readonly documents: DocumentChecks
+}
+
+export interface ReadDocument extends CheckedDocument {
+  readonly plan: DagPlan
+}
 
 export interface RegisteredDocument extends RegisteredDag {
+  /** The version that was live until now, if that was another one. */
+  readonly replaced: DagVersionRecord | null
   readonly operatorCount: number
   /** The schedule as the document has it, even if it was not applied. */
   readonly documentSchedule: DocumentSchedule | null
@@ -33,10 +52,26 @@ export interface RegisteredDocument extends RegisteredDag {
   readonly changedSchedules: readonly string[]
 }
 
-type RegisterOptions = Pick<NewDag, 'isMade' | 'formerContentHash' | 'isDraft' | 'idempotencyKey'> & {
+type StoreOptions = Pick<
+  NewDag,
+  | 'isMade'
+  | 'formerContentHash'
+  | 'isDraft'
+  | 'isUnnumbered'
+  | 'comment'
+  | 'idempotencyKey'
+  | 'author'
+  | 'origin'
+  | 'membership'
+> & {
   readonly baseVersion?: number | undefined
+}
+
+interface RegisterOptions extends StoreOptions {
   /** Without it, a document with a Python step is refused. */
   readonly codeGate?: CodeGate
+  /** Takes the same steps in a transaction that is rolled back. */
+  readonly isDryRun?: boolean
 }
 
 /**
@@ -49,76 +84,178 @@ type RegisterOptions = Pick<NewDag, 'isMade' | 'formerContentHash' | 'isDraft' |
 export async function registerDocument(
   document: SentDocument | string,
   name: string | undefined,
-  deps: ConnectionDeps &
-    TaskOperatorDeps & {
-      readonly store: Store
-      readonly algorithms: AlgorithmCatalog
-      readonly documents: DocumentChecks
-    },
-  {
-    isMade = false,
-    formerContentHash,
-    isDraft = false,
-    idempotencyKey = null,
-    baseVersion,
-    codeGate,
-  }: RegisterOptions = {},
+  deps: RegistrationDeps,
+  { codeGate, isDryRun = false, ...options }: RegisterOptions = {},
 ): Promise<RegisteredDocument> {
   const { store } = deps
-  const sent = typeof document === 'string' ? sentText(document) : document
-  const { schedule, warnings, documentJson, planJson, operatorCount, datasetUses, bundleUses, ...dag } =
-    await deps.documents.do('check', sent, name)
-  const plan = JSON.parse(planJson) as DagPlan
-  const problems = await checkDagCalls({ name: dag.name, plan, source: dag.source }, store)
+  const { isDraft = false } = options
+  if (!isDraft) await requireTarget(options, store)
+  const sent = await readDocument(document, name, deps)
+  const read = { ...sent, name: chooseDagName(sent, deps) }
+  const problems = await checkDagCalls(read, store)
   if (problems.length > 0) throw invalidDag(problems)
-  const fileWarnings = await admitSteps(
-    { name: dag.name, contentHash: dag.contentHash, plan, bundleUses },
-    codeGate,
-    store,
-  )
-  const follower = { source: dag.source, schedule, ...effectsOf(dag.name, plan, deps.algorithms) }
-  const sourceProblems = isDraft ? [] : await checkDocumentSources(follower, deps)
+  // Code that is allowed and not stored needs no entry in the audit log.
+  const gate = isDryRun && codeGate?.isOpen ? { ...codeGate, admit: () => Promise.resolve() } : codeGate
+  const fileWarnings = await admitSteps(read, gate, store)
+  const sourceProblems = isDraft ? [] : await checkSources(read, deps)
   if (sourceProblems.length > 0) throw invalidDag(sourceProblems)
-  const settings =
-    schedule === null
-      ? null
-      : settingsAt(await store.readClock(), schedule.spec, { ...schedule.settings, enabled: true })
-  const registered = await store.registerDag({
-    ...dag,
-    // A repeated training request must find the version that release 0.3 made, which never wrote 1.0.
-    ...(isMade && { contentHash: contentHashOf(dag.source, plan) }),
-    document: JSON.parse(documentJson) as JsonObject,
+  const checked = { ...read, warnings: [...read.warnings, ...fileWarnings] }
+  if (!isDryRun) return storeAndReview(checked, options, deps)
+  return store.changeDags(
+    (enclosed) => storeAndReview(checked, options, { ...deps, store: enclosed }),
+    () => false,
+  )
+}
+
+async function storeAndReview(
+  read: ReadDocument,
+  options: StoreOptions,
+  deps: RegistrationDeps,
+): Promise<RegisteredDocument> {
+  const stored = await storeDocument(read, options, deps)
+  const registered = await reviewDocument(read, stored, deps, options.isDraft)
+  if (registered.replaced === null) return registered
+  return {
+    ...registered,
+    warnings: [...registered.warnings, ...(await checkReplacement(stored.version, deps.store))],
+  }
+}
+
+/** Keeps the variables of one target from a server to which the project has applied another. */
+async function requireTarget({ origin }: StoreOptions, store: Store): Promise<void> {
+  if (origin?.project === undefined || origin.target === undefined) return
+  const other = (await store.listProjectDags(origin.project)).find(
+    ({ archive, target }) => archive === null && target !== null && target !== origin.target,
+  )
+  if (other === undefined) return
+  const message = `this server has the target ${other.target} of the project ${origin.project}, and the document has the values of ${origin.target}; choose the target with --target or CELERIAC_TARGET`
+  throw invalidDag([{ ...toWarning('dag_conflict', message), severity: 'error' }])
+}
+
+/** Each team has its own DAG for a document without a name. */
+export const chooseDagName = ({ name, contentHash }: CheckedDocument, { teamGuard }: GuardDeps): string =>
+  name === nameByHash(contentHash) ? addTeamSuffix(name, teamGuard) : name
+
+/** The checks that need nothing but the document. Throws VALIDATION_DAG_INVALID, LIMIT_DOCUMENTS. */
+export async function readDocument(
+  document: SentDocument | string,
+  name: string | undefined,
+  { documents }: RegistrationDeps,
+): Promise<ReadDocument> {
+  const checked = await documents.do(
+    'check',
+    typeof document === 'string' ? sentText(document) : document,
+    name,
+  )
+  return { ...checked, plan: JSON.parse(checked.planJson) as DagPlan }
+}
+
+export const checkSources = (
+  { name, source, schedule, plan }: ReadDocument,
+  deps: RegistrationDeps,
+): Promise<ProblemView[]> =>
+  checkDocumentSources({ source, schedule, ...effectsOf(name, plan, deps.algorithms) }, deps)
+
+const toSettings = ({ spec, settings }: DocumentSchedule, now: number) =>
+  settingsAt(now, spec, { ...settings, enabled: true })
+
+export async function storeDocument(
+  read: ReadDocument,
+  { baseVersion, ...options }: StoreOptions,
+  deps: RegistrationDeps,
+): Promise<RegisteredDag> {
+  const { store } = deps
+  const { name, source, plan, labels, maxActiveRuns, schedule, formerContentHash } = read
+  return store.registerDag({
+    // An apply checks the calls once all its documents are stored.
+    claim: await claimDag(read, deps, { checksCalls: options.membership === undefined }),
+    name,
+    source,
     plan,
-    schedule: settings,
-    isMade,
+    labels,
+    maxActiveRuns,
+    // A repeated training request must find the version that release 0.3 made, which never wrote 1.0.
+    contentHash: options.isMade === true ? contentHashOf(source, plan) : read.contentHash,
     formerContentHash,
-    isDraft,
-    idempotencyKey,
+    document: JSON.parse(read.documentJson) as JsonObject,
+    schedule: schedule && toSettings(schedule, await store.readClock()),
+    startsPaused: schedule?.startsPaused === true,
+    ...options,
     ...(baseVersion === undefined ? {} : { baseVersion }),
   })
+}
+
+/** Finds out what a stored document has displaced, and what may go wrong when it runs. */
+export async function reviewDocument(
+  { plan, schedule, operatorCount, datasetUses, warnings }: ReadDocument,
+  registered: RegisteredDag,
+  deps: RegistrationDeps,
+  isDraft = false,
+): Promise<RegisteredDocument> {
+  const { store } = deps
   const { version, isNew, replacedVersion } = registered
   const isChange = !isDraft && (isNew || replacedVersion !== undefined)
   const following = isChange ? (await store.listDagSchedules(version)).filter(followsNewest) : []
   const timesRead = await findTimesRead(plan, store)
+  const replaced =
+    replacedVersion === undefined
+      ? null
+      : await store.findDagVersion({ idOrName: version.dagId, version: replacedVersion })
   return {
     ...registered,
+    replaced,
     documentSchedule: schedule,
     operatorCount,
     datasetUses,
     warnings: [
       ...warnings,
-      ...fileWarnings,
+      ...(isDraft || replaced ? await checkApprovals(version, deps, replaced) : []),
       ...(await checkPools(poolUsesOf(version.plan), store)),
       ...checkConnectionUses(connectionUsesOf(version.plan), deps),
       ...checkTaskOperators(version.plan, deps),
-      ...(settings === null ? [] : await checkSchedule(settings, timesRead, store)),
+      ...(schedule === null ? [] : await checkSchedule(toSettings(schedule, 0), timesRead, store)),
       ...(registered.schedule?.kind === 'changed'
         ? checkChangedTimes(registered.schedule.schedule, timesRead)
         : []),
+      ...(registered.isScheduleRecreated ? [warnOfRecreation(version.name)] : []),
       ...(await checkNextFirings(following, deps)),
     ],
     changedSchedules: replacedVersion === undefined ? [] : following.map((each) => each.name),
   }
+}
+
+const warnOfRecreation = (name: string): ProblemView =>
+  toWarning(
+    'recreated_schedule',
+    `the schedule ${name} was removed, and this document creates it again; delete it from the document, or publish without --strict and then disable it`,
+    'schedule',
+  )
+
+/** A single document is published although it breaks callers, because those can only be fixed afterwards. */
+async function checkReplacement({ dagId }: DagVersionRecord, store: Store): Promise<ProblemView[]> {
+  const head = await findDagHead(dagId, store)
+  const warnings = (await findBrokenCallers(head, store)).map(toCalleeWarning)
+  if (head.project === null) return warnings
+  const message = `the project ${head.project} applies this DAG; make the same change in ${head.sourceFile}, or the next apply undoes it`
+  return [...warnings, toWarning('managed_dag', message)]
+}
+
+/** The effects of a publication, as every route that publishes reports them. */
+export const publicationView = ({
+  schedule,
+  changedSchedules,
+  replaced,
+}: RegisteredDocument): Pick<RegisteredDagView, 'schedule' | 'changed_schedules' | 'replaced'> => ({
+  schedule: schedule ? documentScheduleView(schedule) : null,
+  ...(changedSchedules.length > 0 && { changed_schedules: [...changedSchedules] }),
+  ...(replaced && { replaced: replacedView(replaced) }),
+})
+
+/** Throws NOT_FOUND_DAG. */
+export async function findDagHead(idOrName: string, store: Store): Promise<DagHead> {
+  const head = await store.findDagHead(idOrName)
+  if (head !== null) return head
+  throw new AppError('NOT_FOUND_DAG', 'there is no such DAG', { details: { dag: idOrName } })
 }
 
 /** Throws NOT_FOUND_DAG. */

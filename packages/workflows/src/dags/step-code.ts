@@ -32,7 +32,7 @@ interface Submitted {
 const versionsSearched = 20
 
 /**
- * Every plan is stored by `registerDocument`, which calls this. So the check sees canonical algorithm names and expanded
+ * `registerDocument` and `applyProject` call this for every plan. So the check sees canonical algorithm names and expanded
  * YAML anchors, and a caller that passes no gate cannot store a step. Returns the warnings about its files.
  * Throws AUTH_FORBIDDEN, VALIDATION_DAG_INVALID.
  */

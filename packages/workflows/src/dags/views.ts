@@ -1,15 +1,48 @@
-import type { DagSummaryView, DagView, ListedDagView, OperatorTaskView } from '@celeriac/contracts'
 import type {
-  DagListItem,
-  DagPlan,
-  DagVersionRecord,
-  JsonObject,
-  ListedDag,
-  Parameter,
-  PlanOperator,
+  ChangedDagView,
+  ReplacedVersionView,
+  DagSummaryView,
+  DagView,
+  ListedDagView,
+  OperatorTaskView,
+} from '@celeriac/contracts'
+import {
+  hideStoredSecrets,
+  type DagAuthorship,
+  type DagHead,
+  type DagListItem,
+  type DagPlan,
+  type DagVersionRecord,
+  type JsonObject,
+  type ListedDag,
+  type Parameter,
+  type PlanOperator,
 } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import { includesInterval, listTimesRead } from '../schedules/times-read.ts'
+
+const authorshipView = ({ author, origin }: DagAuthorship): DagAuthorship => ({
+  ...(author !== undefined && { author }),
+  ...(origin && { origin }),
+})
+
+export const replacedView = (dag: DagListItem): ReplacedVersionView => ({
+  version: dag.version,
+  ...authorshipView(dag),
+})
+
+export const dagHeadView = (head: DagHead): Omit<ChangedDagView, 'version' | 'schedules' | 'notes'> => ({
+  id: head.dagId,
+  name: head.name,
+  // Viewers get it too, and it may quote a secret of its document.
+  ...(head.description !== null && { description: hideStoredSecrets(head.description) }),
+  ...(head.owner !== null && { owner: head.owner }),
+  ...(head.tags.length > 0 && { tags: [...head.tags] }),
+  ...(head.project !== null && { project: head.project }),
+  ...(head.sourceFile !== null && { source_file: head.sourceFile }),
+  ...(head.formerNames.length > 0 && { former_names: head.formerNames.toSorted() }),
+  ...(head.archive && { archived: { at: isoOf(head.archive.at), by: head.archive.by } }),
+})
 
 export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
   id: dag.dagId,
@@ -17,10 +50,19 @@ export const dagSummaryView = (dag: DagListItem): DagSummaryView => ({
   version: dag.version,
   content_hash: dag.contentHash,
   created_at: isoOf(dag.createdAt),
+  ...authorshipView(dag),
+  ...(dag.publications && {
+    publications: dag.publications.map(({ by, at, comment }) => ({
+      by,
+      at: isoOf(at),
+      ...(comment !== undefined && { comment: hideStoredSecrets(comment) }),
+    })),
+  }),
 })
 
-export const listedDagView = ({ lastRun, ...dag }: ListedDag): ListedDagView => ({
+export const listedDagView = ({ lastRun, head, ...dag }: ListedDag): ListedDagView => ({
   ...dagSummaryView(dag),
+  ...(head && dagHeadView({ ...head, formerNames: [] })),
   last_run:
     lastRun === null ? null : { id: lastRun.id, state: lastRun.state, created_at: isoOf(lastRun.createdAt) },
 })

@@ -8,8 +8,8 @@ import type {
 } from '@celeriac/contracts'
 import { gridLetters, type GridCells, type GridRun, type Instant, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
-import { findDag } from '../dags/register-document.ts'
-import { listedDagView } from '../dags/views.ts'
+import { findDag, findDagHead } from '../dags/register-document.ts'
+import { dagHeadView, listedDagView } from '../dags/views.ts'
 import { loadScheduleViews } from '../schedules/schedule-waits.ts'
 
 /** A page of a large DAG has fewer runs, so that its answer stays quick. */
@@ -23,7 +23,8 @@ const instantOf = (iso: string | undefined): Instant | undefined =>
 export async function readDagGrid(idOrName: string, query: DagGridQuery, store: Store): Promise<DagGridView> {
   const { dagId, name, version: newest, plan } = await findDag({ idOrName }, { store })
   const fitting = Math.max(leastRunsPerPage, Math.floor(cellsPerPage / plan.operators.length))
-  const [now, schedules, backfill] = await Promise.all([
+  const [head, now, schedules, backfill] = await Promise.all([
+    findDagHead(dagId, store),
     store.readClock(),
     store.listDagSchedules({ dagId, name }),
     store.findBackfillProgress(dagId),
@@ -46,7 +47,7 @@ export async function readDagGrid(idOrName: string, query: DagGridQuery, store: 
   for (const version of new Set([newest, ...runs.map(({ dagVersion }) => dagVersion)]))
     versions.push({ version, operators: await store.listOperatorIds({ dagId, version }) })
   return {
-    dag: { id: dagId, name, version: newest },
+    dag: { ...dagHeadView(head), version: newest },
     read_at: isoOf(now),
     schedules: schedules.map(await loadScheduleViews(schedules, store)),
     backfill: backfill && { from: backfill.firstDueAt, to: backfill.lastDueAt, counts: backfill.counts },

@@ -12,12 +12,12 @@ import {
 type Dags = Pick<Store, 'findDagVersion'>
 type DagPin = { readonly dag_id: string; readonly version: number }
 
-/** A DAG that is gone gets no pin. That fails its operator and not the submission, since the operator may be skipped. */
+/** A DAG that is gone or archived gets no pin. That fails its operator and not the submission, since the operator may be skipped. */
 export async function pinDags(plan: DagPlan, store: Dags): Promise<Record<string, JsonObject>> {
   const pins: Record<string, DagPin> = {}
   for (const name of listCalledDags(plan)) {
     const dag = await store.findDagVersion({ idOrName: name })
-    if (dag !== null) pins[dagPinKey(name)] = { dag_id: dag.dagId, version: dag.version }
+    if (dag !== null && !dag.isArchived) pins[dagPinKey(name)] = { dag_id: dag.dagId, version: dag.version }
   }
   return pins
 }

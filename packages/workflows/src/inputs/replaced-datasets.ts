@@ -2,7 +2,8 @@ import { relativeReference } from '@celeriac/artifacts'
 import { readPinNotes, type JsonObject, type RunHead, type Store } from '@celeriac/core'
 import { idOf } from './dataset-pins.ts'
 
-const fileOf = (uri: unknown): unknown => (typeof uri === 'string' ? (relativeReference(uri) ?? uri) : uri)
+export const fileOf = (uri: unknown): unknown =>
+  typeof uri === 'string' ? (relativeReference(uri) ?? uri) : uri
 
 /** The data sets of which the run reads an older version, although a run that replaces it would read the current one. */
 export async function listReplacedDatasets(

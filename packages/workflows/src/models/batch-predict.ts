@@ -20,6 +20,7 @@ import { submitDocument, trainingInvalid, type Requester } from '../training/sub
 import { problemOf } from '../training/training-problems.ts'
 import type { MadeDocument } from '../training/plain-document.ts'
 import { documentOf } from '../training/training-steps.ts'
+import { addTeamSuffix, type TeamGuard } from '../teams/team-guard.ts'
 
 const algorithm = 'algo_local_model_batch_predict'
 
@@ -40,7 +41,7 @@ export async function submitBatchPredict(
   const [dataset] = await deps.store.findDatasets([body.dataset])
   const problems = problemsOf(body, version, dataset ?? null)
   if (problems.length > 0) throw trainingInvalid(problems)
-  const document = batchPredictDocument(version, body, deps.algorithms)
+  const document = batchPredictDocument(version, body, deps.algorithms, deps.teamGuard)
   const model = { name: version.name, version: version.version }
   const warnings = describeMismatches(version).map((message) =>
     problemOf('warning', { code: 'serving_mismatch', path: 'version', message, suggestion: null }),
@@ -111,6 +112,7 @@ export function batchPredictDocument(
   { name, version, uri }: Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>,
   { dataset, keep, format, explain }: BatchPredictBody,
   algorithms: Pick<AlgorithmCatalog, 'get'>,
+  teamGuard?: TeamGuard,
 ): MadeDocument {
   const params: JsonObject = {
     data_id: dataset,
@@ -121,7 +123,11 @@ export function batchPredictDocument(
     ...(explain === true && { explain }),
     ...(keep === undefined ? {} : { keep_cols: [...keep] }),
   }
-  return documentOf(dagNameOf(name), [{ id: 'predict', algorithm, params, inputs: [] }], algorithms)
+  return documentOf(
+    dagNameOf(addTeamSuffix(name, teamGuard)),
+    [{ id: 'predict', algorithm, params, inputs: [] }],
+    algorithms,
+  )
 }
 
 /** Cut off where the name of the model leaves too little room for it; not within a character. */

@@ -6,7 +6,7 @@ import {
   type PreviewedOperator,
   type PreviewRequest,
 } from '@celeriac/contracts'
-import { connectionsOf, isAppError, type Broker } from '@celeriac/core'
+import { connectionsOf, isAppError, defaultTeam, isAllowed, type Broker } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
 import { ControlRequests } from '@celeriac/queue'
 import { systemClock, type Logger } from '@celeriac/runtime'
@@ -68,12 +68,14 @@ function describeAbsence({ workers, topology }: PreviewWorkerDeps): string {
 
 /** Prefers the workers that have the most of the plan's connections. The choice among equals is random. */
 function chooseWorker(
-  { plan, id, context, runs_code: runsCode }: PreviewRequest,
+  { plan, id, context, runs_code: runsCode, team = defaultTeam }: PreviewRequest,
   { workers, topology }: PreviewWorkerDeps,
 ): WorkerInfo | undefined {
   const head = { id, ...(context && { context }) }
   const needed = runsCode ? plan.operators.flatMap((operator) => connectionsOf(operator, head)) : []
-  const fit = ({ offer }: WorkerInfo): number => needed.filter((name) => offer?.connections?.[name]).length
+  const fit = ({ offer }: WorkerInfo): number =>
+    needed.filter((name) => offer?.connections?.[name] && isAllowed(offer.allow_lists?.[name], { team }))
+      .length
   const queue = topology.executorQueue('local')
   const able = workers().filter(({ queues, paused }) => queues.includes(queue) && paused === undefined)
   const best = Math.max(...able.map(fit))

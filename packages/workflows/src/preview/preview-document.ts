@@ -10,6 +10,7 @@ import {
   hiddenText,
   isAppError,
   isDagPinKey,
+  defaultTeam,
   type DagPlan,
   type JsonObject,
 } from '@celeriac/core'
@@ -21,8 +22,9 @@ import { inputsOfPlan, type RunInputs } from '../inputs/run-inputs.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
 import { describePreview } from './describe-preview.ts'
 import { askWorker, type PreviewWorkerDeps, type Unchecked } from './ask-worker.ts'
+import type { GuardDeps } from '../teams/admit-writes.ts'
 
-export interface PreviewDeps extends ValidationDeps, PreviewWorkerDeps {
+export interface PreviewDeps extends ValidationDeps, GuardDeps, PreviewWorkerDeps {
   readonly newId: () => string
 }
 
@@ -97,6 +99,7 @@ export async function previewDocument(
     context: inputs.context,
     datasets,
     artifact_root: deps.artifacts.root,
+    team: await choosePreviewTeam(checked.name, deps),
     ...limits,
   }
   const answer = await askWorker(request, deps)
@@ -117,6 +120,13 @@ export async function previewDocument(
   // A condition is an operator of the plan, but not of the document.
   const written = shown.filter((_, ordinal) => plan.operators[ordinal]?.condition === undefined)
   return { ...withProblems(validation, problems), unchecked: null, operators: written.map(operatorView) }
+}
+
+/** A caller who is in several teams previews a DAG for the one that owns it. */
+async function choosePreviewTeam(name: string, { store, teamGuard }: GuardDeps): Promise<string> {
+  if (!teamGuard?.isOn) return defaultTeam
+  const owner = await store.findDagOwner(name)
+  return owner !== null && teamGuard.teams.includes(owner.team) ? owner.team : teamGuard.chooseTeam()
 }
 
 /** The columns stay, because the editor needs them for the operators that follow. */

@@ -15,8 +15,10 @@ import {
   type OperatorTask,
   type OperatorTaskRecord,
 } from '@celeriac/core'
+import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import type { Admission } from './admission.ts'
 import { runNotFound, tellEngine, type ChangeRunDeps } from './change-run.ts'
+import { requireRunOwner, type GuardDeps } from '../teams/admit-writes.ts'
 
 export interface OperatorRequest extends OperatorTaskRecord {
   readonly runId: string
@@ -31,16 +33,18 @@ type Decision = Pick<DecisionView, 'decision' | 'by' | 'comment'>
 /** Throws AUTH_FORBIDDEN, CONFLICT_OPERATOR_STATE, BROKER_UNAVAILABLE. */
 export async function requestDecision(
   request: OperatorRequest & Decision & { readonly grant: Grant },
-  deps: ChangeRunDeps,
+  deps: ChangeRunDeps & GuardDeps,
 ): Promise<DecisionView> {
-  const { runId, operator, task, decision, by, comment, grant } = request
+  const { runId, operator, task, decision, by, comment } = request
+  const owner = await requireRunOwner(runId, deps)
+  const grant = (owner && deps.teamGuard?.grantIn(owner.team)) ?? request.grant
   const { ordinal, attempt } = task
   if (operator.wait?.kind !== 'approval') throw conflict(request, task, 'is not an approval')
   const { role } = operator.wait
   if (!mayUse(grant, role)) {
     const missing = isAtLeast(grant.role, role)
       ? `the token scope ${scopeFor(role)}, which your token lacks; use a token that has it`
-      : `the role ${role}, but yours is ${grant.role}`
+      : `the role ${role}${owner ? ` in the team ${owner.team}` : ''}, but yours is ${grant.role}`
     throw new AppError('AUTH_FORBIDDEN', `deciding ${operator.id} needs ${missing}`, {
       details: { needs: role, role: grant.role, scopes: [...grant.scopes] },
     })
@@ -103,6 +107,7 @@ export async function requestSkip(
   ])
   if (run === null || limits === null) throw runNotFound(runId)
   requireSeenAttempt(request)
+  if (run.head.finishedAt !== null) await refuseArchivedDag(run.head.dagId, deps.store)
   const fault = skipFault(run, task)
   if (fault !== null) throw conflict(request, task, `was not skipped: ${fault}`)
   const readers = run.plan.operators

@@ -20,9 +20,10 @@ import {
 } from '@celeriac/core'
 import { runMessage, type RunEvent } from '@celeriac/engine'
 import type { Logger } from '@celeriac/runtime'
+import { refuseArchivedDag } from '../dags/archive-dag.ts'
 import { refuseAbsorbedRun } from './absorbed-runs.ts'
 import type { Admission } from './admission.ts'
-import { checkRerun } from './check-rerun.ts'
+import { checkRerun, type CheckedRerun } from './check-rerun.ts'
 
 export interface ChangeRunDeps {
   readonly store: Store
@@ -79,22 +80,37 @@ const isHead =
     return head === null || holds(head)
   }
 
-/** Returns warnings. Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
-export async function requestRerun(
-  request: { readonly runId: string; readonly from: string; readonly only: boolean },
-  deps: ChangeRunDeps & { readonly admission: Pick<Admission, 'gate' | 'kick'> },
-): Promise<string[]> {
-  const { runId, from, only } = request
+export interface RerunRequest {
+  readonly runId: string
+  readonly from: string
+  readonly only: boolean
+}
+
+/** The checks that a rerun shares with its plan. */
+export async function prepareRerun(
+  { runId, from, only }: RerunRequest,
+  deps: Pick<ChangeRunDeps, 'store'>,
+): Promise<CheckedRerun & { readonly run: RunRecord }> {
   const run = await deps.store.findRun(runId)
   if (run === null) throw runNotFound(runId)
   if (!isFinalRunState(run.state))
     throw new AppError('CONFLICT_RUN_ACTIVE', 'the run is not finished yet; cancel it or wait', {
       details: { run_id: runId, state: run.state },
     })
+  await refuseArchivedDag(run.head.dagId, deps.store)
   requireSomethingToRerun(run, from)
   if (run.head.context !== undefined) await refuseAbsorbedRun(runId, deps.store)
   if (only && from !== 'failed') refuseStaleApproval(run, from)
-  const warnings = checkRerun(run, from, only)
+  return { run, ...checkRerun(run, from, only) }
+}
+
+/** Returns warnings. Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, CONFLICT_RUN_ACTIVE, CONFLICT_RUN_FINISHED, BROKER_UNAVAILABLE. */
+export async function requestRerun(
+  request: RerunRequest,
+  deps: ChangeRunDeps & { readonly admission: Pick<Admission, 'gate' | 'kick'> },
+): Promise<string[]> {
+  const { runId, from, only } = request
+  const { run, warnings } = await prepareRerun(request, deps)
   const isTakenUp = isHead(runId, (now) => now.version !== run.version, deps)
   const { version } = run.head
   const limits = await deps.store.findAdmission({ runId, maxActiveRuns: null })

@@ -6,27 +6,35 @@ import {
   listUndoneSetups,
   reachOperators,
   withoutItems,
+  type OperatorTask,
   type RunRecord,
 } from '@celeriac/core'
 
 const trial = { now: 0, draw: 0, newAttemptId: () => '', cancelGraceMs: 0 }
 
-/** Returns the warnings. Throws CONFLICT_OPERATOR_STATE. */
-export function checkRerun(run: RunRecord, from: string, only: boolean): string[] {
+export interface CheckedRerun {
+  /** The tasks that the rerun changes, in their new state. */
+  readonly reset: readonly OperatorTask[]
+  readonly warnings: string[]
+}
+
+/** Throws CONFLICT_OPERATOR_STATE. */
+export function checkRerun(run: RunRecord, from: string, only: boolean): CheckedRerun {
   const { id, head, plan, tasks } = run
   const named = plan.operators.findIndex((operator) => operator.id === from)
   const event = { type: 'rerun_requested', from: from === 'failed' ? from : named, only } as const
   const result = advance(assembleRun(head, withoutItems(plan), tasks), event, trial)
-  if (result.kind !== 'applied') return []
+  if (result.kind !== 'applied') return { reset: [], warnings: [] }
   const task = result.tasks.find(({ ordinal }) => ordinal === named)
   if (task?.state === 'upstream_failed' || (only && task?.state === 'skipped')) refuseBlocked(run, named)
   const idOf = (ordinal: number): string => plan.operators[ordinal]?.id ?? ''
   const undone = listUndoneSetups(run, new Set(result.tasks.map(({ ordinal }) => ordinal)))
-  return [...new Set(undone.map(({ cleanup }) => cleanup))].map((cleanup) => {
+  const warnings = [...new Set(undone.map(({ cleanup }) => cleanup))].map((cleanup) => {
     const setups = undone.filter((each) => each.cleanup === cleanup).map(({ setup }) => idOf(setup))
     const advice = `run celeriac rerun ${id} --from ${setups[0]}, and name the setup in cleans_up`
     return `${idOf(cleanup)} has cleaned up, and ${setups.join(', ')} will not run again; if the rerun needs that, ${advice}`
   })
+  return { reset: result.tasks, warnings }
 }
 
 function refuseBlocked({ id, plan, tasks }: RunRecord, ordinal: number): void {

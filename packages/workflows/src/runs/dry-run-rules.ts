@@ -1,12 +1,13 @@
 import type { DryRunRules, JsonObject, PlanOperator, SkippedEffect } from '@celeriac/core'
-import { checkFilledParams, type AlgorithmCatalog } from '@celeriac/dag'
+import { checkFilledParams, isPythonStep, logsToMlflow, type AlgorithmCatalog } from '@celeriac/dag'
 import { isBuiltinAlgorithm } from '../dags/builtin-algorithms.ts'
 import { maskParams } from './mask-params.ts'
 
 /** The rules follow from the manifests and are not stored in plans, so DAG versions of earlier releases have them too. */
 export function createDryRunRules(algorithms: AlgorithmCatalog): DryRunRules {
   return {
-    effectsOf({ algoName, executor }): readonly SkippedEffect[] {
+    effectsOf({ algoName, executor, params }): readonly SkippedEffect[] {
+      if (isPythonStep(algoName) && logsToMlflow(params)) return ['request']
       const declared = algorithms.get(algoName)?.effects
       // A built-in manifest cannot speak for what a custom executor makes of it.
       const isForeign = executor !== 'local' && executor !== 'dc' && isBuiltinAlgorithm(algoName)

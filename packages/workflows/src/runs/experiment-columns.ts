@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto'
 import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts'
 import {
   hideStoredSecrets,
   isMoreBetter,
+  measuredLabel,
   metricRank,
   type JsonObject,
   type JsonValue,
@@ -20,9 +22,9 @@ const keyOf = (operator: string | null, name: string): string =>
 
 /**
  * A metric goes by its name alone, so that DAGs with different operator ids share its column. It gets the id of its operator
- * where several operators of one DAG report it.
+ * where several operators of one DAG report it, and on a page that will be merged with others.
  */
-export function collectMetrics(outcomes: readonly RunOutcome[]) {
+export function collectMetrics(outcomes: readonly RunOutcome[], isPart: boolean) {
   const repeated = new Set<string>()
   for (const { head, operators } of outcomes) {
     const seen = new Set<string>()
@@ -33,15 +35,22 @@ export function collectMetrics(outcomes: readonly RunOutcome[]) {
   const columns = new Map<string, MetricColumn>()
   const rows = outcomes.map(({ head, operators }) => {
     const cells = new Map<string, number>()
-    for (const { operator: reporter, metrics } of operators)
+    const labels = new Map<string, string>()
+    for (const { operator: reporter, metrics, positiveLabel } of operators)
       for (const [name, value] of Object.entries(metrics)) {
         if (typeof value !== 'number') continue
-        const operator = repeated.has(`${head.dagId} ${name}`) ? reporter.id : null
+        const operator = isPart || repeated.has(`${head.dagId} ${name}`) ? reporter.id : null
         const key = keyOf(operator, name)
         if (!columns.has(key)) columns.set(key, { key, name, operator, better: directionOf(name) })
         cells.set(key, value)
+        // A sensitive operator has no metrics here, so its label stays hidden too.
+        const label = measuredLabel(name, positiveLabel)
+        if (label !== undefined) labels.set(key, label.slice(0, longestText))
       }
-    return Object.fromEntries(cells)
+    return {
+      metrics: Object.fromEntries(cells),
+      ...(labels.size > 0 && { positive_labels: Object.fromEntries(labels) }),
+    }
   })
   return { columns: [...columns.values()].toSorted(byImportance), rows }
 }
@@ -57,8 +66,12 @@ const placeOf = (name: string): number => leadingMetrics.indexOf(name) + 1 || le
 const byImportance = (a: MetricColumn, b: MetricColumn): number =>
   metricRank(a.name) - metricRank(b.name) || placeOf(a.name) - placeOf(b.name) || a.key.localeCompare(b.key)
 
-/** All parameters of the runs, and those of their operators that the documents set differently. */
-export function collectParameters(outcomes: readonly RunOutcome[], algorithms: AlgorithmCatalog) {
+/** All parameters of the runs, and those of their operators that the documents set differently. A part of a table has all. */
+export function collectParameters(
+  outcomes: readonly RunOutcome[],
+  algorithms: AlgorithmCatalog,
+  isPart: boolean,
+) {
   const columns = new Map<string, ParameterColumn>()
   const firstValues = new Map<string, string>()
   const note = (operator: string | null, values: JsonObject): void => {
@@ -66,7 +79,9 @@ export function collectParameters(outcomes: readonly RunOutcome[], algorithms: A
       const [key, text] = [keyOf(operator, name), JSON.stringify(value)]
       if (!firstValues.has(key)) firstValues.set(key, text)
       const differs = columns.get(key)?.differs === true || firstValues.get(key) !== text
-      if (operator === null || differs) columns.set(key, { key, name, operator, differs })
+      const digest = isPart && { digest: columns.get(key)?.digest ?? hashSetting(key, value) }
+      if (isPart || operator === null || differs)
+        columns.set(key, { key, name, operator, differs, ...digest })
     }
   }
   for (const { head } of outcomes) note(null, head.context?.parameters ?? {})
@@ -89,6 +104,13 @@ export function collectParameters(outcomes: readonly RunOutcome[], algorithms: A
   })
   return { columns: [...columns.values()].toSorted((a, b) => rankOf(a) - rankOf(b)), rows }
 }
+
+/** Secrets are hidden first, or the hash would let a viewer test guesses. */
+const hashSetting = (key: string, value: JsonValue): string =>
+  createHash('sha256')
+    .update(JSON.stringify(hideStoredSecrets({ [key]: value })))
+    .digest('hex')
+    .slice(0, 16)
 
 const rankOf = ({ operator, name }: ParameterColumn): number =>
   operator === null ? 0 : name === 'algorithm' ? 1 : 2

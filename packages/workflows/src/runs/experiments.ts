@@ -21,7 +21,7 @@ interface Experiment {
 }
 
 export async function listExperiments(
-  query: ExperimentsQuery,
+  { mergeable, ...query }: ExperimentsQuery,
   { store, algorithms }: ExperimentDeps,
 ): Promise<ExperimentPageView> {
   const experiments: Experiment[] = []
@@ -38,13 +38,15 @@ export async function listExperiments(
     const context = shownContext(outcome.head)
     return context === undefined ? outcome : { ...outcome, head: { ...outcome.head, context } }
   })
-  const [metrics, parameters] = [collectMetrics(outcomes), collectParameters(outcomes, algorithms)]
+  const isPart = mergeable === true && (query.cursor ?? cursor) !== undefined
+  const metrics = collectMetrics(outcomes, isPart)
+  const parameters = collectParameters(outcomes, algorithms, isPart)
   return {
     metrics: metrics.columns,
     parameters: parameters.columns,
     items: experiments.map(({ view }, index) => ({
       ...view,
-      metrics: metrics.rows[index] ?? {},
+      ...(metrics.rows[index] ?? { metrics: {} }),
       parameters: parameters.rows[index] ?? {},
     })),
     next_cursor: cursor ?? null,

@@ -20,6 +20,7 @@ export async function findRuns(query: Omit<RunsQuery, 'counts'>, deps: Deps): Pr
     dagId: dag === undefined ? undefined : (await findDag({ idOrName: dag }, deps)).dagId,
     dagSearch: query.dag_search,
     tags: query.tag,
+    team: query.team,
     from: from === undefined ? undefined : Date.parse(from),
     until: until === undefined ? undefined : Date.parse(until),
   }

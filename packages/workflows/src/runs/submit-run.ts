@@ -25,8 +25,9 @@ import { pinDatasets } from '../inputs/dataset-pins.ts'
 import { keepPins } from '../inputs/kept-pins.ts'
 import { presentTimes } from '../schedules/dag-schedules.ts'
 import { contextOf, inputsOfPlan, isSameValues, type RunInputs } from '../inputs/run-inputs.ts'
+import { admitRun, type GuardDeps } from '../teams/admit-writes.ts'
 
-export interface SubmissionDeps {
+export interface SubmissionDeps extends GuardDeps {
   readonly store: Store
   readonly broker: Broker
   readonly topology: Topology
@@ -77,6 +78,7 @@ export async function submitRun(
   if (submission.redoes) await refuseRenamedWriters(submission.redoes, dag.plan, deps.store)
   const { datasets: own, context } = submission.inputs ?? (await inputsOf(id, submission, deps))
   const datasets = submission.redoes ? await keepPins(own, dag.plan, submission.redoes, deps.store) : own
+  await admitRun(dag, { id, context, pool: submission.pool }, deps)
   const span = startSubmitSpan(dag.name, submission.backfillId !== undefined)
   const created = deps.store.createRun({
     id,

@@ -95,7 +95,10 @@ async function describeUnknown(
   if ('dag' in source) {
     const found = await store.findDagVersion({ idOrName: source.dag })
     if (found === null) return `there is no DAG ${source.dag}; register it first`
-    return found.name === source.dag ? null : `a source is a name, not an id; write ${found.name}`
+    if (found.isArchived) return `the DAG ${source.dag} is archived; restore it, or remove the source`
+    return found.name === source.dag || found.formerNames?.includes(source.dag)
+      ? null
+      : `a source is a name, not an id; write ${found.name}`
   }
   if ('drift' in source)
     return dag?.models.includes(source.drift) || (await store.findModel(source.drift)) !== null

@@ -1,6 +1,7 @@
 import type { putScheduleBodySchema, PatchScheduleBody, ScheduleTargetView } from '@celeriac/contracts'
 import {
   AppError,
+  dagArchived,
   followsPrevious,
   partOf,
   sourcesOf,
@@ -25,8 +26,9 @@ import { checkScheduleSources } from './check-sources.ts'
 import { findSchedule } from './dag-schedules.ts'
 import { settingsAt } from './schedule-times.ts'
 import { targetOf } from './views.ts'
+import type { GuardDeps } from '../teams/admit-writes.ts'
 
-export interface ScheduleDeps {
+export interface ScheduleDeps extends GuardDeps {
   readonly store: Store
   readonly algorithms: AlgorithmCatalog
 }
@@ -37,14 +39,16 @@ type ScheduleBody = z.output<typeof putScheduleBodySchema>
 export async function createSchedule(
   name: string,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms }: ScheduleDeps,
+  { store, algorithms, teamGuard }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   const settings = requireDue(settingsAt(await store.readClock(), when, input))
   const schedule = { ...settings, name, target: targetOf(target) }
   requireFitting(schedule)
+  await refuseArchivedTarget(schedule, store)
   await requireSources(schedule, { store, algorithms })
-  return store.createSchedule(schedule)
+  // The route's ownership rule has checked the target, whose team gets the schedule.
+  return store.createSchedule({ ...schedule, team: teamGuard?.touchedTeam ?? teamGuard?.chooseTeam() })
 }
 
 export async function replaceSchedule(
@@ -85,6 +89,7 @@ async function change(
     const { id, version: fromVersion } = before
     const { settings, target } = changeOf(before, await store.readClock())
     requireFitting({ ...settings, target })
+    await refuseArchivedTarget({ ...settings, target }, store)
     // A schedule whose source was removed can still be disabled.
     if (!isDeepStrictEqual([settings.spec, target], [before.spec, before.target]))
       await requireSources({ ...settings, name: before.name, target }, deps)
@@ -133,7 +138,21 @@ async function requireValues(
   const { dag: idOrName, version, parameters = {} } = target
   const dag = await store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
   const given = spellParameters(parameters, partOf(target.form, 'parameters'), { isFromClient: true })
+  // A DAG's schedules are looked up by its present name.
+  if (dag?.formerNames?.includes(idOrName))
+    throw new AppError(
+      'VALIDATION_SCHEDULE_INVALID',
+      `the DAG ${idOrName} was renamed to ${dag.name}; use the new name`,
+    )
   if (dag !== null) checkValues(dag, given, algorithms)
+}
+
+async function refuseArchivedTarget(
+  { isEnabled, target }: Omit<NewSchedule, 'name'>,
+  store: Store,
+): Promise<void> {
+  const dag = isEnabled && target.kind === 'dag' ? await store.findDagHead(target.dag) : null
+  if (dag?.archive) throw new AppError('VALIDATION_SCHEDULE_INVALID', dagArchived(dag.name).message)
 }
 
 /** An entry that never fires is a mistake. Throws VALIDATION_SCHEDULE_INVALID. */

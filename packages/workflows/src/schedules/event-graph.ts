@@ -67,6 +67,12 @@ export async function traceEvents(
   const reach = (source: EventSource, trail: Trail): void => {
     if (!reached.has(sourceKey(source))) reached.set(sourceKey(source), trail)
   }
+  // Callers and followers may still use a former name.
+  const listNames = async (name: string): Promise<string[]> => [
+    name,
+    ...((await deps.store.findDagVersion({ idOrName: name }))?.formerNames ?? []),
+  ]
+  const startNames = await listNames(start.name)
   const called = new Set<string>()
   // The success of a child run causes nothing, but what it writes does.
   async function reachWrites({ writes, calls }: DagEffects, trail: Trail): Promise<void> {
@@ -76,13 +82,13 @@ export async function traceEvents(
     })
     for (const { dataset, operatorId } of writes) reach({ dataset }, step(`data set ${dataset}`, operatorId))
     for (const { dag, operatorId } of calls) {
-      if (dag === start.name) ways.push(trail)
-      if (dag === start.name || called.has(dag)) continue
+      if (startNames.includes(dag)) ways.push(trail)
+      if (startNames.includes(dag) || called.has(dag)) continue
       called.add(dag)
       await reachWrites(await findTarget({ dag, version: null }, deps), step(dag, operatorId))
     }
   }
-  reach({ dag: start.name }, { steps: [start.name] })
+  for (const dag of startNames) reach({ dag }, { steps: [start.name] })
   await reachWrites(start, { steps: [start.name] })
   const followed = new Set<string>()
   // A map's iterator also visits the entries that are added meanwhile.
@@ -98,7 +104,7 @@ export async function traceEvents(
         continue
       }
       const next = { ...trail, steps: [...trail.steps, dag.name] }
-      reach({ dag: dag.name }, next)
+      for (const name of await listNames(dag.name)) reach({ dag: name }, next)
       await reachWrites(dag, next)
     }
   return { reached, returning: ways.find(({ operatorId }) => operatorId !== undefined) ?? null }

@@ -29,7 +29,7 @@ export async function findMissingIntervals(
   const { tracked = null, name } = schedule
   const timetable = timetableOfSchedule(schedule)
   const dag = tracked === null || timetable === null ? null : await findScheduledDag(schedule, store)
-  if (tracked === null || timetable === null || dag === null) return null
+  if (tracked === null || timetable === null || dag === null || dag.isArchived) return null
   const { gaps, failed } = await findGaps(schedule, dag, tracked, store)
   if (gaps.length === 0) return null
   const missing =

@@ -1,5 +1,6 @@
 import { operatorTaskName } from '@celeriac/contracts'
 import {
+  dagArchived,
   inheritFromCauses,
   inheritOrigin,
   isAppError,
@@ -15,22 +16,17 @@ import {
   type JsonObject,
   type ScheduleRecord,
   type ScheduleTarget,
-  type Store,
 } from '@celeriac/core'
-import { runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { runTimes } from '@celeriac/dag'
 import { idOf, pinOf } from '../inputs/dataset-pins.ts'
 import { inputsOfPlan } from '../inputs/run-inputs.ts'
 import { timetableOfSchedule } from './schedule-times.ts'
+import { admitScheduledRun, admitScheduledTask, type StartRuleDeps } from '../teams/admit-starts.ts'
 
 type Firing = Pick<FiringRecord, 'id' | 'dueAt' | 'intervalStart' | 'causes'>
 
 /** Tells for a schedule what each of its firings starts. Firings differ in their times, and schedules in their values. */
 export type Starter = (schedule: ScheduleRecord) => (firing: Firing) => Promise<FiringStart>
-
-interface StartDeps {
-  readonly store: Store
-  readonly algorithms: AlgorithmCatalog
-}
 
 const always =
   (start: FiringStart): Starter =>
@@ -42,7 +38,7 @@ const always =
  * Looks up what firings of this target start now: the DAG version, with the data sets where they are. What the user has to
  * put right (no such DAG, no such data set, a wrong value) is an answer; that the database does not answer is thrown.
  */
-export async function findStarter(target: ScheduleTarget, deps: StartDeps): Promise<Starter> {
+export async function findStarter(target: ScheduleTarget, deps: StartRuleDeps): Promise<Starter> {
   // Workers trust the arguments of an operator task, such as the artifact root, because only the engine writes them.
   // Built-in tasks such as celery.chain send the tasks that their arguments name, so those are searched too.
   if (target.kind === 'task' && JSON.stringify(target).includes(JSON.stringify(operatorTaskName)))
@@ -51,7 +47,10 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
       code: 'VALIDATION_SCHEDULE_INVALID',
       message: `only the engine sends ${operatorTaskName}; schedule a DAG instead`,
     })
-  if (target.kind === 'task') return always({ kind: 'task', task: target })
+  if (target.kind === 'task')
+    return ({ name }) =>
+      () =>
+        admitScheduledTask(name, target.queue, deps).then(() => ({ kind: 'task', task: target }), toRefusal)
   const { dag: idOrName, version } = target
   const dag = await deps.store.findDagVersion({ idOrName, ...(version === null ? {} : { version }) })
   if (dag === null)
@@ -60,6 +59,8 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
       code: 'NOT_FOUND_DAG',
       message: `there is no DAG ${idOrName}${version === null ? '' : ` version ${version}`}`,
     })
+  if (dag.isArchived)
+    return always({ kind: 'refused', code: 'CONFLICT_DAG_ARCHIVED', message: dagArchived(dag.name).message })
   const inputsOf = inputsOfPlan(dag.plan, deps)
   return (schedule) => {
     const timetable = timetableOfSchedule(schedule)
@@ -72,14 +73,19 @@ export async function findStarter(target: ScheduleTarget, deps: StartDeps): Prom
           valuesOf(schedule, dag.plan),
           inherited?.times ?? timetable?.timesAt(dueAt, intervalStart ?? undefined) ?? runTimes(dueAt),
         )
+        await admitScheduledRun(schedule.name, dag, { id, context: inputs.context }, deps)
         const start = { kind: 'run', dagId: dag.dagId, dagVersion: dag.version, ...inputs } as const
         return inherited === null ? start : startedByEvents(start, inherited, dag.plan)
       } catch (error) {
-        if (!isAppError(error) || error.retryable) throw error
-        return { kind: 'refused', code: error.code, message: refusalOf(error) }
+        return toRefusal(error)
       }
     }
   }
+}
+
+function toRefusal(error: unknown): FiringStart {
+  if (!isAppError(error) || error.retryable) throw error
+  return { kind: 'refused', code: error.code, message: refusalOf(error) }
 }
 
 const chainTooLong: FiringStart = {
@@ -116,7 +122,7 @@ function startedByEvents(
 export const resolveStart = async (
   schedule: ScheduleRecord,
   firing: Firing,
-  deps: StartDeps,
+  deps: StartRuleDeps,
 ): Promise<FiringStart> => (await findStarter(schedule.target, deps))(schedule)(firing)
 
 /** The values that a schedule gives its runs. Those of a document's own schedule are part of each version. */

@@ -1,25 +1,14 @@
 /** The scheduler never evaluates a view. It asks a worker to write the view's file, and then reads that like any table's. */
-import { type ArtifactLayout, locateFile, readSidecar, unlessUnreadable } from '@celeriac/artifacts'
-import type { Topology } from '@celeriac/broker'
+import { locateFile, readSidecar, unlessUnreadable } from '@celeriac/artifacts'
 import { materializeCommand, materializeReplySchema, type MaterializeReply } from '@celeriac/contracts'
-import { AppError, type Broker, type DagPlan, type SettledTask } from '@celeriac/core'
+import { AppError, type DagPlan, type SettledTask } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { WorkerInfo } from '@celeriac/engine'
-import { ControlRequests } from '@celeriac/queue'
-import { systemClock, type Logger } from '@celeriac/runtime'
-import { createHash } from 'node:crypto'
+import { systemClock } from '@celeriac/runtime'
+import { hasStopped, rankWorkers, sendCommand, waitS, type TableWorkerDeps } from './table-workers.ts'
 import { findWrittenPorts } from './view-ports.ts'
 
-export interface MaterializeDeps {
-  readonly artifacts: ArtifactLayout
-  readonly broker: Broker
-  readonly topology: Topology
-  readonly logger: Logger
-  readonly workers: () => readonly WorkerInfo[]
-}
-
-/** The wait and two transits stay below the 30 s after which clients give up. */
-const [waitS, transitS] = [15, 5]
+export type MaterializeDeps = TableWorkerDeps
 
 export const isView = (sidecar: Readonly<Record<string, unknown>>): boolean =>
   sidecar['type'] === 'Table' && sidecar['view'] !== undefined
@@ -38,7 +27,7 @@ export async function materializeView(
   if (!isView(await unlessUnreadable(readSidecar(uri, deps.artifacts), {}))) return
   const { store, key } = locateFile(uri, 'table.parquet', deps.artifacts)
   if ((await store.head(key)) !== null) return
-  const workers = rankWorkers(uri, deps)
+  const workers = rankWorkers(uri, deps).filter(({ readsViews }) => readsViews)
   const [first, second] = workers.filter(({ paused }) => paused === undefined).map(({ name }) => name)
   if (first === undefined)
     throw new AppError('EXECUTOR_UNAVAILABLE', `${table} is a view, and ${describeAbsence(workers[0])}`)
@@ -64,10 +53,6 @@ export async function materializeView(
   )
 }
 
-/** Another worker is asked only after a stop. A view that cannot be written would otherwise pass between workers for ever. */
-const hasStopped = (reply: MaterializeReply | undefined): boolean =>
-  reply === undefined || (reply.state === 'failed' && reply.code === 'TASK_CANCELLED')
-
 const describeAbsence = (paused: WorkerInfo | undefined): string =>
   paused === undefined
     ? 'no worker that can write its file is running; start one with `celeriac worker`'
@@ -88,39 +73,12 @@ export async function materializeTaken(
     }
 }
 
-/** Lists the workers that can write a view. Every scheduler gets the same order, so that the view is written once. */
-function rankWorkers(uri: string, { workers, topology }: MaterializeDeps): WorkerInfo[] {
-  const queue = topology.executorQueue('local')
-  const rank = ({ name }: WorkerInfo): string =>
-    createHash('sha256')
-      .update(name + uri)
-      .digest('hex')
-  return workers()
-    .filter(({ queues, readsViews }) => readsViews === true && queues.includes(queue))
-    .toSorted((a, b) => rank(a).localeCompare(rank(b)))
-}
-
 async function askWorker(
   worker: string,
   uri: string,
   holdS: number,
-  { broker, topology, logger, artifacts }: MaterializeDeps,
+  deps: MaterializeDeps,
 ): Promise<MaterializeReply | undefined> {
-  const requests = new ControlRequests({
-    broker: async () => broker,
-    prefix: topology.prefix,
-    serializer: 'json',
-    clock: systemClock,
-    logger,
-  })
-  try {
-    const given = { uri, artifact_root: artifacts.root, wait_s: holdS }
-    const replies = await requests.request(materializeCommand, given, {
-      destination: [worker],
-      timeout: holdS + transitS,
-    })
-    return materializeReplySchema.safeParse(replies.get(worker)).data
-  } finally {
-    await requests.stop()
-  }
+  const reply = await sendCommand(worker, materializeCommand, { uri, wait_s: holdS }, deps)
+  return materializeReplySchema.safeParse(reply).data
 }

@@ -1,5 +1,6 @@
 import type { TaskResultView, TaskStageView, TaskView } from '@celeriac/contracts'
 import {
+  dependsOnLabel,
   isFinalRunState,
   withoutItems,
   type OperatorTask,
@@ -63,11 +64,17 @@ const categoryOf = ({ algoName }: PlanOperator, { algorithms }: TaskViewDeps): s
 
 async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultView> {
   const metrics: Record<string, number> = {}
+  let positive: unknown
   // Training first: numbers of an evaluation are about rows that the model has not seen.
   for (const category of ['train', 'evaluate'])
     for (const operator of run.plan.operators)
-      if (categoryOf(operator, deps) === category)
-        Object.assign(metrics, run.tasks[operator.ordinal]?.result?.metrics)
+      if (categoryOf(operator, deps) === category) {
+        const result = run.tasks[operator.ordinal]?.result
+        Object.assign(metrics, result?.metrics)
+        // A sensitive operator has no metrics here, so its label stays hidden too.
+        if (Object.keys(result?.metrics ?? {}).some(dependsOnLabel))
+          positive = result?.values?.['positive_label']
+      }
   const outputs = run.plan.operators.flatMap((operator) => {
     const isShown = operator.downstream.length === 0 || categoryOf(operator, deps) === 'train'
     const made = isShown ? Object.entries(run.tasks[operator.ordinal]?.result?.outputs ?? {}) : []
@@ -90,6 +97,7 @@ async function resultOf(run: RunRecord, deps: TaskViewDeps): Promise<TaskResultV
   return {
     model: await modelOf(run, deps),
     metrics,
+    ...(typeof positive === 'string' && { positive_label: positive }),
     outputs,
     ...(warnings.length > 0 && { warnings }),
     value: null,

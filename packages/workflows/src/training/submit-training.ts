@@ -17,6 +17,7 @@ import { stagesOf } from '../tasks/task-view.ts'
 import { trainDocument, trainSource } from './train-document.ts'
 import { namesIn, type Training } from './training.ts'
 import { problemOf } from './training-problems.ts'
+import { addTeamSuffix } from '../teams/team-guard.ts'
 
 /** Who asks, and how often the same request may come. */
 export type Requester = Pick<Submission, 'idempotencyKey' | 'submittedBy'>
@@ -41,7 +42,9 @@ export async function submitTraining(
       : await choosePreparation({ body, training: checked.training, dataset }, () => sampleOf(dataset))
   if ('problems' in chosen) throw trainingInvalid(chosen.problems.map(respell))
   const training = withExactParams(chosen.training, given, deps.algorithms)
-  const document = trainDocument(training, deps.algorithms)
+  const made = trainDocument(training, deps.algorithms)
+  const isNamed = (body.name ?? body.deploy?.name) !== undefined
+  const document = isNamed ? made : { ...made, name: addTeamSuffix(made.name, deps.teamGuard) }
   const aboutData = dataset === undefined ? [] : findDataWarnings(checked.training, dataset)
   const warnings = [...checked.warnings, ...chosen.warnings, ...aboutData]
   const task = await submitDocument({ document, warnings, model: null, idempotencyKey, submittedBy }, deps)
@@ -80,10 +83,15 @@ interface Submitted extends Requester {
 export function registerMadeDocument(
   document: MadeDocument,
   deps: SubmissionDeps,
+  author?: string,
 ): Promise<RegisteredDocument> {
   const source = dumpDagDocument(plainDocument(document, deps.algorithms, { hasCoordinates: true }))
   const formerContentHash = hashOf(dumpDagDocument(document))
-  return registerDocument(source, undefined, deps, { isMade: true, formerContentHash })
+  return registerDocument(source, undefined, deps, {
+    isMade: true,
+    formerContentHash,
+    ...(author !== undefined && { author }),
+  })
 }
 
 /** Registers a document that was made here and runs it, as if it had been sent. */
@@ -91,7 +99,7 @@ export async function submitDocument(
   { document, warnings, model, ...requester }: Submitted,
   deps: SubmissionDeps,
 ): Promise<SubmittedTaskView> {
-  const { version, warnings: more } = await registerMadeDocument(document, deps)
+  const { version, warnings: more } = await registerMadeDocument(document, deps, requester.submittedBy)
   // The document is the request: the same key with another one is a mistake of the caller.
   const { head, isNew } = await submitRun({ dag: version, isVersionExplicit: true, ...requester }, deps)
   const run = await deps.store.findRun(head.id)

@@ -18,6 +18,10 @@ import {
   ReferenceResolver,
   sidecarFile,
   isTemporaryFile,
+  findTracking,
+  parseAttemptEntry,
+  trackingFolder,
+  unlessUnreadable,
 } from '@celeriac/artifacts'
 import { AppError, type DagPlan, type SettledTask, type TaskResult } from '@celeriac/core'
 
@@ -66,6 +70,9 @@ export async function takeOutputs(
         'CONFLICT_OUTPUTS_UNAVAILABLE',
         `outputs of run ${sourceId} were removed; run the whole DAG`,
       )
+    const operator = plan.operators[task.ordinal]
+    if (task.state === 'succeeded' && operator?.algoName.endsWith('python') === true)
+      await guard(() => copy.takeTracking(`${sourceId}/${operator.id}`, `${runId}/${operator.id}/1`))
     tasks.push({ ...task, result: { ...task.result, outputs } })
   }
   return tasks
@@ -125,6 +132,17 @@ class LinkedCopy {
     for (let next = this.#waiting.pop(); next !== undefined; next = this.#waiting.pop())
       if (!(await this.#takeArtifact(next.from, next.to, home, isOurs))) return false
     return true
+  }
+
+  /** Copies the curves and files of an operator's last attempt. No output refers to them, and the step may have none. */
+  async takeTracking(operator: string, to: string): Promise<void> {
+    const attempts: string[] = []
+    for await (const { key, name } of this.#runs.list(operator))
+      if (parseAttemptEntry(name)?.kind === 'outputs') attempts.push(key)
+    const last = attempts.toSorted(new Intl.Collator('en', { numeric: true }).compare).at(-1)
+    const found =
+      last === undefined ? null : await unlessUnreadable(findTracking(this.#runs, last, null), null)
+    if (found !== null) await this.#copyFolder(found.folder, `${to}/${trackingFolder}`)
   }
 
   /** Only the executors that are ours are known to write a sidecar and a marker. */

@@ -1,0 +1,91 @@
+/** The checks of a project that come before its transaction. */
+import { readBundle } from '@celeriac/artifacts'
+import type { ApplyBody, ApplyProblemView, ProblemView } from '@celeriac/contracts'
+import { isAppError } from '@celeriac/core'
+import { defaultDagLimits, ProblemList, readYaml, type BundleUse } from '@celeriac/dag'
+import { fieldProblem } from '@celeriac/runtime/http'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { nameByHash } from './check-document.ts'
+import { readDocument, type ReadDocument, type RegistrationDeps } from './register-document.ts'
+import { admitSteps, type CodeGate } from './step-code.ts'
+
+export interface ProjectDocument extends ReadDocument {
+  readonly file: string
+  readonly index: number
+}
+
+type Place = Pick<ProjectDocument, 'file' | 'index' | 'source'> & { readonly name?: string }
+
+/** Returns the sound documents by name, so that their order in the request cannot matter. */
+export async function readProject(
+  request: ApplyBody,
+  codeGate: CodeGate,
+  deps: RegistrationDeps,
+): Promise<{ documents: ProjectDocument[]; problems: ApplyProblemView[] }> {
+  const documents = new Map<string, ProjectDocument>()
+  const problems: ApplyProblemView[] = []
+  // A dry run submits no code, so only a refusal belongs in the audit log.
+  const gate = request.dry_run && codeGate.isOpen ? { ...codeGate, admit: async () => {} } : codeGate
+  for (const [index, { source, file }] of request.documents.entries()) {
+    // Small documents are checked on this thread, which must keep serving others.
+    await nextTurn()
+    try {
+      const read = { ...(await readDocument(source, undefined, deps)), file, index }
+      const fault = findNameFault(read, documents.get(read.name))
+      if (fault !== null) {
+        problems.push(...placeProblems(read, [toConflict(fault)]))
+        continue
+      }
+      const bundleUses = request.dry_run ? await keepStored(read.bundleUses, gate) : read.bundleUses
+      const warnings = await admitSteps({ ...read, bundleUses }, gate, deps.store)
+      documents.set(read.name, { ...read, warnings: [...read.warnings, ...warnings] })
+    } catch (error) {
+      problems.push(...placeProblems({ source, file, index }, toProblems(error)))
+    }
+  }
+  return { documents: [...documents.values()].toSorted(byName), problems }
+}
+
+/** The client uploads no bundles for a dry run, so only those from earlier can be checked. */
+async function keepStored(uses: readonly BundleUse[], { artifacts }: CodeGate): Promise<BundleUse[]> {
+  const ids = new Set(uses.map(({ bundle }) => bundle))
+  for (const id of ids) if ((await readBundle(artifacts, id)) === null) ids.delete(id)
+  return uses.filter(({ bundle }) => ids.has(bundle))
+}
+
+export const byName = (a: { readonly name: string }, b: { readonly name: string }): number =>
+  a.name < b.name ? -1 : 1
+
+function findNameFault(
+  { name, contentHash }: ReadDocument,
+  twin: ProjectDocument | undefined,
+): string | null {
+  if (name === nameByHash(contentHash))
+    return 'a DAG in a project needs a name, or each edit would make another DAG'
+  return twin === undefined ? null : `${twin.file} also defines the DAG ${name}; rename one of them`
+}
+
+export const toConflict = (message: string): ProblemView => ({
+  ...fieldProblem('name', message),
+  code: 'dag_conflict',
+})
+
+/** Turns a refusal into problems. Anything else, such as an outage, is thrown again. */
+export function toProblems(error: unknown): readonly ProblemView[] {
+  if (!isAppError(error) || error.retryable || error.status >= 500) throw error
+  return (error.details['problems'] as ProblemView[] | undefined) ?? [toConflict(error.message)]
+}
+
+/** Gives each problem its file, and a line if it has only a path. */
+export function placeProblems(
+  { source, file, index, name }: Place,
+  problems: readonly ProblemView[],
+): ApplyProblemView[] {
+  const places = new ProblemList(source, 1)
+  const root = problems.some(({ line }) => line === null) ? readYaml(source, defaultDagLimits, places) : null
+  if (root !== null) places.locateIn(root)
+  return problems.map((problem) => {
+    const { line, column } = problem.line === null ? places.locate(problem.path.split('.')) : problem
+    return { ...problem, line, column, file, document: index, dag: name ?? null }
+  })
+}

@@ -1,0 +1,105 @@
+/** The rules for runs that no request starts: firings and child runs. Each function throws AUTH_FORBIDDEN. */
+import {
+  AppError,
+  describeOwner,
+  foreignObjectError,
+  isAllowed,
+  listAdminApprovals,
+  readCallers,
+  isDagPinKey,
+  type DagOwner,
+  type DagVersionRecord,
+  type Ownership,
+  type RunOwner,
+  type Store,
+  type RunHead,
+} from '@celeriac/core'
+import { requireOwnUses, taskQueueOf, type PlannedRun, type UseDeps } from './plan-uses.ts'
+
+export interface StartRuleDeps extends UseDeps {
+  /** With one team, no rule applies and nothing is queried. */
+  readonly hasTeams?: () => boolean
+}
+
+type Version = Pick<DagVersionRecord, 'dagId' | 'version' | 'plan'>
+
+/** The newest version decides, so removing a caller also stops the runs that have pinned an older one. */
+export async function requireCaller(
+  { dagId, name, team }: DagOwner,
+  caller: RunOwner,
+  store: Store,
+): Promise<void> {
+  if (team === caller.team) return
+  const callers = readCallers((await store.findDagVersion({ idOrName: dagId }))?.document['callers'])
+  if (callers !== null && isAllowed(callers, caller)) return
+  const message = `${describeOwner({ kind: 'dag', name }, team)}, and does not list ${caller.dag} of the team ${caller.team} as a caller; ask that team to add callers: [${caller.team}]`
+  throw new AppError('AUTH_FORBIDDEN', message, { details: { kind: 'dag', name, owner: team } })
+}
+
+/** A version may have been pinned before the DAG got its approval. */
+function requireApproval({ version, plan }: Version, { name, isProtected }: DagOwner): void {
+  if (isProtected && listAdminApprovals(plan).length === 0)
+    throw new AppError(
+      'AUTH_FORBIDDEN',
+      `the DAG ${name} now has an admin's approval, which its version ${version} lacks; use the newest version`,
+    )
+}
+
+export async function admitChild(parentDagId: string, child: Version, deps: StartRuleDeps): Promise<void> {
+  if (deps.hasTeams?.() !== true) return
+  const { store } = deps
+  const [caller, owner] = await Promise.all([
+    store.findDagOwner(parentDagId),
+    store.findDagOwner(child.dagId),
+  ])
+  if (caller === null || owner === null) return
+  await requireCaller(owner, { team: caller.team, dag: caller.name }, store)
+  requireApproval(child, owner)
+  await requireOwnUses(child.plan, owner.team, deps)
+}
+
+/** A rerun resumes its failed children without creating them again, so the versions that it has pinned are checked first. */
+export async function admitPinnedChildren(
+  { datasets }: RunHead,
+  caller: DagOwner,
+  store: Store,
+): Promise<void> {
+  for (const key of Object.keys(datasets).filter(isDagPinKey)) {
+    const { dag_id: dagId, version } = datasets[key] as { dag_id: string; version: number }
+    const owner = await store.findDagOwner(dagId)
+    if (owner === null) continue
+    await requireCaller(owner, { team: caller.team, dag: caller.name }, store)
+    const pinned = owner.isProtected ? await store.findDagVersion({ idOrName: dagId, version }) : null
+    if (pinned !== null) requireApproval(pinned, owner)
+  }
+}
+
+/** A schedule can name a DAG or a queue before another team gets it. */
+async function requireTeamOfSchedule(name: string, target: Ownership, store: Store): Promise<void> {
+  const [schedule] = await store.findOwners([{ kind: 'schedule', name }])
+  if (schedule !== undefined && schedule.team !== target.team)
+    throw foreignObjectError(target, target.team, schedule.team)
+}
+
+export async function admitScheduledRun(
+  schedule: string,
+  dag: Version,
+  run: PlannedRun,
+  deps: StartRuleDeps,
+): Promise<void> {
+  const owner = deps.hasTeams?.() === true ? await deps.store.findDagOwner(dag.dagId) : null
+  if (owner === null) return
+  await requireTeamOfSchedule(schedule, { kind: 'dag', ...owner }, deps.store)
+  requireApproval(dag, owner)
+  await requireOwnUses(dag.plan, owner.team, deps, run)
+}
+
+export async function admitScheduledTask(
+  schedule: string,
+  queue: string | null,
+  deps: StartRuleDeps,
+): Promise<void> {
+  if (deps.hasTeams?.() !== true) return
+  for (const target of await deps.store.findOwners([taskQueueOf(queue, deps)]))
+    await requireTeamOfSchedule(schedule, target, deps.store)
+}
