@@ -1,7 +1,12 @@
 import { artifactRootUrl } from '@celeriac/artifacts'
 import { totalmem } from 'node:os'
 import type { Topology } from '@celeriac/broker'
-import { checkConnectionsCommand, materializeCommand, previewCommand } from '@celeriac/contracts/messages'
+import {
+  checkConnectionsCommand,
+  materializeCommand,
+  previewCommand,
+  tableQueryCommand,
+} from '@celeriac/contracts/messages'
 import type { Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
@@ -23,6 +28,7 @@ import { logLimitsOf, type LogSettings } from './log-limits.ts'
 import { createMaterializeCommand } from './materialize-command.ts'
 import { createPreviewCommand } from './preview/preview-command.ts'
 import { pythonCommand } from './python-command.ts'
+import { createTableQueryCommand } from './table-query-command.ts'
 import { executorsByQueue } from './executors-by-queue.ts'
 
 export type OperatorSettings = Pick<
@@ -144,6 +150,7 @@ export async function operatorExecutors(
     [checkConnectionsCommand]: (given: JsonObject) => checkConnections(given, connections, python),
     ...(served.includes('local') && {
       [previewCommand]: createPreviewCommand(local, connections, clock),
+      [tableQueryCommand]: createTableQueryCommand(local, clock),
       [materializeCommand]: createMaterializeCommand(local, clock),
     }),
   }

@@ -5,8 +5,10 @@ import { pythonSystem } from '@celeriac/runtime/system'
 import path from 'node:path'
 import { inheritedEnvironment } from './config.ts'
 import { chooseOperatorPython, chooseSdkPython } from './python/choose-python.ts'
+import { findPython } from './python/ensure-python.ts'
 import { explainUnsupported, isTooOld, probe, type Machine } from './python/interpreters.ts'
 import { readInstallation, shownPath } from './python/place.ts'
+import { findWheelPython } from './python/wheel-environment.ts'
 
 const thisMachine = (): Machine => ({ env: inheritedEnvironment(), system: pythonSystem() })
 
@@ -25,6 +27,8 @@ export async function pythonCommand(
     readonly artifactUrl?: string | null
     readonly environmentsDir?: string | null
     readonly environmentsMib?: number
+    /** Steps link their MLflow runs to it. */
+    readonly publicUrl?: string | null
   },
   log: (line: string) => void = () => undefined,
 ): Promise<PythonCommand> {
@@ -42,6 +46,7 @@ export async function pythonCommand(
       ...(acceptsRelayedSpans() ? { CELERIAC_RELAY_SPANS: '1' } : {}),
       ...(dataDir === null ? {} : { CELERIAC_CONFINED_DATA_DIR: dataDir }),
       ...(config.algorithmsDir === null ? {} : { CELERIAC_ALGORITHMS_DIR: config.algorithmsDir }),
+      ...(config.publicUrl ? { CELERIAC_PUBLIC_URL: config.publicUrl } : {}),
       ...(environmentsDir === null ? {} : { CELERIAC_ENVIRONMENTS_DIR: path.resolve(environmentsDir) }),
       ...(environmentsMib === undefined ? {} : { CELERIAC_ENVIRONMENTS_MIB: String(environmentsMib) }),
     },
@@ -66,6 +71,16 @@ function confinedDataDir({
  */
 export async function findDagCompiler(log: (line: string) => void): Promise<string> {
   return chooseSdkPython(await readInstallation(), thisMachine(), log)
+}
+
+/** An interpreter for checks that are not worth making an environment for. It may not exist. */
+export async function findPresentPython(): Promise<string> {
+  const { env } = thisMachine()
+  const installation = await readInstallation()
+  return (
+    env['CELERIAC_PYTHON'] ||
+    (findWheelPython(installation, env) ?? (await findPython(installation, env))?.python ?? 'python3')
+  )
 }
 
 /**

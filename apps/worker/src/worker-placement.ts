@@ -41,11 +41,15 @@ export async function placementOf(
       : Math.min(mostBytes, Math.floor((await freeBytes(directory)) / 4)),
     site: { worker, host, zone },
   }
+  const allowLists = Object.entries(settings.connections ?? {}).flatMap(([name, { allowList }]) =>
+    allowList ? [[name, allowList] as const] : [],
+  )
   const options = {
     host,
     zone,
     resources,
     ...(kinds.length > 0 && { connections: Object.fromEntries(kinds) }),
+    ...(allowLists.length > 0 && { allowLists: Object.fromEntries(allowLists) }),
   }
   const declared = resources && { cpus: Math.ceil(resources.milliCpu / 1_000) }
   return { options, host: { copies, shares_gpus: Boolean(settings.gpus), ...declared } }

@@ -4,7 +4,7 @@ import {
   connectionCheckRequestSchema,
   type ConnectionCheckReply,
 } from '@celeriac/contracts/messages'
-import type { JsonObject } from '@celeriac/core'
+import { isOpenToTeams, type JsonObject } from '@celeriac/core'
 import type { PythonCommand } from '@celeriac/executors'
 import { execFile } from 'node:child_process'
 import type { Connections } from './connections-setting.ts'
@@ -20,7 +20,8 @@ export async function checkConnections(
   connections: Connections,
   python: PythonCommand,
 ): Promise<ConnectionCheckReply> {
-  const { names, timeout_s: timeoutS } = connectionCheckRequestSchema.parse(request)
+  const { names: asked, teams, timeout_s: timeoutS } = connectionCheckRequestSchema.parse(request)
+  const names = asked.filter((name) => isOpenToTeams(connections[name]?.allowList, teams))
   const json = selectConnections(connections, names)
   const { maskText } = includeConnections(createWorkerMasker(connections), connections, names)
   const limitS = timeoutS + connectionCheckMarginS

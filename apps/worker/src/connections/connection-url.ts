@@ -1,4 +1,5 @@
 /** Reads a connection as people write it. Python's `connection_urls.py` is its twin; both pass the same cases. */
+import type { AllowList } from '@celeriac/core'
 import path from 'node:path'
 
 type Kind = 'postgresql' | 'mysql' | 'sqlite' | 'http' | 'command' | 'secret'
@@ -17,6 +18,8 @@ export interface Connection {
   readonly stop_grace_s?: number
   /** The text of a plain secret. */
   readonly value?: string
+  /** Present unless it is open to all. */
+  readonly allowList?: AllowList
   /** The values of the parts that the definition lists as secret. */
   readonly secrets?: readonly string[]
 }

@@ -1,4 +1,4 @@
-import { connectionNameForm, connectionPrefix, isConnectionName } from '@celeriac/core'
+import { connectionNameForm, connectionPrefix, isConnectionName, readAllowList } from '@celeriac/core'
 import { optionalSetting } from '@celeriac/runtime'
 import { z } from 'zod'
 import { readCommand } from './command-connection.ts'
@@ -40,9 +40,19 @@ function readDefinition(given: unknown): Connection {
   if (typeof given === 'string' && isPlainSecret(given.trim())) return readSecret({ secret: given.trim() })
   const parsed = parseIfJson(given)
   if (typeof parsed !== 'object' || parsed === null) return readTarget(parsed)
+  if ('teams' in parsed || 'dags' in parsed) return readReserved(parsed)
   if ('secret' in parsed) return readSecret(parsed)
   const { secret_parts: secretParts, ...rest }: { secret_parts?: unknown } = parsed
   return withSecretParts(readTarget(rest), secretParts)
+}
+
+function readReserved({ teams, dags, ...definition }: { teams?: unknown; dags?: unknown }): Connection {
+  const allowList = readAllowList({ teams, dags })
+  if (allowList === null)
+    throw new InvalidConnection(
+      'must have lists of names as its "teams" and "dags", such as ["risk"]; team names are lowercase',
+    )
+  return { ...readDefinition(definition), allowList }
 }
 
 function readTarget(parsed: unknown): Connection {

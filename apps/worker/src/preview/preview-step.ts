@@ -81,6 +81,7 @@ export async function runPreviewStep(step: Step, deps: StepDeps): Promise<StepRe
       datasets: request.datasets,
       context,
       connectionNames,
+      ...(request.team !== undefined && { owner: { team: request.team } }),
       softTimeLimitS: limitS,
       timeLimitS: limitS + killGraceS,
       preview: {

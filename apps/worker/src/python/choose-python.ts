@@ -11,6 +11,7 @@ import {
   type Machine,
 } from './interpreters.ts'
 import { shownPath, type Installation } from './place.ts'
+import { findWheelPython } from './wheel-environment.ts'
 
 type Log = (line: string) => void
 
@@ -20,6 +21,8 @@ export async function chooseOperatorPython(
   machine: Machine,
   log: Log,
 ): Promise<string> {
+  const own = findWheelPython(installation, machine.env)
+  if (own !== null) return own
   const made = await findPython(installation, machine.env)
   if (made !== null) return made.python
   const present = await probe(['python3'], machine)
@@ -42,9 +45,10 @@ export async function chooseSdkPython(
   if (chosen) return chosen
   const active = (venv && system.pythonInVenv(venv)) || (conda && system.pythonInConda(conda))
   if (active && (await canRunSdk(active, machine))) return active
-  const python = system.hasOwnEnvironment
-    ? await chooseOperatorPython(installation, machine, log)
-    : await findSdkPython(machine)
+  const python =
+    system.hasOwnEnvironment || findWheelPython(installation, env) !== null
+      ? await chooseOperatorPython(installation, machine, log)
+      : await findSdkPython(machine)
   if (active)
     log(
       `using ${shownPath(python)}, because the active environment ${await explainUnusable(active, machine)}`,

@@ -31,11 +31,12 @@ import {
   type Installation,
 } from './place.ts'
 import { finishedEnvironment, readStamp, stampPath, writeStamp, type Stamp } from './stamp.ts'
+import { completeWheelEnvironment, findWheelPython } from './wheel-environment.ts'
 
 export interface PythonEnvironment {
   /** The interpreter. */
   readonly python: string
-  /** `system`: one that had the packages already, because none could be fetched. */
+  /** `system`: one that had the packages already, because none could be fetched, or because the wheel is installed there. */
   readonly source: 'venv' | 'system'
   readonly versions: Stamp['versions']
   /** To be merged into the environment of what is started with it, so that it finds the package `celeriac`. */
@@ -79,6 +80,11 @@ export async function ensureEnvironment(
   machine: Machine,
   { log, base = null, forTests = false, extras = [] }: Omit<EnsureOptions, 'env'>,
 ): Promise<PythonEnvironment> {
+  const own = findWheelPython(installation, machine.env)
+  if (own !== null) {
+    const versions = summarizeVersions(await completeWheelEnvironment(own, machine, { base, extras, log }))
+    return { python: own, source: 'system', versions, env: { PYTHONPATH: installation.sources } }
+  }
   const directories = environmentDirectories(installation, machine.env)
   const asked =
     base !== null && directories.some((each) => base === machine.system.pythonInVenv(each)) ? null : base

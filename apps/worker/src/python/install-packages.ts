@@ -44,9 +44,9 @@ export async function installPackages(
 export async function runPython(
   python: string,
   args: readonly string[],
-  { lock, onLine }: { readonly lock: FileLock; readonly onLine?: (line: string) => void },
+  { lock, onLine }: { readonly lock?: FileLock; readonly onLine?: (line: string) => void } = {},
 ): Promise<string> {
-  const child = spawn(python, args, { stdio: ['ignore', 'pipe', 'pipe', lock.fd] })
+  const child = spawn(python, args, { stdio: ['ignore', 'pipe', 'pipe', lock?.fd] })
   const output: string[] = []
   const errors: string[] = []
   if (child.stdout === null || child.stderr === null) throw new Error('the pipes of the command are missing')

@@ -1,7 +1,10 @@
 import { AppError, messageOf } from '@celeriac/core'
 import path from 'node:path'
+import { inheritedEnvironment } from '../config.ts'
 import { withFileLock } from './file-lock.ts'
 import { runPython } from './install-packages.ts'
+import { readInstallation } from './place.ts'
+import { findWheelPython, installBesideWheel } from './wheel-environment.ts'
 
 /** @throws AppError CONFIG_INVALID unless the version is one of Spark 4 or newer, such as 4.0 or 4.0.1 */
 export function sparkClientRequirement(version: string): string {
@@ -21,6 +24,12 @@ export async function installSparkClient(
   requirement: string,
   log: (line: string) => void,
 ): Promise<string> {
+  const script = 'from importlib.metadata import version; print(version("pyspark-client"))'
+  if (python === findWheelPython(await readInstallation(), inheritedEnvironment())) {
+    log(`installing ${requirement}`)
+    await installBesideWheel(python, [requirement])
+    return (await runPython(python, ['-c', script])).trim()
+  }
   const onWait = (): void => log('waiting for another process that is changing the Python environment')
   return withFileLock(`${path.resolve(python, '../..')}.lock`, { python, onWait }, async (lock) => {
     log(`installing ${requirement}`)
@@ -38,7 +47,6 @@ export async function installSparkClient(
         details: { reason: messageOf(error), next: 'check the version, and the access to a package index' },
       })
     })
-    const script = 'from importlib.metadata import version; print(version("pyspark-client"))'
     return (await runPython(python, ['-c', script], { lock })).trim()
   })
 }
