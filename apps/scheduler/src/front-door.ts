@@ -2,7 +2,7 @@ import { AppError } from '@celeriac/core'
 import type { ConfigOf } from '@celeriac/runtime'
 import { ssoCallbackPath } from './accounts/routes/sso.ts'
 import type { OidcOptions } from './accounts/sso/oidc-provider.ts'
-import type { ssoSettings } from './accounts/sso/settings.ts'
+import { readTeamGroup, type ssoSettings } from './accounts/sso/settings.ts'
 import { consolePages } from './api/console-files.ts'
 import { routes } from './api/route-table.ts'
 import type { schedulerConfigSchema } from './config.ts'
@@ -65,10 +65,11 @@ function resolveOidc(config: Config, publicUrl: string | null): OidcOptions | nu
   if (clientId === null) throw invalid('CELERIAC_OIDC_CLIENT_ID', 'is required with CELERIAC_OIDC_ISSUER')
   if (publicUrl === null)
     throw invalid('CELERIAC_PUBLIC_URL', 'is required for single sign-on; set it to the URL of the console')
+  const teamGroups = config.oidcTeamGroups.flatMap((entry) => readTeamGroup(entry) ?? [])
   const groups = {
     admin: config.oidcAdminGroups,
     editor: config.oidcEditorGroups,
-    viewer: config.oidcViewerGroups,
+    viewer: [...config.oidcViewerGroups, ...teamGroups.map(({ group }) => group)],
   }
   const emails = {
     admin: config.oidcAdminEmails,
@@ -91,6 +92,7 @@ function resolveOidc(config: Config, publicUrl: string | null): OidcOptions | nu
     groupsClaim: config.oidcGroupsClaim,
     groups,
     emails,
+    ...(teamGroups.length > 0 && { teamGroups }),
     hostedDomains: config.oidcHostedDomains.map((domain) => domain.toLowerCase()),
     trustsEmail: config.oidcTrustEmail,
   }

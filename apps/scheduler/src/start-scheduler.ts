@@ -26,7 +26,7 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
-import { Fleet, listConnections } from '@celeriac/fleet'
+import { Fleet } from '@celeriac/fleet'
 import {
   createTaskBroker,
   historyMetricTable,
@@ -69,6 +69,7 @@ import { reportPlatform } from './platform-metrics.ts'
 import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-routes.ts'
 import { parseModelSetting } from './predict/model-setting.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
+import { createConnectionLookups } from './fleet/connection-lookups.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
@@ -137,19 +138,20 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     liveWorkers: () => workers.live(),
   })
   const pools = new PoolCatalog({ store, clock, logger: logger.child({ component: 'pools' }) })
+  const hasTeams = (): boolean => accounts.teams.areSeveral
   const engine = new Engine({
     ...parts,
     broker,
     name,
     logger: logger.child({ component: 'engine' }),
-    metrics: createEngineMetrics(metrics, parts.algorithms.all()),
+    metrics: createEngineMetrics(metrics, parts.algorithms.all(), () => accounts.teams.names),
     random: Math.random,
     poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
     workers,
     checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
     dryRun: createDryRunRules(parts.algorithms),
     viewPorts: createViewPorts(parts.algorithms, parts.tableViews ?? 'auto', workers),
-    createChildren: childCreator({ store, algorithms: parts.algorithms, admission }),
+    createChildren: childCreator({ store, algorithms: parts.algorithms, admission, topology, hasTeams }),
     onCommitted: (runs) => {
       const changed = admission.isWaiting ? [...runs] : runs
       if (admission.isWaiting) admission.committed(changed)
@@ -220,19 +222,12 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const times = defaultHttpTimes
   const http = { clock, newId, logger: logger.child({ component: 'http' }) }
   const changing = { ...http, store, broker, topology, basePath }
-  const connectionNames = (): string[] => [
-    ...new Set([
-      ...listConnections(workers.live()).map(({ name }) => name),
-      ...groups.flatMap(({ connections }) => connections),
-    ]),
-  ]
-  const hasLiveWorkers = (): boolean => workers.live().length > 0
   const submitting = {
     ...changing,
     algorithms,
     documents,
-    connectionNames,
-    hasLiveWorkers,
+    ...createConnectionLookups(() => workers.live(), groups),
+    hasTeams,
     admission,
     hasTaskBroker,
   }
@@ -248,7 +243,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     })
   const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   const api = createApi(
-    { ...pipeline, observeRequest: httpMeter(metrics) },
+    { ...pipeline, store, history, topology, observeRequest: httpMeter(metrics) },
     {
       dags: { ...submitting, ...coding, workers: () => workers.live() },
       bundles: { ...coding, store },
@@ -264,6 +259,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       tasks: { ...changing, algorithms, artifacts, live: liveFeed, history, taskBroker },
       calls: {
         ...http,
+        accounts,
         clock: systemClock,
         store,
         history,
@@ -311,6 +307,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       retention: { retention },
       notifications: { store, notifier },
       accounts: { ...coding, store, version, isBehindProxy, basePath },
+      teams: { store, algorithms, topology, accounts },
       iris: {
         ...submitting,
         ...predicting,
@@ -355,6 +352,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     { name: 'documents', start: async () => {}, stop: () => documents.stop() },
     admission,
     pools,
+    accounts.teams,
     new DeclarationRecorder({
       store,
       clock,
@@ -371,6 +369,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       name,
       logger: logger.child({ component: 'beat' }),
       metrics: createBeatMetrics(metrics),
+      hasTeams,
       admission,
     }),
     new Housekeeper({

@@ -38,6 +38,17 @@ export const waitsRow: Row = {
       queries: [{ expr: rate('dag_child_runs_finished_total', 'outcome'), legend: '{{outcome}}' }],
     },
     {
+      title: 'Failed runs by team',
+      description: 'Runs that failed in the last hour, by the team that owns their DAG.',
+      unit: 'short',
+      queries: [
+        {
+          expr: 'sum by (team) (increase(celeriac_team_runs_finished_total{outcome="failed"}[1h]))',
+          legend: '{{team}}',
+        },
+      ],
+    },
+    {
       title: 'Run timeouts',
       description: 'Runs that failed in the last hour because they exceeded their timeout.',
       unit: 'short',

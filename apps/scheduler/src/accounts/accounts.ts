@@ -8,6 +8,7 @@ import {
   type Role,
   type UserRecord,
   type UserSecret,
+  type TeamStore,
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { AuditTrail, type AuditFact } from './audit-trail.ts'
@@ -23,9 +24,10 @@ import { SsoUsers } from './sso/sso-users.ts'
 import { newToken } from './token-text.ts'
 import { Tokens } from './tokens.ts'
 import { Users } from './users.ts'
+import { Teams } from './teams.ts'
 
 export interface AccountsDeps {
-  readonly store: AccountStore
+  readonly store: AccountStore & TeamStore
   readonly clock: Clock
   readonly newId: () => string
   readonly logger: Logger
@@ -77,6 +79,7 @@ export class Accounts {
   readonly tokens: Tokens
   readonly sessions: Sessions
   readonly users: Users
+  readonly teams: Teams
 
   constructor(deps: AccountsDeps) {
     this.#deps = deps
@@ -88,6 +91,7 @@ export class Accounts {
     this.tokens = new Tokens({ ...deps, cache: this.#cache, audit: this.audit })
     const userDeps = { ...deps, hasher: this.#hasher, cache: this.#cache, audit: this.audit }
     this.users = new Users(userDeps)
+    this.teams = new Teams(userDeps)
     this.#ssoUsers = new SsoUsers(userDeps)
     this.sessions = new Sessions({
       ...deps,

@@ -11,6 +11,7 @@ export interface AuditFact {
   /** Id or name of what it was done to. Never a password or token. */
   readonly target: string | null
   readonly details?: JsonObject
+  readonly team?: string | undefined
 }
 
 export interface AuditTrailDeps {
@@ -28,11 +29,19 @@ export class AuditTrail {
   }
 
   /** Never rejects: what was done is done, and is then told by the log of the process. */
-  async record({ caller, address, action, outcome = 'ok', target, details = {} }: AuditFact): Promise<void> {
+  async record({
+    caller,
+    address,
+    action,
+    outcome = 'ok',
+    target,
+    details = {},
+    team,
+  }: AuditFact): Promise<void> {
     const { store, newId, logger } = this.#deps
     const actor = actorOf(caller)
     try {
-      await store.appendAudit({ id: newId(), actor, action, outcome, target, address, details })
+      await store.appendAudit({ id: newId(), actor, action, outcome, target, address, details, team })
     } catch (err) {
       logger.error(
         { err, actor: actor.name, action, outcome, target, remote_address: address },

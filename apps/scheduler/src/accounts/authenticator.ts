@@ -1,7 +1,13 @@
-import { AppError, lowerRole, type AccountStore, type UsableToken } from '@celeriac/core'
+import {
+  AppError,
+  defaultTeam,
+  roleInInstallation,
+  type AccountStore,
+  type UsableToken,
+} from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { timingSafeEqual } from 'node:crypto'
-import { configuredAdmin, type Caller } from '../http/caller.ts'
+import { configuredAdmin, roleOf, type Caller } from '../http/caller.ts'
 import type { AccountMetrics } from './metrics.ts'
 import { defaultSsoTokenDays } from './sso/settings.ts'
 import type { TokenCache } from './token-cache.ts'
@@ -97,11 +103,12 @@ export class Authenticator {
 const tokenIn = (authorization = ''): string | undefined =>
   /^(?:Bearer|Token) +(\S+)$/i.exec(authorization)?.[1]
 
-const callerOfToken = ({ token, user, credentialVersion }: UsableToken): Caller => ({
-  kind: token.kind,
-  user,
-  credentialVersion,
-  token,
-  role: user === null ? token.role : lowerRole(user.role, token.role),
-  scopes: token.scopes,
-})
+function callerOfToken({ token, user, credentialVersion, memberships = [] }: UsableToken): Caller {
+  const known = { token, user, memberships }
+  const teams = token.team === undefined ? memberships.map(({ team }) => team) : [token.team]
+  const role = roleInInstallation(
+    roleOf(known, defaultTeam),
+    teams.map((team) => ({ team, role: roleOf(known, team) })),
+  )
+  return { ...known, kind: token.kind, credentialVersion, role, scopes: token.scopes }
+}

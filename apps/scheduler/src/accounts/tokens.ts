@@ -2,6 +2,7 @@ import {
   AppError,
   isWithin,
   mayUse,
+  defaultTeam,
   type AccountStore,
   type Grant,
   type Page,
@@ -10,12 +11,13 @@ import {
   type TokenScope,
 } from '@celeriac/core'
 import type { AuditTrail } from './audit-trail.ts'
-import { ownerOf, type Caller, type Origin } from '../http/caller.ts'
+import { ownerOf, roleOf, type Caller, type Origin } from '../http/caller.ts'
 import type { TokenCache } from './token-cache.ts'
 import { newToken } from './token-text.ts'
 
 export interface TokenWish {
   readonly name: string
+  readonly team?: string | undefined
   readonly role?: Role | undefined
   readonly scopes?: readonly TokenScope[] | undefined
   /** Makes a prediction token, which has no scopes. */
@@ -52,8 +54,10 @@ export class Tokens {
   ): Promise<{ readonly secret: string; readonly token: TokenRecord }> {
     if (caller.kind === 'api')
       throw new AppError('AUTH_FORBIDDEN', 'an API token cannot create tokens; use a login')
-    const grant = chooseGrant(wish, caller)
-    if (!isWithin(grant, caller))
+    const { team = defaultTeam } = wish
+    const own = { role: roleOf(caller, team), scopes: caller.scopes }
+    const grant = { ...chooseGrant(wish, own), ...(team !== defaultTeam && { team }) }
+    if (!isWithin(grant, own))
       throw new AppError('AUTH_FORBIDDEN', 'a token cannot have more permissions than its creator')
     const { text, digest, prefix } = newToken('api')
     const token = await this.#deps.store.createToken({
@@ -103,7 +107,7 @@ export class Tokens {
 
 function chooseGrant(
   { role, scopes, models }: TokenWish,
-  caller: Caller,
+  caller: Grant,
 ): Grant & Pick<TokenRecord, 'models'> {
   if (models !== undefined) return { role: 'viewer', scopes: [], models: [...new Set(models)] }
   const wanted = scopes ?? defaultScopes.filter((scope) => caller.scopes.includes(scope))

@@ -3,6 +3,7 @@ import { usableScopes, type AuditEntry, type TokenRecord, type UserRecord } from
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { Login } from './accounts.ts'
 import type { Caller } from '../http/caller.ts'
+import type { Teams } from './teams.ts'
 
 export const userView = (user: UserRecord): UserView => ({
   id: user.id,
@@ -30,18 +31,20 @@ export const tokenView = (token: TokenRecord): TokenView => ({
   role: token.role,
   scopes: [...token.scopes],
   ...(token.models && { models: [...token.models] }),
+  ...(token.team !== undefined && { team: token.team }),
   created_at: isoOf(token.createdAt),
   expires_at: isoOrNull(token.expiresAt),
   last_used_at: isoOrNull(token.lastUsedAt),
   revoked_at: isoOrNull(token.revokedAt),
 })
 
-export const callerView = ({ kind, user, role, scopes, token }: Caller): CallerView => ({
-  kind,
-  user: user === null ? null : userView(user),
-  role,
-  scopes: usableScopes({ role, scopes }),
-  token: token === null ? null : tokenView(token),
+export const callerView = (caller: Caller, teams: Teams): CallerView => ({
+  kind: caller.kind,
+  user: caller.user && userView(caller.user),
+  role: caller.role,
+  scopes: usableScopes(caller),
+  token: caller.token && tokenView(caller.token),
+  ...(teams.areSeveral && { teams: teams.rolesOf(caller) }),
 })
 
 export const auditView = ({ actor, ...entry }: AuditEntry): AuditEntryView => ({
@@ -56,6 +59,7 @@ export const auditView = ({ actor, ...entry }: AuditEntry): AuditEntryView => ({
   action: entry.action,
   outcome: entry.outcome,
   target: entry.target,
+  ...(entry.team !== undefined && { team: entry.team }),
   address: entry.address,
   details: { ...entry.details },
 })

@@ -28,10 +28,11 @@ import { bindRoutes, type Wiring } from './route-table.ts'
 import type { Accounts } from '../accounts/accounts.ts'
 import type { AuditTrail } from '../accounts/audit-trail.ts'
 import express, { type ErrorRequestHandler } from 'express'
+import { withTeams, type OwnershipDeps } from '../teams/with-teams.ts'
 
 /** Dependencies of the steps that requests pass before and after their handlers. */
-export interface PipelineDeps extends TransportDeps {
-  readonly accounts: Pick<Accounts, 'authenticator' | 'audit'>
+export interface PipelineDeps extends TransportDeps, OwnershipDeps {
+  readonly accounts: Pick<Accounts, 'authenticator' | 'audit' | 'teams'>
   readonly intake: Pick<Intake, 'watch' | 'require'>
   /** Origins whose pages may use the API, or `*`. */
   readonly corsOrigins: readonly string[]
@@ -48,7 +49,7 @@ export interface PipelineDeps extends TransportDeps {
  * table cannot be probed.
  */
 export function createApi(deps: PipelineDeps, wiring: Wiring): RequestListener {
-  const routes = bindRoutes(wiring)
+  const routes = bindRoutes(wiring).map((route) => withTeams(route, deps))
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
@@ -259,6 +260,7 @@ async function recordChange(
     caller,
     address,
     action: audit.action,
+    team: answered.team,
     target: typeof target === 'string' || typeof target === 'number' ? String(target) : null,
     details: audit.details?.(answer) ?? {},
   })

@@ -181,8 +181,10 @@ const eventSchema = (events: NonNullable<AnswerSpec['events']>): Json => ({
 /** Errors by status, each with the codes that it may carry. */
 function errorAnswers(route: Route): Json {
   const takesInput = [route.params, route.query, route.body].some((part) => part !== undefined)
+  const filtersByTeam = parameters('query', route.query).some(({ name }) => name === 'team')
   const codes = new Set<ErrorCode>([
     ...route.errors,
+    ...(filtersByTeam ? (['NOT_FOUND_TEAM'] as const) : []),
     ...(route.access === 'public' ? [] : codesOfGate),
     ...(takesInput ? (['VALIDATION_BODY_INVALID'] as const) : []),
     ...(route.body === undefined ? [] : codesOfBody),

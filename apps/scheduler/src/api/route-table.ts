@@ -8,8 +8,11 @@ import { trainRoutes } from '../tasks/train-routes.ts'
 import { bundleRoutes } from '../dags/bundle-routes.ts'
 import { hideQuotedSecrets } from '../dags/viewer-secrets.ts'
 import { callRoutes } from '../tasks/call-routes.ts'
+import { callChangeRoutes } from '../tasks/change-routes.ts'
+import { lifeCycleRoutes } from '../dags/life-cycle-routes.ts'
 import { dagRoutes } from '../dags/routes.ts'
 import { datasetRoutes } from '../datasets/routes.ts'
+import { datasetTableRoutes } from '../datasets/table-routes.ts'
 import { experimentRoutes } from '../runs/experiment-routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
 import { fleetRoutes } from '../fleet/routes.ts'
@@ -41,11 +44,13 @@ import { scheduleRoutes } from '../schedules/routes.ts'
 import { sessionRoutes } from '../accounts/routes/session.ts'
 import { ssoRoutes } from '../accounts/routes/sso.ts'
 import { taskRoutes } from '../tasks/routes.ts'
+import { trackingRoutes } from '../runs/tracking-routes.ts'
 import { tokenRoutes } from '../accounts/routes/tokens.ts'
+import { teamRoutes } from '../teams/routes.ts'
 
 /** The routes of each feature, in the order of matching and of the OpenAPI document. */
 const features = {
-  dags: dagRoutes,
+  dags: [...dagRoutes, ...lifeCycleRoutes],
   bundles: bundleRoutes,
   runs: hideQuotedSecrets([
     ...runRoutes,
@@ -57,11 +62,11 @@ const features = {
   ]),
   explain: explainRoutes,
   runEvents: runEventRoutes,
-  results: [...logRoutes, ...outputRoutes],
+  results: [...logRoutes, ...outputRoutes, ...trackingRoutes, ...datasetTableRoutes],
   pools: poolRoutes,
   training: trainRoutes,
   tasks: taskRoutes,
-  calls: callRoutes,
+  calls: [...callRoutes, ...callChangeRoutes],
   schedules: hideQuotedSecrets([...scheduleRoutes, ...scheduleFiringRoutes, ...backfillRoutes]),
   datasets: datasetRoutes,
   algorithms: algorithmRoutes,
@@ -75,6 +80,7 @@ const features = {
   retention: retentionRoutes,
   notifications: notificationRoutes,
   accounts: [...authRoutes, ...sessionRoutes, ...ssoRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],
+  teams: teamRoutes,
   iris: [...articlesAuthRoutes, ...irisRoutes, ...irisModelRoutes],
   health: [...healthRoutes, openApiRoute((): readonly Route[] => routes)],
 }

@@ -10,10 +10,11 @@ import {
   validationSchema,
   operatorColumnsQuerySchema,
   operatorColumnsSchema,
+  type DagView,
   type OperatorColumnsView,
   registerDagQuerySchema,
 } from '@celeriac/contracts'
-import type { JsonObject, Store } from '@celeriac/core'
+import type { DagVersionRecord, JsonObject, Store } from '@celeriac/core'
 import { columnsAfter, type OperatorTrails } from '@celeriac/dag'
 import {
   previewDocument,
@@ -24,11 +25,14 @@ import {
   dagSummaryView,
   dagView,
   listDagViews,
-  documentScheduleView,
-  scheduleChanged,
+  dagHeadView,
+  findDagHead,
+  publicationView,
   idOf,
 } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
+import type { Caller } from '../http/caller.ts'
+import { describePublication, originHeader, readAuthorship } from './authorship.ts'
 import { openCodeGate, type CodeGateDeps } from './code-gate.ts'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { dagFor } from './viewer-secrets.ts'
@@ -52,34 +56,51 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     description:
       "The last document published becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
     access: 'editor',
-    audit: { action: 'dag.register', target: (_params, { name }) => name, details: scheduleChanged },
+    audit: {
+      action: 'dag.register',
+      target: (_params, { name }) => name,
+      details: describePublication,
+      isChange: (answer) => answer['dry_run'] !== true,
+    },
+    headers: originHeader,
     query: registerDagQuerySchema,
     body: documentBody,
     answers: {
       201: { description: 'A new version', schema: registeredDagSchema, location },
       200: {
-        description: 'The version that already had this content',
+        description: 'The version that already had this content, or the result of a dry run',
         schema: registeredDagSchema,
         location,
       },
     },
-    errors: ['VALIDATION_DAG_INVALID', 'CONFLICT_SCHEDULE_EXISTS', 'CONFLICT_DAG_CHANGED', 'LIMIT_DOCUMENTS'],
-    async handle({ query, body, caller, address }, deps) {
+    errors: [
+      'VALIDATION_DAG_INVALID',
+      'CONFLICT_SCHEDULE_EXISTS',
+      'CONFLICT_DAG_CHANGED',
+      'CONFLICT_DAG_ARCHIVED',
+      'CONFLICT_DAG_NAME',
+      'LIMIT_DOCUMENTS',
+    ],
+    async handle({ query, body, headers, caller, address }, deps) {
+      const isDryRun = query.dry_run === true
       const registered = await registerDocument(body, query.name, deps, {
+        ...readAuthorship(caller, headers),
+        isDryRun,
+        comment: query.comment,
         baseVersion: query.base_version,
         codeGate: openCodeGate({ caller, address }, deps),
       })
-      const { version, isNew, operatorCount, warnings, schedule, changedSchedules } = registered
+      const { version, isNew, operatorCount, warnings } = registered
       return {
-        status: isNew ? 201 : 200,
+        status: isNew && !isDryRun ? 201 : 200,
         headers: { location: `/api/v1/dags/${version.dagId}/versions/${version.version}` },
         body: {
           ...dagSummaryView(version),
           is_new: isNew,
+          ...(isDryRun && { dry_run: true }),
           operator_count: operatorCount,
           warnings,
-          schedule: schedule ? documentScheduleView(schedule) : null,
-          ...(changedSchedules.length > 0 && { changed_schedules: changedSchedules }),
+          ...publicationView(registered),
         },
       }
     },
@@ -146,7 +167,10 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     answers: { 200: { description: 'The DAG version', schema: dagSchema } },
     errors: ['NOT_FOUND_DAG'],
     async handle({ params, caller }, deps) {
-      return { status: 200, body: dagFor(caller, dagView(await findDag({ idOrName: params.id }, deps))) }
+      return {
+        status: 200,
+        body: await showDag(await findDag({ idOrName: params.id }, deps), caller, deps.store),
+      }
     },
   }),
   defineRoute({
@@ -161,9 +185,15 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     answers: { 200: { description: 'A page of versions', schema: dagVersionPageSchema } },
     errors: ['NOT_FOUND_DAG'],
     async handle({ params, query }, deps) {
-      const { dagId } = await findDag({ idOrName: params.id }, deps)
+      const { dagId, version: live } = await findDag({ idOrName: params.id }, deps)
       const page = await deps.store.listDagVersions({ dagId, ...given(query) })
-      return { status: 200, body: pageView(page, dagSummaryView) }
+      return {
+        status: 200,
+        body: pageView(page, (each) => ({
+          ...dagSummaryView(each),
+          ...(each.version === live && { is_live: true }),
+        })),
+      }
     },
   }),
   defineRoute({
@@ -178,7 +208,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     errors: ['NOT_FOUND_DAG'],
     async handle({ params, caller }, deps) {
       const dag = await findDag({ idOrName: params.id, version: params.version }, deps)
-      return { status: 200, body: dagFor(caller, dagView(dag)) }
+      return { status: 200, body: await showDag(dag, caller, deps.store) }
     },
   }),
   defineRoute({
@@ -202,6 +232,11 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     },
   }),
 ]
+
+const showDag = async (dag: DagVersionRecord, caller: Caller | null, store: Store): Promise<DagView> => ({
+  ...dagFor(caller, dagView(dag)),
+  ...dagHeadView(await findDagHead(dag.dagId, store)),
+})
 
 const columnsOf = (ports: OperatorTrails['inputs'], store: Store): Promise<OperatorColumnsView['inputs']> =>
   Promise.all(

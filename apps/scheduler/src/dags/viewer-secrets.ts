@@ -55,6 +55,9 @@ export async function requireReadableCode(
   files: Awaited<ReturnType<typeof findDeploymentFiles>>,
 ): Promise<void> {
   if (mayEdit(caller)) return
+  // A pickle cannot be searched for secrets.
+  if (files.some(({ name }) => name === 'imported.object.zip' || name === 'imported.step.tar'))
+    throw new AppError('AUTH_FORBIDDEN', 'the model holds Python code, so only an editor may download it')
   for (const file of files.filter(({ name }) => /^transform-\d+\.json$/.test(name))) {
     const { state } = (await json((await openFile(file)).content)) as { state?: { source?: JsonObject } }
     const { files: bundle = {}, ...source } = state?.source ?? {}

@@ -5,11 +5,12 @@
  * which retention finds by the note. A row never names a file that is not whole.
  */
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
-import { datasetNameOf } from '@celeriac/contracts'
+import { datasetNameOf, describeColumnChanges, type ColumnChangesView } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
+import type { AlgorithmCatalog } from '@celeriac/dag'
 import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
 import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
-import type { Intake } from '@celeriac/workflows'
+import { claimObject, findDatasetReaders, type Intake, type GuardDeps } from '@celeriac/workflows'
 import type { IncomingMessage } from 'node:http'
 import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
@@ -19,10 +20,12 @@ export interface UploadQuery extends TableOptions {
   readonly name?: string | undefined
   readonly rename?: readonly string[] | undefined
   readonly replace: boolean
+  readonly keep_columns?: boolean
 }
 
-export interface ReceiveDeps {
+export interface ReceiveDeps extends GuardDeps {
   readonly store: Store
+  readonly algorithms: AlgorithmCatalog
   readonly artifacts: ArtifactLayout
   readonly newId: () => string
   readonly intake: Pick<Intake, 'watch'>
@@ -31,14 +34,18 @@ export interface ReceiveDeps {
   readonly times: HttpTimes
 }
 
-/** Throws VALIDATION_*, CONFLICT_DATASET_EXISTS, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
+/** Throws VALIDATION_*, CONFLICT_DATASET_*, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
 export async function receiveDataset(
   request: IncomingMessage,
   query: UploadQuery,
   deps: ReceiveDeps,
-): Promise<DatasetRecord> {
+): Promise<DatasetRecord & { readonly columnChanges: ColumnChangesView | undefined }> {
   const rename = parseRename(query.rename ?? [])
   checkOptions(query)
+  const team = await claimObject(
+    query.id === undefined ? null : { kind: 'dataset', name: String(query.id) },
+    deps,
+  )
   await refuseTaken(query, deps.store)
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times
@@ -48,6 +55,7 @@ export async function receiveDataset(
     const chunks = arrivingChunks(upload.stream, { stallMs })
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
     const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
+    const columnChanges = await checkColumns(query, columns, deps)
     const { bytes } = file
     const { uri, sha256 } = await file.commit(format, async (loose) => {
       await requireNoRemoval(loose.key)
@@ -65,13 +73,40 @@ export async function receiveDataset(
       columns,
       reading,
       replace: query.replace,
+      team,
     })
     const dataset = await deps.intake.watch(created)
     await requireFileOf(dataset, deps)
-    return dataset
+    return { ...dataset, columnChanges }
   } finally {
     await staging.discard()
   }
+}
+
+/** Compares a replacement with the present file. New columns break no reader, so they are not reported. */
+async function checkColumns(
+  query: UploadQuery,
+  columns: DatasetRecord['columns'],
+  deps: ReceiveDeps,
+): Promise<ColumnChangesView | undefined> {
+  const [old] =
+    query.id === undefined || !query.replace
+      ? []
+      : await deps.intake.watch(deps.store.findDatasets([query.id]))
+  if (old === undefined) return undefined
+  const types = new Map(columns.map(({ name, type }) => [name, type]))
+  const removed = old.columns.flatMap(({ name }) => (types.has(name) ? [] : name))
+  const retyped = old.columns
+    .map(({ name, type }) => ({ name, from: type, to: types.get(name) ?? type }))
+    .filter(({ from, to }) => from !== to)
+  if (removed.length + retyped.length === 0) return undefined
+  const changes = { removed, retyped, readers: await findDatasetReaders(old.id, deps) }
+  if (!query.keep_columns) return changes
+  throw new AppError(
+    'CONFLICT_DATASET_COLUMNS',
+    `data set ${old.id} was not replaced: ${describeColumnChanges(changes)}. Fix the file, or leave out keep_columns (--keep-columns)`,
+    { details: { id: old.id, column_changes: changes } },
+  )
 }
 
 /** Saves the sender of a large file the upload; the store checks again when it counts. */

@@ -2,15 +2,15 @@ import {
   datasetPageSchema,
   datasetPreviewQuerySchema,
   datasetPreviewSchema,
+  datasetReadersSchema,
   datasetSchema,
-  pageQuerySchema,
+  teamPageQuerySchema,
   removedDatasetSchema,
   uploadQuerySchema,
 } from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
-import type { AlgorithmCatalog } from '@celeriac/dag'
 import type { BodyReader } from '@celeriac/runtime/http'
-import { datasetPreviews, findSchedulesReading, type Intake } from '@celeriac/workflows'
+import { datasetPreviews, findDatasetReaders, findSchedulesReading, type Intake } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
@@ -29,7 +29,6 @@ const upload: BodyReader<undefined> = {
 }
 
 export interface DatasetDeps extends ReceiveDeps {
-  readonly algorithms: AlgorithmCatalog
   readonly intake: Pick<Intake, 'watch' | 'require'>
 }
 
@@ -49,6 +48,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     errors: [
       'VALIDATION_DATASET_MALFORMED',
       'CONFLICT_DATASET_EXISTS',
+      'CONFLICT_DATASET_COLUMNS',
       'STORE_FULL',
       'BROKER_UNAVAILABLE',
       'VALIDATION_DECODING_LIMIT',
@@ -60,7 +60,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       return {
         status: 201,
         headers: { location: `/api/v1/datasets/${dataset.id}` },
-        body: datasetView(dataset),
+        body: { ...datasetView(dataset), column_changes: dataset.columnChanges },
       }
     },
   }),
@@ -71,7 +71,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     tag: 'datasets',
     summary: 'Lists data sets, newest first.',
     access: 'viewer',
-    query: pageQuerySchema,
+    query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of data sets', schema: datasetPageSchema } },
     errors: [],
     async handle({ query }, { store }) {
@@ -115,6 +115,21 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     },
   }),
   defineRoute({
+    method: 'get',
+    path: '/api/v1/datasets/{id}/readers',
+    operationId: 'getDatasetReaders',
+    tag: 'datasets',
+    summary: 'The DAGs and schedules that read a data set.',
+    access: 'viewer',
+    params: datasetParams,
+    answers: { 200: { description: 'Their names', schema: datasetReadersSchema } },
+    errors: ['NOT_FOUND_DATASET'],
+    async handle({ params }, deps) {
+      const { id } = await findDataset(params.id, deps.store)
+      return { status: 200, body: await findDatasetReaders(id, deps) }
+    },
+  }),
+  defineRoute({
     method: 'delete',
     path: '/api/v1/datasets/{id}',
     operationId: 'deleteDataset',
@@ -133,7 +148,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
 ]
 
-async function findDataset(id: number, store: Store): Promise<DatasetRecord> {
+export async function findDataset(id: number, store: Store): Promise<DatasetRecord> {
   const [dataset] = await store.findDatasets([id])
   if (dataset !== undefined) return dataset
   throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id } })

@@ -1,5 +1,6 @@
+import type { TeamGuard } from '@celeriac/workflows'
 import * as api from '@celeriac/contracts'
-import { mayUse } from '@celeriac/core'
+import { mayUse, AppError, describeAllowList, isOpenToTeams } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
@@ -26,6 +27,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 export interface FleetDeps extends ConnectionCheckDeps {
   readonly workers: () => readonly WorkerInfo[]
   readonly fleet: Fleet
+  readonly teamGuard?: TeamGuard
 }
 
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
@@ -207,7 +209,14 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     async handle({ query: { name, timeout_s: timeoutS } }, deps) {
       const all = listConnections(deps.workers())
       const chosen = name === undefined ? all : requireConnection(all, name)
-      return { status: 200, body: { items: await checkConnections(chosen, timeoutS, deps) } }
+      const teams = deps.teamGuard?.isUnlimited === false ? deps.teamGuard.teams : undefined
+      const open = chosen.filter((connection) => isOpenToTeams(connection, teams))
+      if (name !== undefined && open.length === 0)
+        throw new AppError(
+          'AUTH_FORBIDDEN',
+          `the connection ${name} is reserved for ${describeAllowList(chosen[0] ?? {})}; ask that team to check it`,
+        )
+      return { status: 200, body: { items: await checkConnections(open, timeoutS, deps, teams) } }
     },
   }),
 ]

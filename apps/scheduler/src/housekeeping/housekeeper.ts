@@ -8,7 +8,7 @@ import {
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
 import { Loop, type Logger, type Service } from '@celeriac/runtime'
 import { removeDeadCachePointers } from './cache-pointers.ts'
-import { findLeftovers, type Leftover } from './leftovers.ts'
+import { findExports, findLeftovers, type Leftover } from './leftovers.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
 
 export interface HousekeeperDeps {
@@ -34,13 +34,15 @@ const markerName = '.last-sweep'
  * given up may still be writing somewhere: a day is long for both.
  */
 const leastAgeMs = 24 * hourMs
+/** Longer than a worker may take for an export. */
+const exportAgeMs = 2 * hourMs
 
 /**
  * Removes what killed processes left in the artifact store: at the start, then every hour, in one scheduler at a time.
  * A staging directory goes when it is a day old and the database says that its attempt is over. What belongs to a run
  * that this database does not know stays: the store may be shared.
  *
- * In an object store every request costs money. There only the cache is swept, once a day, and retention finds leftovers.
+ * In an object store every request costs money. There only the cache and exports are swept, once a day, and retention finds leftovers.
  */
 export class Housekeeper implements Service {
   readonly name = 'housekeeper'
@@ -72,6 +74,8 @@ export class Housekeeper implements Service {
       if (await this.#remove(leftover)) removed += 1
       else failed += 1
     }
+    for await (const found of findExports(artifacts, signal))
+      if (clock.now() - found.touchedAt >= exportAgeMs && !(await this.#remove(found))) failed += 1
     // Retention has not touched the attempt of a younger pointer.
     const keptMs = Math.min(
       policy.runsMs ?? Number.POSITIVE_INFINITY,

@@ -8,8 +8,10 @@ import {
   type ArtifactLayout,
   type ArtifactStore,
   type AttemptKey,
+  exportsFolder,
   incomingPrefix,
   openFolder,
+  openStore,
   parseAttemptEntry,
   walk,
 } from '@celeriac/artifacts'
@@ -18,7 +20,7 @@ import type { Instant } from '@celeriac/core'
 export interface Leftover {
   readonly files: ArtifactStore
   readonly key: string
-  /** Whose it was; null: an upload's. */
+  /** Whose it was; null: an upload's or an export's. */
   readonly attempt: AttemptKey | null
   /** When something in it was last written. */
   readonly touchedAt: Instant
@@ -49,6 +51,13 @@ export async function* findLeftovers(
         const attempt = { runId: run.name, operatorId: operator.name, attempt: entry.attempt }
         yield { files: runs, key, attempt, touchedAt: await lastTouched(runs, key, signal) }
       }
+}
+
+/** The folders of exports, finished or not. */
+export async function* findExports({ root }: ArtifactLayout, signal: AbortSignal): AsyncGenerator<Leftover> {
+  const files = openStore(root)
+  for await (const { key } of files.list(exportsFolder))
+    yield { files, key, attempt: null, touchedAt: await lastTouched(files, key, signal) }
 }
 
 /** A directory's own time tells only when names were added; its files may have grown since. */

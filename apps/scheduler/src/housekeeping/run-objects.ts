@@ -12,8 +12,8 @@ const token = /^[0-9a-f]{16}$/
 
 /** Whether an entry in the folder of an operator, whose last attempt was `lastAttempt`, is a log or an artifact. */
 export function classifyEntry(name: string, lastAttempt: number): 'logs' | 'artifacts' | null {
-  // The file that was sent for this operator, such as a model to import, is deleted with the artifacts.
-  if (name === 'upload') return lastAttempt > 0 ? 'artifacts' : null
+  // Checkpoints and the file that was sent for this operator, such as a model to import, are deleted with the artifacts.
+  if (name === 'upload' || name === 'checkpoints') return lastAttempt > 0 ? 'artifacts' : null
   const entry = parseAttemptEntry(name)
   if (entry === null || entry.attempt > lastAttempt) return null
   return entry.kind === 'log' ? 'logs' : 'artifacts'

@@ -1,4 +1,15 @@
-import type { Grant, NewAuditEntry, TokenKind, TokenRecord, UserRecord } from '@celeriac/core'
+import {
+  defaultTeam,
+  lowerRole,
+  roleInTeam,
+  type Grant,
+  type NewAuditEntry,
+  type TokenKind,
+  type TokenRecord,
+  type UserRecord,
+  type TeamRole,
+  type Role,
+} from '@celeriac/core'
 import { tokenScopes } from '@celeriac/core'
 
 /** Who sent a request, and what that one may do: the least of what the user, the token and its scopes allow. */
@@ -8,6 +19,8 @@ export interface Caller extends Grant {
   readonly user: UserRecord | null
   readonly credentialVersion: number | null
   readonly token: TokenRecord | null
+  /** The user's roles in the teams other than the default one. */
+  readonly memberships?: readonly TeamRole[]
 }
 
 /** Where a request comes from, for the throttle and the audit log. */
@@ -22,6 +35,19 @@ export const configuredAdmin: Caller = {
   user: null,
   credentialVersion: null,
   token: null,
+}
+
+/** An API token writes only for its own team, unless it may administer the installation. */
+export function roleOf(
+  { user, token, memberships = [] }: Pick<Caller, 'user' | 'token' | 'memberships'>,
+  team: string,
+): Role {
+  const roleIn = (each: string): Role =>
+    lowerRole(roleInTeam(user?.role ?? 'admin', memberships, each), token?.role ?? 'admin')
+  if (token?.kind !== 'api' || team === (token.team ?? defaultTeam)) return roleIn(team)
+  const mayAdminister =
+    token.team === undefined && token.scopes.includes('admin') && roleIn(defaultTeam) === 'admin'
+  return mayAdminister ? 'admin' : 'viewer'
 }
 
 /** Whose tokens a caller sees and ends: those of the user, or those of nobody. */

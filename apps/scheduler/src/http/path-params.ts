@@ -5,7 +5,11 @@ import { z } from 'zod'
 const longest = 300
 
 export const dagParams = z.object({ id: textSchema(longest).describe('Id or name of the DAG.') })
-export const dagVersionParams = dagParams.extend({ version: countSchema(1).describe('Version number.') })
+export const dagVersionParams = dagParams.extend({
+  version: countSchema(-2_147_483_647)
+    .refine((version) => version !== 0, 'there is no version 0')
+    .describe('Version number; negative for an unnumbered draft.'),
+})
 export const runParams = z.object({ id: textSchema(longest).describe('Id of the run.') })
 export const taskParams = z.object({
   id: textSchema(255).describe('Id of the task: of a run, or of a plain task.'),

@@ -45,6 +45,8 @@ export interface AuditSpec {
 export interface RouteAnswer {
   readonly status: number
   readonly body?: unknown
+  /** The team whose objects were changed, for the audit log. */
+  readonly team?: string | undefined
   /** The body is sent as JSON text inside of a JSON text: clients of the articles may want it so. */
   readonly isDoubleJson?: boolean
   readonly stream?: AsyncIterable<string | Uint8Array>

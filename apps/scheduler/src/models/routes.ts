@@ -18,6 +18,7 @@ import {
 import { modelChangeView, modelRouteView, modelView } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { requireReadableCode } from '../dags/viewer-secrets.ts'
+import { attachment } from '../http/attachment.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams, modelVersionParams } from '../http/path-params.ts'
 import { modelAddress } from '../predict/model-setting.ts'
@@ -171,13 +172,3 @@ async function summaryAndRoute(
 }
 
 const mostTries = 5
-
-/** A file name for people, and one that every client understands (RFC 6266). */
-function attachment(name: string): string {
-  const plain = name.replaceAll(/[^\w.+-]/g, '_')
-  const encoded = encodeURIComponent(name).replaceAll(
-    /['()*]/g,
-    (sign) => `%${sign.charCodeAt(0).toString(16).toUpperCase()}`,
-  )
-  return `attachment; filename="${plain}"; filename*=UTF-8''${encoded}`
-}

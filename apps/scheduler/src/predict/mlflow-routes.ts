@@ -152,7 +152,8 @@ async function invoke(
     ...asked,
     ...(stickyKey === undefined ? {} : { stickyKey }),
   })
-  const { method = 'predict', ...ignored } = head.params ?? {}
+  const ownMethod = answer.model.deployment['predict_fn'] === 'predict_proba' ? 'predict_proba' : 'predict'
+  const { method = ownMethod, ...ignored } = head.params ?? {}
   requireDefaults(head.params ?? {}, answer)
   warnOfIgnored(Object.keys(ignored), deps)
   return {

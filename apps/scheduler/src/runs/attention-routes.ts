@@ -1,7 +1,26 @@
-import { attentionQuerySchema, attentionSchema } from '@celeriac/contracts'
-import { readAttention, type AttentionDeps } from '@celeriac/workflows'
+import {
+  acknowledgeBodySchema,
+  attentionItemSchema,
+  attentionQuerySchema,
+  attentionSchema,
+  textSchema,
+  type AttentionItem,
+} from '@celeriac/contracts'
+import type { JsonObject } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { acknowledgeItem, readAttention, undoAcknowledgement, type AttentionDeps } from '@celeriac/workflows'
+import { z } from 'zod'
+import { known } from '../accounts/routes/auth.ts'
 import { attentionFor, revisionHeader } from '../http/api-revision.ts'
+import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+
+const itemParams = z.object({ id: textSchema(100).describe('The `id` of an item of the attention list.') })
+
+function describeItem(answer: object): JsonObject {
+  const { id = null, kind, count, acknowledgement } = answer as AttentionItem
+  return { id, kind, count, ...(acknowledgement && { note: acknowledgement.note }) }
+}
 
 export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   defineRoute({
@@ -17,7 +36,45 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
     errors: [],
     handle: async ({ query, headers }, deps) => ({
       status: 200,
-      body: attentionFor(headers, await readAttention(query.days, deps)),
+      body: attentionFor(headers, await readAttention(query.days, deps, query.acknowledged)),
     }),
+  }),
+  defineRoute({
+    method: 'put',
+    path: '/api/v1/attention/{id}/acknowledgement',
+    operationId: 'acknowledgeItem',
+    tag: 'service',
+    summary: 'Takes an item off the attention list. Failures that came after you read its id stay listed.',
+    access: 'editor',
+    audit: {
+      action: 'attention.acknowledge',
+      target: (_params, { subject, kind }) => subject ?? kind,
+      details: describeItem,
+    },
+    params: itemParams,
+    body: jsonBody(acknowledgeBodySchema, { optional: true }),
+    answers: { 200: { description: 'The acknowledged item', schema: attentionItemSchema } },
+    errors: ['NOT_FOUND_ATTENTION_ITEM'],
+    handle: async ({ params: { id }, body: { days = 7, note = null }, caller }, deps) => ({
+      status: 200,
+      body: await acknowledgeItem({ id, days, note, by: nameOf(known(caller)) }, deps),
+    }),
+  }),
+  defineRoute({
+    method: 'delete',
+    path: '/api/v1/attention/{id}/acknowledgement',
+    operationId: 'undoAcknowledgement',
+    tag: 'service',
+    summary: 'Puts an acknowledged item back on the attention list.',
+    access: 'editor',
+    audit: {
+      action: 'attention.undo',
+      target: (_params, { subject, kind }) => subject ?? kind,
+      details: describeItem,
+    },
+    params: itemParams,
+    answers: { 200: { description: 'The item', schema: attentionItemSchema } },
+    errors: ['NOT_FOUND_ATTENTION_ITEM'],
+    handle: async ({ params }, deps) => ({ status: 200, body: await undoAcknowledgement(params.id, deps) }),
   }),
 ]

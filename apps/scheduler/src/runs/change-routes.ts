@@ -62,6 +62,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     errors: [
       'NOT_FOUND_RUN',
       'NOT_FOUND_OPERATOR',
+      'CONFLICT_DAG_ARCHIVED',
       'CONFLICT_RUN_ACTIVE',
       'CONFLICT_RUN_FINISHED',
       'CONFLICT_OPERATOR_STATE',
@@ -100,7 +101,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     headers: revisionHeader,
     body: jsonBody(skipBodySchema, { optional: true }),
     answers: { 202: accepted },
-    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE'],
+    errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE', 'CONFLICT_DAG_ARCHIVED'],
     takesWork: true,
     async handle({ params, body: { attempt }, headers, caller }, deps) {
       const found = await findOperatorTask(params, deps)

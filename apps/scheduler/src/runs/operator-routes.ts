@@ -9,7 +9,7 @@ import {
   type ApprovalView,
   type DecisionView,
 } from '@celeriac/contracts'
-import { AppError, type OpenApproval, type RunOutline } from '@celeriac/core'
+import { AppError, shownContext, type OpenApproval, type RunOutline } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { jsonBody } from '@celeriac/runtime/http'
 import {
@@ -142,7 +142,7 @@ async function readOutline(runId: string, { store }: ChangeRunDeps): Promise<Run
   return run
 }
 
-const approvalView = (approval: OpenApproval): ApprovalView => ({
+const approvalView = ({ context, parent, ...approval }: OpenApproval): ApprovalView => ({
   run_id: approval.runId,
   dag_name: approval.dagName,
   operator_id: approval.operatorId,
@@ -151,4 +151,8 @@ const approvalView = (approval: OpenApproval): ApprovalView => ({
   role: approval.role,
   since: isoOf(approval.since),
   deadline_at: isoOrNull(approval.deadlineAt),
+  context: shownContext({ ...(context && { context }), ...(parent && { parent }) }),
+  submitted_by: approval.submittedBy,
+  is_draft: approval.isDraft,
+  ...(parent && { parent: { run_id: parent.runId, operator_id: parent.operatorId } }),
 })

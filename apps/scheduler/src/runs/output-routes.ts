@@ -1,42 +1,38 @@
-import { artifactFile, type ArtifactLayout, isStoreFailure, keyOf, readSidecar } from '@celeriac/artifacts'
+import { type ArtifactLayout, isStoreFailure, keyOf, readSidecar } from '@celeriac/artifacts'
 import {
   outputSchema,
   type OutputView,
+  tableChartQuerySchema,
+  tableChartSchema,
+  tableExportQuerySchema,
+  tableExportSchema,
   tableRowsQuerySchema,
   tableRowsSchema,
   downloadQuerySchema,
 } from '@celeriac/contracts'
 import { AppError, type ArtifactRef, type Store } from '@celeriac/core'
-import { decoders, isDecoderLimit, tableParts, joinParquet, forSpreadsheets } from '@celeriac/tabular'
-import { isView, type MaterializeDeps, materializeView } from '@celeriac/workflows'
+import { decoders, isDecoderLimit, tableParts } from '@celeriac/tabular'
+import {
+  isView,
+  type MaterializeDeps,
+  materializeView,
+  openOutputTable,
+  queryTable,
+} from '@celeriac/workflows'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOutputTask, findTable } from './operator-task.ts'
+import { sendStoredOutput } from './stored-output.ts'
+import { isWholeTable, prepareDownload } from './table-download.ts'
+import { exportDescription, tableQueryErrors } from '../http/table-answers.ts'
 import { outputParams } from '../http/path-params.ts'
 
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
 
 const outputErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'] as const
 export const viewErrors = ['TABLE_PREPARING', 'EXECUTOR_UNAVAILABLE', 'BROKER_UNAVAILABLE'] as const
-const tableErrors = [...outputErrors, ...viewErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
-
-const downloads = {
-  parquet: {
-    file: 'table.parquet',
-    type: 'application/vnd.apache.parquet',
-    missing: 'a file of the table is gone or damaged',
-  },
-  csv: {
-    file: 'table.csv',
-    type: 'text/csv; charset=utf-8',
-    missing: 'the table has no CSV file; download it as Parquet',
-  },
-  frame: {
-    file: 'frame.json.zst',
-    type: 'application/zstd',
-    missing: 'the table has no notes for pandas; download it as Parquet',
-  },
-} as const
+const queryErrors = ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', ...tableQueryErrors] as const
+const tableErrors = [...queryErrors, 'LIMIT_DOCUMENTS', 'VALIDATION_DECODING_LIMIT'] as const
 
 export interface OutputDeps extends MaterializeDeps {
   readonly store: Store
@@ -85,7 +81,8 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows',
     operationId: 'getOutputRows',
     tag: 'runs',
-    summary: 'A page of table rows; for the next page, repeat the request with `next_offset`.',
+    summary:
+      'A page of table rows, optionally sorted and filtered; for the next page, repeat the request with `next_offset`.',
     access: 'viewer',
     params: outputParams,
     query: tableRowsQuerySchema,
@@ -94,7 +91,12 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     async handle({ params, query, caller }, deps) {
       const { store, artifacts } = deps
       const details = { run_id: params.id, operator_id: params.operator, port: params.port }
-      const { uri, rows } = await findTable(params, caller, details, { store })
+      const output = await findTable(params, caller, details, { store })
+      if (!isWholeTable(query)) {
+        const table = await openOutputTable(output, artifacts)
+        return { status: 200, body: await queryTable(table, { kind: 'rows', ...query }, deps) }
+      }
+      const { uri, rows } = output
       await materializeView(uri, deps)
       const body = await tableParts(uri, artifacts)
         .then(async (parts) =>
@@ -119,42 +121,61 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/download',
     operationId: 'downloadOutput',
     tag: 'runs',
-    summary:
-      'A table as a file: Parquet; CSV where the operator wrote one beside it (batch predict, when asked).',
-    description: 'A table that was written as several Parquet files comes as one.',
+    summary: 'A table as a Parquet, CSV or Excel file, optionally sorted and filtered.',
+    description:
+      'A table that was written as several Parquet files comes as one. For a Files or an Object output, set `format=file`.',
     access: 'viewer',
     params: outputParams,
     query: downloadQuerySchema,
     answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
-    errors: tableErrors,
-    async handle({ params, query: { format }, caller }, deps) {
+    errors: [...tableErrors, 'VALIDATION_EXCEL_LIMIT'],
+    async handle({ params, query: { format, ...selection }, caller }, deps) {
       const { store, artifacts } = deps
       const details = { run_id: params.id, operator_id: params.operator, port: params.port, format }
-      const { uri } = await findTable(params, caller, details, { store })
-      if (format === 'parquet') await materializeView(uri, deps)
-      const { file, type, missing } = downloads[format === 'spreadsheet' ? 'csv' : format]
-      try {
-        const { bytes, content } =
-          format === 'parquet'
-            ? await joinParquet(await tableParts(uri, artifacts))
-            : await artifactFile(uri, file, artifacts)
-        const isForPeople = format === 'spreadsheet'
-        const fileName = `${params.id}-${params.port}.${isForPeople ? 'csv' : format}`
-        return {
-          status: 200,
-          headers: {
-            'content-type': type,
-            ...(isForPeople ? {} : { 'content-length': String(bytes) }),
-            'content-disposition': `attachment; filename="${fileName}"`,
-            // What a browser is sent here is data, never a page.
-            'x-content-type-options': 'nosniff',
-          },
-          stream: isForPeople ? forSpreadsheets(content) : content,
-        }
-      } catch (cause) {
-        if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause
-        throw new AppError('NOT_FOUND_OUTPUT', missing, { cause, details })
+      if ((format === 'file' || format === 'frame') && !isWholeTable(selection))
+        throw new AppError('VALIDATION_TABLE_QUERY', `format=${format} cannot be sorted or filtered`)
+      if (format === 'file') {
+        const { task } = await findOutputTask(params, caller, { store })
+        return sendStoredOutput(task.result?.outputs[String(params.port)], caller, details, artifacts)
       }
+      const table = await findTable(params, caller, details, deps)
+      return (await prepareDownload(table, { format, ...selection }, details, deps)).answer
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/export',
+    operationId: 'exportOutput',
+    tag: 'runs',
+    summary: 'Prepares the download of a table without sending it.',
+    description: exportDescription,
+    access: 'viewer',
+    params: outputParams,
+    query: tableExportQuerySchema,
+    answers: { 200: { description: 'The file is ready', schema: tableExportSchema } },
+    errors: [...tableErrors, 'VALIDATION_EXCEL_LIMIT'],
+    async handle({ params, query, caller }, deps) {
+      const details = { run_id: params.id, operator_id: params.operator, port: params.port }
+      const table = await findTable(params, caller, details, deps)
+      const { fileName } = await prepareDownload(table, query, details, deps)
+      return { status: 200, body: { file_name: fileName } }
+    },
+  }),
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart',
+    operationId: 'getOutputChart',
+    tag: 'runs',
+    summary: 'A chart of one or two columns of a table, over all rows that match the filter.',
+    access: 'viewer',
+    params: outputParams,
+    query: tableChartQuerySchema,
+    answers: { 200: { description: 'The chart', schema: tableChartSchema } },
+    errors: queryErrors,
+    async handle({ params, query, caller }, deps) {
+      const details = { run_id: params.id, operator_id: params.operator, port: params.port }
+      const table = await openOutputTable(await findTable(params, caller, details, deps), deps.artifacts)
+      return { status: 200, body: await queryTable(table, { kind: 'chart', ...query }, deps) }
     },
   }),
 ]

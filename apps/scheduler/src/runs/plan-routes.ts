@@ -1,6 +1,7 @@
 import type { ArtifactLayout } from '@celeriac/artifacts'
 import {
   createRunBodySchema,
+  rerunBodySchema,
   runPlanSchema,
   type SelectionRequest,
   planRunQuerySchema,
@@ -11,16 +12,20 @@ import { jsonBody } from '@celeriac/runtime/http'
 import {
   chooseDueTime,
   findDag,
+  planImpact,
+  planRerun,
   planSelection,
-  type SelectedRun,
   runPlanView,
   selectionOf,
+  chooseDagName,
+  type SelectedRun,
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { documentBody } from '../dags/document-body.ts'
-import { dagParams } from '../http/path-params.ts'
+import { dagParams, runParams } from '../http/path-params.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { withExactParameters } from '../http/exact-parameters.ts'
+import { requireRunId } from './operator-task.ts'
 import { trialOf } from './trial.ts'
 
 export const selectionErrors = [
@@ -48,11 +53,10 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     answers,
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
     async handle({ query, body }, deps) {
-      const { name, planJson, schedule } = await deps.documents.do('check', body, query.name)
-      // A DAG that has only drafts has no newest version.
-      const known =
-        (await deps.store.findDagVersion({ idOrName: name })) ??
-        (await deps.store.findDagVersion({ idOrName: name, version: 1 }))
+      const checked = await deps.documents.do('check', body, query.name)
+      const { planJson, schedule } = checked
+      const name = chooseDagName(checked, deps)
+      const known = await deps.store.findDagHead(name)
       const dag = { dagId: known?.dagId ?? null, name, plan: JSON.parse(planJson) as DagPlan }
       return planned({ dag, parameters: query.parameters, documentSchedule: schedule }, query, deps)
     },
@@ -74,6 +78,29 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
       return planned({ dag, parameters }, body, deps)
     },
   }),
+  defineRoute({
+    method: 'post',
+    path: '/api/v1/runs/{id}/rerun-plans',
+    operationId: 'planRerun',
+    tag: 'runs',
+    summary: 'Shows what a rerun would repeat, read and change; stores nothing.',
+    access: 'editor',
+    params: runParams,
+    body: jsonBody(rerunBodySchema, { optional: true }),
+    answers,
+    errors: [
+      'NOT_FOUND_RUN',
+      'NOT_FOUND_OPERATOR',
+      'CONFLICT_DAG_ARCHIVED',
+      'CONFLICT_RUN_ACTIVE',
+      'CONFLICT_RUN_FINISHED',
+      'CONFLICT_OPERATOR_STATE',
+    ],
+    async handle({ params, body }, deps) {
+      requireRunId(params.id)
+      return { status: 200, body: await planRerun({ runId: params.id, ...body }, deps) }
+    },
+  }),
 ]
 
 async function planned(
@@ -82,8 +109,9 @@ async function planned(
   deps: RunPlanDeps,
 ): Promise<RouteAnswer> {
   const selection = selectionOf(request) ?? {}
+  const id = deps.newId()
   const plan = await planSelection(
-    deps.newId(),
+    id,
     {
       ...run,
       ...(await chooseDueTime(run, request, deps.store)),
@@ -93,5 +121,17 @@ async function planned(
     selection,
     deps,
   )
-  return { status: 200, body: runPlanView(run.dag.plan, selection, plan) }
+  const view = runPlanView(run.dag.plan, selection, plan)
+  const head = {
+    ...plan.given,
+    ...(request.move_aliases === true && { movesAliases: true }),
+    id,
+    dagId: run.dag.dagId,
+    originalId: plan.replaced?.originalId,
+    selection,
+  }
+  const findProducer = (ordinal: number): string | undefined =>
+    plan.settled.find((task) => task.ordinal === ordinal)?.result.reuse?.run
+  const impact = await planImpact({ plan: run.dag.plan, head, operators: view.operators, findProducer }, deps)
+  return { status: 200, body: { ...view, ...impact } }
 }

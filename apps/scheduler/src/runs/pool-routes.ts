@@ -16,14 +16,14 @@ import {
 } from '@celeriac/core'
 import { changeOf, poolView, poolViews } from '@celeriac/engine'
 import { jsonBody } from '@celeriac/runtime/http'
-import { readFairSchedulerFile, poolNotFound } from '@celeriac/workflows'
+import { readFairSchedulerFile, poolNotFound, type GuardDeps } from '@celeriac/workflows'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 
 const path = '/api/v1/pools'
 const poolParams = z.object({ pool: poolNameSchema.describe('Name of the pool.') })
 
-export interface PoolDeps {
+export interface PoolDeps extends GuardDeps {
   readonly store: Store
   /** The engine's view of the pools. */
   readonly pools: {
@@ -109,8 +109,11 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
   }),
 ]
 
-async function save(changes: readonly PoolChange[], { store, pools }: PoolDeps): Promise<PoolView[]> {
-  const saved = await store.savePools(changes)
+async function save(
+  changes: readonly PoolChange[],
+  { store, pools, teamGuard }: PoolDeps,
+): Promise<PoolView[]> {
+  const saved = await store.savePools(changes, teamGuard?.chooseTeam())
   await pools.refresh()
   return saved.map((pool) => poolView(pool, true, pools.usage() ?? []))
 }

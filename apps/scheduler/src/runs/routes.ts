@@ -4,7 +4,6 @@ import {
   runSchema,
   runsQuerySchema,
   submittedRunSchema,
-  type DocumentScheduleView,
   type ProblemView,
   type SelectionRequest,
   submitRunQuerySchema,
@@ -23,19 +22,20 @@ import {
   submitSelection,
   selectionOf,
   submitRun,
-  type Submission,
   runHeadView,
   listRuns,
   runView,
-  documentScheduleView,
-  scheduleChanged,
+  publicationView,
   findDag,
+  checkApprovals,
+  type Submission,
   type MaterializeDeps,
   type SubmissionDeps,
 } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { viewErrors } from './output-routes.ts'
 import { selectionErrors } from './plan-routes.ts'
+import { describePublication, originHeader, readAuthorship } from '../dags/authorship.ts'
 import { openCodeGate, type CodeGateDeps } from '../dags/code-gate.ts'
 import { documentBody } from '../dags/document-body.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
@@ -58,9 +58,9 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     tag: 'runs',
     summary: 'Publishes a DAG document and runs it.',
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { id }) => id, details: scheduleChanged },
+    audit: { action: 'run.submit', target: (_params, { id }) => id, details: describePublication },
     query: submitRunQuerySchema,
-    headers: idempotencyHeader,
+    headers: { ...idempotencyHeader, ...originHeader },
     body: documentBody,
     answers: { 202: submitted },
     errors: [
@@ -70,6 +70,8 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       'CONFLICT_IDEMPOTENCY_KEY',
       'CONFLICT_SCHEDULE_EXISTS',
       'CONFLICT_DAG_CHANGED',
+      'CONFLICT_DAG_ARCHIVED',
+      'CONFLICT_DAG_NAME',
       'LIMIT_OPEN_RUNS',
       'LIMIT_DOCUMENTS',
       ...selectionErrors,
@@ -81,17 +83,16 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       const idempotencyKey = idempotencyKeyOf(headers)
       const { pool, priority } = query
       await requirePool(pool, deps.store)
-      const { version, warnings, schedule, changedSchedules, documentSchedule } = await registerDocument(
-        body,
-        query.name,
-        deps,
-        {
-          isDraft: trialOf(query).isDraft === true,
-          idempotencyKey,
-          baseVersion: query.base_version,
-          codeGate: openCodeGate({ caller, address }, deps),
-        },
-      )
+      const registered = await registerDocument(body, query.name, deps, {
+        ...readAuthorship(caller, headers),
+        isDraft: trialOf(query).isDraft === true,
+        idempotencyKey,
+        isUnnumbered: query.numbered === false,
+        comment: query.comment,
+        baseVersion: query.base_version,
+        codeGate: openCodeGate({ caller, address }, deps),
+      })
+      const { version, warnings, documentSchedule } = registered
       const submittedBy = nameOf(caller)
       const submission = {
         dag: version,
@@ -103,11 +104,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
         pool,
         priority,
       }
-      const told = {
-        warnings,
-        schedule: schedule ? documentScheduleView(schedule) : null,
-        ...(changedSchedules.length > 0 && { changed_schedules: changedSchedules }),
-      }
+      const told = { warnings, ...publicationView(registered) }
       return submit(submission, query, told, deps)
     },
   }),
@@ -125,6 +122,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
     answers: { 202: submitted },
     errors: [
       'NOT_FOUND_DAG',
+      'CONFLICT_DAG_ARCHIVED',
       'NOT_FOUND_POOL',
       'VALIDATION_DATASET_MISSING',
       'VALIDATION_PARAMETERS_INVALID',
@@ -151,7 +149,7 @@ export const runRoutes: readonly Route<RunDeps>[] = [
           priority,
         },
         body,
-        { warnings: [] },
+        { warnings: version === undefined ? [] : await checkApprovals(dag, deps) },
         deps,
       )
     },
@@ -213,9 +211,7 @@ async function submit(
   request: SelectionRequest,
   told: {
     readonly warnings: readonly ProblemView[]
-    readonly schedule?: DocumentScheduleView | null
-    readonly changed_schedules?: readonly string[]
-  },
+  } & ReturnType<typeof publicationView>,
   deps: RunDeps,
 ): Promise<RouteAnswer> {
   const selection = selectionOf(request)

@@ -33,6 +33,7 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
     },
     errors: [
       'NOT_FOUND_DAG',
+      'CONFLICT_DAG_ARCHIVED',
       'NOT_FOUND_SCHEDULE',
       'VALIDATION_DATASET_MISSING',
       'VALIDATION_PARAMETERS_INVALID',

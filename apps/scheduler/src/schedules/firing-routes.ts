@@ -21,6 +21,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
     errors: [
       'NOT_FOUND_SCHEDULE',
       'NOT_FOUND_DAG',
+      'CONFLICT_DAG_ARCHIVED',
       'VALIDATION_DATASET_MISSING',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',

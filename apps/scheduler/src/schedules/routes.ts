@@ -1,6 +1,6 @@
 import {
   createScheduleBodySchema,
-  pageQuerySchema,
+  teamPageQuerySchema,
   patchScheduleBodySchema,
   previewScheduleBodySchema,
   putScheduleBodySchema,
@@ -73,7 +73,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     tag: 'schedules',
     summary: 'Lists schedules by name.',
     access: 'viewer',
-    query: pageQuerySchema,
+    query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
     errors: [],
     async handle({ query, headers, caller }, { store }) {

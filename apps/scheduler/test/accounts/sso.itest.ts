@@ -5,6 +5,7 @@ import { oidcClient, OwnIdentityProvider } from './own-identity-provider.ts'
 import { Accounts } from '../../src/accounts/accounts.ts'
 import { OidcProvider } from '../../src/accounts/sso/oidc-provider.ts'
 import { cheapHasher, startApi, token, type Answer, type Harness } from '../api/api-harness.ts'
+import { readTeamGroup } from '../../src/accounts/sso/settings.ts'
 
 const redirectUri = 'https://celeriac.example/api/sso/callback'
 const password = 'correct horse battery'
@@ -216,4 +217,26 @@ test('with password login off, a correct password is refused', async () => {
   await send('POST', '/users', { username: 'joe', password })
   const accounts = otherScheduler({ isPasswordLoginOn: false })
   await expect(accounts.login({ username: 'joe', password }, origin)).rejects.toThrow('celeriac login --sso')
+})
+
+test('groups give roles in teams until a sign-in without them, and roles from an admin stay', async () => {
+  for (const team of ['risk', 'growth']) await api.call('PUT', `/api/v1/teams/${team}`)
+  const teamGroups = ['risk:admin:urn:risk:leads', 'risk:editor:analysts', 'gone:editor:analysts'].map(
+    readTeamGroup,
+  )
+  const accounts = otherScheduler({ identityProvider: providerWith({ teamGroups }) })
+  const signInWith = async (...groups: string[]) => {
+    idp.people.set('analyst', { preferred_username: 'analyst', groups: ['staff', ...groups] })
+    const login = await accounts.loginWithSso(await visitProvider('analyst'), { address: '127.0.0.1' })
+    const { role, teams } = (await me(login.token)).body
+    return [role, ...teams.map((each) => `${each.team} ${each.role}`)]
+  }
+  expect(await signInWith('analysts', 'urn:risk:leads')).toEqual([
+    'editor',
+    'default viewer',
+    'growth viewer',
+    'risk admin',
+  ])
+  await send('PUT', '/teams/growth/members/analyst', { role: 'editor' })
+  expect(await signInWith()).toEqual(['editor', 'default viewer', 'growth editor', 'risk viewer'])
 })

@@ -1,5 +1,6 @@
 import type { CallOptions } from './api-harness.ts'
 import type { RouteCase } from './route-cases.ts'
+import { tableRouteCases } from './table-route-cases.ts'
 
 const json = (body: string): CallOptions => ({ type: 'application/json', body })
 /** As a page of the console sends it. */
@@ -60,6 +61,20 @@ export const consoleRouteCases: Readonly<Record<string, RouteCase>> = {
     }),
     bad: notJson,
   },
+  getTracking: { good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/tracking`, status: 200 }) },
+  getCurve: {
+    good: ({ runId }) => ({
+      path: `/api/v1/runs/${runId}/operators/a/tracking/curve?name=loss`,
+      status: 200,
+    }),
+  },
+  downloadTrackedFile: {
+    good: ({ runId }) => ({
+      path: `/api/v1/runs/${runId}/operators/a/tracking/file?name=weights`,
+      status: 200,
+    }),
+  },
+  ...tableRouteCases,
   getOutputRows: {
     good: ({ runId }) => ({ path: `/api/v1/runs/${runId}/operators/a/outputs/0/rows?limit=1`, status: 200 }),
   },

@@ -30,6 +30,15 @@ export async function finishRun(api: Harness, deployment: Deployment = asChampio
     new URL('../../../../packages/tabular/test/parquet/files/required.parquet', import.meta.url),
     join(pathOf(uri), 'table.parquet'),
   )
+  const tracking = join(pathOf(uri), '..', '_tracking')
+  const curves = [{ name: 'loss', count: 1, points: [[0, 'NaN']], start: 0 }]
+  const files = [{ name: 'weights', id: 'file-0', bytes: 1 }]
+  await mkdir(tracking, { recursive: true })
+  await writeFile(join(tracking, 'file-0'), '1')
+  await writeFile(
+    join(tracking, 'index.json'),
+    JSON.stringify({ format: 1, metrics: [], curves, points_file: null, files, links: [] }),
+  )
   await api.engine.succeed(runId, 0, {
     outputs: { '0': { type: 'Table', uri, rows: 1 } },
     deployment: {

@@ -118,12 +118,14 @@ test('every route that changes something says how that is recorded', () => {
     'closeSession',
     'uploadBundle',
     'previewDag',
+    'applyDags',
   ]
   const changesNothing = [
     'validateDag',
     'findColumns',
     'planRun',
     'planDagRun',
+    'planRerun',
     'predict',
     'v2Infer',
     'v2InferVersion',
@@ -194,6 +196,7 @@ test('headers and query parameters are described', () => {
     'sheet',
     'member',
     'replace',
+    'keep_columns',
   ])
   expect(document.paths['/api/v1/runs'].post.parameters).toContainEqual(
     expect.objectContaining({ name: 'Idempotency-Key', in: 'header', required: false }),

@@ -81,6 +81,11 @@ test.each(parametrised)('%s %s takes nothing for {%s} that is not one', async (m
       )
       continue
     }
+    // This is a valid name, so one route adds such a team and another removes it.
+    if (path.endsWith('{team}') && value === 'constructor' && answer.status === 200) {
+      expect(JSON.parse(answer.body)).toEqual({ name: value })
+      continue
+    }
     expect([what, answer.status >= 400 && answer.status < 500], `${target}\n${answer.body}`).toEqual([
       what,
       true,

@@ -2,6 +2,7 @@ import { newId } from '@celeriac/runtime'
 import { createHash } from 'node:crypto'
 import { ownPassword } from './a-token.ts'
 import { chainDocument, type CallOptions, type Harness } from './api-harness.ts'
+import { attentionRouteCases, causeAttention } from './attention-route-cases.ts'
 import { asChampion, finishRun } from './finish-run.ts'
 import { fleetRouteCases } from './fleet-route-cases.ts'
 import { inferenceRouteCases } from './inference-route-cases.ts'
@@ -10,9 +11,11 @@ import { finishNotifiedRun, notificationRouteCases } from './notification-route-
 import { consoleRouteCases } from './console-route-cases.ts'
 import { operatorRouteCases, startGatedRun } from './operator-route-cases.ts'
 import { experimentRouteCases } from './experiment-route-cases.ts'
+import { lifeCycleRouteCases } from './life-cycle-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 import { holdSchedule, scheduleRouteCases } from './schedule-route-cases.ts'
+import { teamRouteCases } from './team-route-cases.ts'
 
 /** An API with one of everything: finished runs with an output, their DAG, a data set, a model. */
 export interface World {
@@ -21,6 +24,8 @@ export interface World {
   /** A finished run that may be run again. */
   readonly otherRunId: string
   readonly notificationId: string
+  /** An item of the attention list. */
+  readonly itemId: string
   /** An open run with a failed operator and two approvals. */
   readonly gatedRunId: string
   /** An API token of nobody. */
@@ -60,7 +65,8 @@ export async function makeWorld(api: Harness): Promise<World> {
   const logins = { session: await loginOf('ann'), changer: await loginOf('changer') }
   const training = await api.call('POST', '/api/train', json('{"cluster_number":3}'))
   const gatedRunId = await startGatedRun(api)
-  const ids = { tokenId, gatedRunId, ...logins, trainingId: training.body.train_task_id }
+  const itemId = await causeAttention(api)
+  const ids = { itemId, tokenId, gatedRunId, ...logins, trainingId: training.body.train_task_id }
   return { api, ...ids, runId: await finishRun(api), ...(await finishNotifiedRun(api)) }
 }
 
@@ -283,8 +289,10 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
       status: 200,
     }),
   },
+  ...lifeCycleRouteCases(notJson),
   ...poolRouteCases(notJson),
-  getAttention: { good: () => ({ path: '/api/v1/attention?days=30', status: 200 }) },
+  ...teamRouteCases(notJson),
+  ...attentionRouteCases(notJson),
   ...experimentRouteCases(notJson),
   getRetention: { good: () => ({ path: '/api/v1/retention', status: 200 }) },
   previewRetention: { good: () => ({ path: '/api/v1/retention/preview', status: 200 }) },

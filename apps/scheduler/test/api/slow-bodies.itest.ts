@@ -17,7 +17,7 @@ const withBody = routes.filter((route) => route.body !== undefined)
 /** A request without a required parameter is refused before its body is waited for. */
 const requiredQueries: Record<string, string> = { '/api/v1/dags/validate/columns': '?operator=a' }
 const samplePath = (path: string): string =>
-  path.replaceAll(/\{(\w+)\}/g, (_match, name) => (name === 'alias' ? 'champion' : '1')) +
+  path.replaceAll(/\{(\w+)\}/g, (_match, name) => ({ alias: 'champion', team: 'risk' })[name] ?? '1') +
   (requiredQueries[path] ?? '')
 
 /** The head of a request whose body is announced and does not come. */

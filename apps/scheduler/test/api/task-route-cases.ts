@@ -41,6 +41,14 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
     }),
     bad: [['half of a document', 422, { type: 'text/yaml', body: 'dag: [' }]],
   },
+  planRerun: {
+    good: ({ runId }) => ({
+      path: `/api/v1/runs/${runId}/rerun-plans`,
+      status: 200,
+      options: json('{"from":"a"}'),
+    }),
+    bad: [...notJson],
+  },
   planDagRun: {
     good: () => ({ path: '/api/v1/dags/world/run-plans', status: 200 }),
     bad: [...notJson, ['an empty choice', 400, json('{"only":[]}')]],
@@ -122,6 +130,23 @@ export const taskRouteCases: Readonly<Record<string, RouteCase>> = {
   revokeTaskCalls: {
     good: () => ({ path: '/api/v1/task-revocations', status: 200, options: json('{"ids":["any"]}') }),
     bad: [...notJson, ...noSelection],
+  },
+  listTaskChanges: { good: () => ({ path: '/api/v1/task-changes', status: 200 }) },
+  stopTaskChange: {
+    before: ({ api }) =>
+      api.deps.history.saveCallChange({
+        id: 'change',
+        owner: '',
+        report: {
+          action: 'retry',
+          state: 'running',
+          started_at: new Date().toISOString(),
+          started_by: '',
+          error: null,
+          groups: [],
+        },
+      }),
+    good: () => ({ path: '/api/v1/task-changes/change/stop', status: 200 }),
   },
   getTaskStats: { good: () => ({ path: '/api/v1/task-stats?interval_s=3600', status: 200 }) },
   downloadOutput: {

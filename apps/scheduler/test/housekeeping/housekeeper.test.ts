@@ -164,3 +164,11 @@ test('a job on a compute platform keeps its staging directory while a later atte
   task = { ...newOperatorTask(0), state: 'running', attempt: 2 }
   expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 0, failed: 0 })
 })
+
+test('exports are deleted after two hours, also those that a killed worker left unfinished', async () => {
+  await put(join(root, 'exports/old/table.csv'), 3 * hourMs)
+  await put(join(root, `exports/killed/.${runId}`), 3 * hourMs)
+  await put(join(root, 'exports/new/table.csv'), hourMs)
+  await newHousekeeper().sweepOnce()
+  expect(await namesOf(join(root, 'exports'))).toEqual(['new'])
+})

@@ -245,9 +245,9 @@ test('a download is an archive of the files, whatever the model is called', asyn
 
 test('a viewer cannot download a model whose Python code holds a secret', async () => {
   const viewer = await tokenOf(api.store, 'viewer', { kind: 'api', role: 'viewer', scopes: ['read'] })
-  const statusesOf = async (name: string, code: string): Promise<number[]> => {
+  const statusesOf = async (name: string, code: string, file = 'transform-0.json'): Promise<number[]> => {
     const step = { kind: 'python', state: { source: { code: null, files: { 'a.py': code } } } }
-    await deploy({ name }, { 'sidecar.json': '{}', 'transform-0.json': JSON.stringify(step) })
+    await deploy({ name }, { 'sidecar.json': '{}', [file]: JSON.stringify(step) })
     const headers = { authorization: `Bearer ${viewer}` }
     const answers = [
       await download(name),
@@ -257,6 +257,8 @@ test('a viewer cannot download a model whose Python code holds a secret', async 
     return answers.map(({ status }) => status)
   }
   expect(await statusesOf('clean', 'RATE = 2')).toEqual([200, 200])
+  expect(await statusesOf('pickled', '', 'imported.object.zip')).toEqual([200, 403])
+  expect(await statusesOf('logged', '', 'imported.step.tar')).toEqual([200, 403])
   expect(await statusesOf('leaky', 'API_TOKEN = "made-up-1"')).toEqual([200, 403])
 })
 

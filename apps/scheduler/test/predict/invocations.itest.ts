@@ -67,6 +67,17 @@ test('every format of MLflow gives the same predictions', async () => {
   expect(chances.headers.get('x-model-version')).toBe('2')
 })
 
+test('a model that was logged with predict_proba as its method answers probabilities', async () => {
+  const { model, signature } = await service.describe({ name: 'sums' })
+  const deployment = { ...model.deployment, predict_fn: 'predict_proba' }
+  const logged = vi.spyOn(service, 'describe')
+  logged.mockResolvedValue({ model: { ...model, deployment }, signature })
+  onTestFinished(() => logged.mockRestore())
+  expect((await invoke({ inputs: [[0, 0]] })).body).toEqual({ predictions: [[0.5, 0.5]] })
+  const labels = await invoke({ inputs: [[1, 2]], params: { method: 'predict' } })
+  expect(labels.body).toEqual({ predictions: [1] })
+})
+
 test('what MLflow’s server ignores is ignored, and the log says so of parameters', async () => {
   const warn = vi.spyOn(api.deps.logger, 'warn')
   onTestFinished(() => warn.mockRestore())

@@ -1,3 +1,4 @@
+import { mergeExperimentPages } from '@celeriac/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, type Harness } from '../api/api-harness.ts'
 import { finishRun } from '../api/finish-run.ts'
@@ -55,6 +56,29 @@ test('runs have columns for their metrics, their parameters, and the settings th
   ])
   const { next_cursor: cursor } = await get('/experiments?dag_search=tuned&limit=1')
   expect(await idsAt(`/experiments?dag_search=tuned&cursor=${cursor}`)).toEqual([first])
+})
+
+test('merged pages equal one large page, and scores name their positive label', async () => {
+  for (const [rate, label] of ['good', 'bad'].entries()) {
+    const id = await submit(tasks('paged', rate))
+    await api.engine.succeed(id, 0, { metrics: { rows: 8, ...(rate === 0 && { f1: 1 }) } })
+    await api.engine.succeed(id, 1, { metrics: { f1: 0.5, auc: 0.7 }, values: { positive_label: label } })
+  }
+  const path = '/experiments?dag_search=paged'
+  const whole = await get(path)
+  expect(whole.items.map((run) => run.positive_labels)).toEqual([
+    { 'score.f1': 'bad' },
+    { 'score.f1': 'good' },
+  ])
+  const first = await get(`${path}&mergeable=true&limit=1`)
+  const merged = mergeExperimentPages([
+    first,
+    await get(`${path}&mergeable=true&cursor=${first.next_cursor}`),
+  ])
+  expect(merged.items).toEqual(whole.items)
+  expect(merged.parameters).toMatchObject(whole.parameters)
+  expect(new Set(merged.metrics)).toEqual(new Set(whole.metrics))
+  expect(mergeExperimentPages([whole])).toEqual(whole)
 })
 
 test('an operator has the values of its run, and keeps references that have none yet', async () => {

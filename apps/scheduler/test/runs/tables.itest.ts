@@ -197,3 +197,20 @@ test('the columns at a port are known as soon as the data set is, also in a docu
   const { problems } = (await api.call('POST', '/api/v1/dags/validate', yaml(source))).body
   expect(problems).toMatchObject([{ operator_id: gbdt, parameter: 'max_depth' }])
 })
+
+test('an export says why no worker can write it, and passes to a second worker when the first stops', async () => {
+  const { asked, read, setWorkers } = await aView([stopped, { state: 'working' }, noSpace])
+  const download = () => read('download?format=csv')
+  expect(await download()).toMatchObject(unavailable(/start one/))
+  setWorkers({ name: 'old' })
+  expect(await download()).toMatchObject(unavailable(/old is too old/))
+  setWorkers({ name: 'a', queriesTables: true }, { name: 'b', queriesTables: true })
+  expect(await download()).toMatchObject({ code: 'TABLE_PREPARING' })
+  expect(await download()).toMatchObject(unavailable(/no space/))
+  expect(asked[0].destination).not.toEqual(asked[1].destination)
+})
+
+test('a table that is too long for Excel is refused without a worker', async () => {
+  const { body } = await api.call('GET', `${await aTable(() => parts, 2 ** 20)}/download?format=xlsx`)
+  expect(body).toMatchObject({ code: 'VALIDATION_EXCEL_LIMIT', detail: expect.stringContaining('CSV') })
+})

@@ -32,7 +32,13 @@ function register(name: string, operators: Record<string, object>, top: object =
   return site.call(
     'POST',
     'dags',
-    JSON.stringify({ name, schedule: '0 0 1 1 *', parameters: {}, ...top, dag }),
+    JSON.stringify({
+      name,
+      schedule: { cron: '0 0 1 1 *', start_paused: true },
+      parameters: {},
+      ...top,
+      dag,
+    }),
   )
 }
 

@@ -19,7 +19,7 @@ const step = { algo_name: 'algo_local_pass_through' }
 const chainOf = (
   name: string,
   operators: Record<string, object>,
-  schedule: unknown = '0 0 1 1 *',
+  schedule: unknown = { cron: '0 0 1 1 *', start_paused: true },
 ): string => {
   const details = Object.entries(operators).map(([id, operator], index, all) => [
     id,

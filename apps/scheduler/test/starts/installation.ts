@@ -97,6 +97,7 @@ export class Installation {
     name: string,
     gpus: readonly string[] = [],
     connections?: Record<string, string>,
+    allowLists?: Record<string, object>,
   ): Promise<() => Promise<void>> {
     const broker = await this.connect()
     const executor = new ScriptedExecutor((attempt) =>
@@ -111,7 +112,7 @@ export class Installation {
       nodeName: name,
       logger: silentLogger(),
       ...(gpus.length > 0 && { placement: { host: name, zone: null, resources } }),
-      ...(connections && { placement: { host: name, zone: null, resources: null, connections } }),
+      ...(connections && { placement: { host: name, zone: null, resources: null, connections, allowLists } }),
     })
     await worker.start()
     this.#executors.push(executor)

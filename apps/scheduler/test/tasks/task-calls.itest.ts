@@ -380,3 +380,18 @@ test('plain args and kwargs keep their floats and their order', async () => {
   await expect.poll(() => sent.find((each) => each.id === id)).toBeDefined()
   expect(sent.find((each) => each.id === id)?.body).toContain('[[2.0,2],{"by":{"9":1,"2":1}},')
 })
+
+const changeOf = async (id: string) => (await get('task-changes')).items.find((each) => each.id === id)
+
+test('with background, one request retries the calls of all pages, and the outcome is listed and audited', async () => {
+  await record(...Array.from({ length: 520 }, (_, n) => failure(`behind-${n}`, 'behind')))
+  const { change_id: id } = await post('task-retries', { filter: { name: 'behind' }, background: true })
+  await expect
+    .poll(() => changeOf(id), { timeout: 60_000 })
+    .toMatchObject({ state: 'finished', groups: [{ count: 520 }] })
+  await expect.poll(() => sent.filter(({ of }) => of?.startsWith('behind-'))).toHaveLength(520)
+  const entries = (await audited('task.retry')).filter(({ details }) =>
+    details.task_ids?.[0].startsWith('behind-'),
+  )
+  expect(new Set(entries.map(({ details }) => details.calls))).toEqual(new Set([500, 20]))
+})

@@ -9,6 +9,12 @@
   "CELERIAC_GPUS" (.gpus | default "")
   "CELERIAC_LABELS" (join "," $labels)
   "CELERIAC_DRAIN_TIMEOUT_S" .drainTimeoutSeconds) -}}
+{{- /* Steps link their MLflow runs to the console. */ -}}
+{{- $ingress := $.Values.ingress -}}
+{{- $address := printf "%s://%s%s" (ternary "https" "http" (ne $ingress.tlsSecret "")) $ingress.host (trimSuffix "/" $ingress.path) -}}
+{{- with (include "celeriac.scheduler" $ | fromJson).env.CELERIAC_PUBLIC_URL | default (ternary $address "" $ingress.enabled) -}}
+  {{- $_ := set $group "env" (mergeOverwrite (dict "CELERIAC_PUBLIC_URL" .) $group.env) -}}
+{{- end -}}
 {{- range $name, $secret := .connections -}}
   {{- $_ := set $group.secretFiles (printf "CELERIAC_CONNECTION_%s" (upper $name)) $secret -}}
 {{- end -}}

@@ -110,7 +110,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
     predictionTokens: 'any',
     answers: { 200: { description: 'The caller', schema: callerSchema } },
     errors: [],
-    handle: ({ caller }) => ({ status: 200, body: callerView(known(caller)) }),
+    handle: ({ caller }, { accounts }) => ({ status: 200, body: callerView(known(caller), accounts.teams) }),
   }),
 ]
 

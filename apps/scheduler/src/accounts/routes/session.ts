@@ -132,7 +132,7 @@ async function callerIn(
 }
 
 const sessionView = (caller: Caller | null, { accounts, codeRole, version }: SessionDeps) => ({
-  caller: caller === null ? null : callerView(caller),
+  caller: caller === null ? null : callerView(caller, accounts.teams),
   is_registration_open: accounts.isRegistrationOpen,
   ...(accounts.isSsoOn && { is_sso_on: true }),
   ...(!accounts.isPasswordLoginOn && { is_password_login_on: false }),

@@ -41,11 +41,16 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
     access: 'viewer',
     body: jsonBody(createTokenBodySchema),
     answers: { 201: { description: 'The token; it cannot be shown again', schema: createdTokenSchema } },
-    errors: [],
-    async handle({ body, caller, address }, { accounts }) {
+    errors: ['NOT_FOUND_TEAM'],
+    async handle({ body, caller, address, headers }, { accounts }) {
       const { expires_in_days: days, ...wish } = body
       const lifetimeMs = days === null ? null : days * dayMs
-      const made = await accounts.tokens.create({ ...wish, lifetimeMs }, known(caller), { address })
+      const guard = await accounts.teams.openGuard(known(caller), headers)
+      // A token that cannot write needs no team.
+      const onlyReads =
+        (wish.role ?? known(caller).role) === 'viewer' || wish.scopes?.every((scope) => scope === 'read')
+      const team = onlyReads || wish.models ? undefined : guard.chooseTeam()
+      const made = await accounts.tokens.create({ ...wish, team, lifetimeMs }, known(caller), { address })
       return { status: 201, body: { secret: made.secret, token: tokenView(made.token) } }
     },
   }),

@@ -1,12 +1,15 @@
 /** Turns the claims of an identity provider into a name and a role. */
 import { emailSchema, usernameSchema } from '@celeriac/contracts'
-import type { Role } from '@celeriac/core'
+import { roles, type Role, type TeamRole } from '@celeriac/core'
 import { includesName, readVerification, type Claims } from './addresses.ts'
+
+export type TeamGroup = TeamRole & { readonly group: string }
 
 export interface ClaimRules {
   readonly usernameClaim: string
   readonly groupsClaim: string
   readonly groups: Readonly<Record<Role, readonly string[]>>
+  readonly teamGroups?: readonly TeamGroup[]
   /** Verified addresses that get a role. */
   readonly emails?: Readonly<Record<Role, readonly string[]>>
   /** If there are any, Google's claim `hd` must name one. */
@@ -17,7 +20,11 @@ export interface ClaimRules {
 
 export type Verdict = { readonly role: Role } | { readonly role: null; readonly refusal: string }
 
-export type Profile = { readonly username: string; readonly email: string | null } & Verdict
+export type Profile = {
+  readonly username: string
+  readonly email: string | null
+  readonly teams?: readonly TeamRole[]
+} & Verdict
 
 /** Leaves room for a suffix within the 64 characters of a name. */
 const maxNameLength = 56
@@ -28,6 +35,7 @@ export function readProfile(claims: Claims, rules: ClaimRules): Profile {
     username: names.find((name) => usernameSchema.safeParse(name).success) ?? 'user',
     email: emailSchema.safeParse(claims['email']).data ?? null,
     ...chooseRole(claims, rules),
+    ...(rules.teamGroups && { teams: chooseTeamRoles(claims, rules) }),
   }
 }
 
@@ -88,6 +96,26 @@ function chooseRole(claims: Claims, rules: ClaimRules): Verdict {
   )
 }
 
+/** The highest role in each team. An address in the groups claim counts only if it is verified. */
+function chooseTeamRoles(claims: Claims, rules: ClaimRules): TeamRole[] {
+  const isVerified = readVerification(claims) ?? rules.trustsEmail === true
+  const memberships = isVerified
+    ? [findClaim(claims, rules.groupsClaim)].flat()
+    : listOtherGroups(claims, rules)
+  const matching = roles.flatMap((role) =>
+    (rules.teamGroups ?? []).filter((each) => each.role === role && memberships.includes(each.group)),
+  )
+  return [...new Map(matching.map(({ team, role }) => [team, { team, role }])).values()]
+}
+
+/** The groups that are not the person's address. */
+function listOtherGroups(claims: Claims, { groupsClaim }: ClaimRules): unknown[] {
+  const isAddress = (name: unknown): boolean =>
+    groupsClaim === 'email' ||
+    (readVerification(claims) === false && includesName([String(claims['email'])], name))
+  return [findClaim(claims, groupsClaim)].flat().filter((name) => !isAddress(name))
+}
+
 const findHighestRole = (
   { groups, emails }: ClaimRules,
   memberships: readonly unknown[],
@@ -103,10 +131,7 @@ const findHighestRole = (
 function dependsOnAddress(claims: Claims, rules: ClaimRules): boolean {
   const { email } = claims
   const memberships: readonly unknown[] = [findClaim(claims, rules.groupsClaim)].flat()
-  const isAddress = (name: unknown): boolean =>
-    rules.groupsClaim === 'email' ||
-    (readVerification(claims) === false && includesName([String(email)], name))
-  const others = memberships.filter((name) => !isAddress(name))
+  const others = listOtherGroups(claims, rules)
   return findHighestRole(rules, memberships, email) !== findHighestRole(rules, others, undefined)
 }
 

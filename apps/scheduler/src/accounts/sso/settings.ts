@@ -1,3 +1,4 @@
+import { defaultTeam, isRole, teamNamePattern } from '@celeriac/core'
 import {
   booleanSetting,
   choiceSetting,
@@ -9,6 +10,7 @@ import {
   urlSetting,
 } from '@celeriac/runtime'
 import { isSafeForSecrets } from '../../http/outbound.ts'
+import type { TeamGroup } from './claims.ts'
 
 export const defaultSsoTokenDays = 7
 
@@ -32,6 +34,14 @@ const emailsSetting = (role: string) =>
     default: [],
     description: `E-mail addresses that get the role ${role} if the provider has verified them, separated by commas. Default: none.`,
   })
+
+/** The group comes last, because its name may contain colons. */
+export function readTeamGroup(entry: string): TeamGroup | null {
+  const [, team = '', role = '', group = ''] = /^([^:]+):([^:]+):(.+)$/.exec(entry) ?? []
+  return teamNamePattern.test(team) && team !== defaultTeam && isRole(role) && group !== '*'
+    ? { team, role, group }
+    : null
+}
 
 export const ssoSettings = {
   oidcIssuer: optionalSetting({
@@ -82,6 +92,16 @@ export const ssoSettings = {
   oidcAdminGroups: groupsSetting('admin'),
   oidcEditorGroups: groupsSetting('editor'),
   oidcViewerGroups: groupsSetting('viewer'),
+  oidcTeamGroups: setting({
+    type: listSetting().refine((entries) => entries.every(readTeamGroup), {
+      error:
+        'must list TEAM:ROLE:GROUP, such as risk:editor:risk-analysts, without the team default or the group *',
+    }),
+    env: 'CELERIAC_OIDC_TEAM_GROUPS',
+    default: [],
+    description:
+      'Groups whose members get a role in a team, as `TEAM:ROLE:GROUP`, separated by commas. Elsewhere they are at least viewers. Default: none.',
+  }),
   oidcAdminEmails: emailsSetting('admin'),
   oidcEditorEmails: emailsSetting('editor'),
   oidcViewerEmails: emailsSetting('viewer'),

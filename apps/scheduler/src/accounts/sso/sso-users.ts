@@ -1,4 +1,11 @@
-import { AppError, isAppError, type AccountStore, type Role, type UserSecret } from '@celeriac/core'
+import {
+  AppError,
+  isAppError,
+  type AccountStore,
+  type Role,
+  type UserSecret,
+  type TeamStore,
+} from '@celeriac/core'
 import type { Origin } from '../../http/caller.ts'
 import type { AuditTrail } from '../audit-trail.ts'
 import type { PasswordHasher } from '../password-hasher.ts'
@@ -6,7 +13,8 @@ import type { TokenCache } from '../token-cache.ts'
 import type { Identity } from './oidc-provider.ts'
 
 export interface SsoUsersDeps {
-  readonly store: Pick<AccountStore, 'createUser' | 'recordSsoLogin' | 'revokeSessions'>
+  readonly store: Pick<AccountStore, 'createUser' | 'recordSsoLogin' | 'revokeSessions'> &
+    Pick<TeamStore, 'setSsoTeams'>
   readonly newId: () => string
   readonly hasher: Pick<PasswordHasher, 'decoy'>
   readonly cache: TokenCache
@@ -30,6 +38,8 @@ export class SsoUsers {
     if (identity.role === null)
       return this.#refuse(known?.user.username ?? identity.username, identity.refusal, origin)
     const account = known ?? (await this.#create(identity, origin))
+    await store.setSsoTeams(account.user.id, identity.teams ?? [])
+    cache.clear()
     if (account.user.isDisabled)
       return this.#refuse(
         account.user.username,

@@ -1,3 +1,5 @@
+import { teamExamples } from './team.ts'
+
 const user = {
   id: '01a1fc20-5c1e-7d43-9a53-0c9be0a1f3d2',
   username: 'ann',
@@ -33,6 +35,7 @@ const registration = { username: 'ann', email: 'ann@example.org', password: 'cor
 
 /** Examples of the schemas of users, tokens and the audit log. */
 export const accountExamples: Readonly<Record<string, unknown>> = {
+  ...teamExamples,
   RegisterBody: registration,
   LoginBody: { username: 'ann', password: 'correct horse battery' },
   ChangePasswordBody: { current: 'correct horse battery', new: 'another long password' },

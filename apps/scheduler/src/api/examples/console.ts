@@ -14,6 +14,18 @@ export const consoleExamples: Readonly<Record<string, unknown>> = {
   SsoResponse: { flow: 'p7Yw0cN2sLx9.49152', query: 'code=SplxlOBeZQ&state=Zk3vQ8.49152' },
   PreviewScheduleBody: { when: { cron: '0 2 * * *', timezone: 'Europe/Berlin' }, count: 2 },
   SchedulePreview: { due_at: ['2026-11-22T01:00:00.000Z', '2026-11-23T01:00:00.000Z'] },
+  TableChart: {
+    kind: 'histogram',
+    x: 'age',
+    y: null,
+    points: [{ x: 20, x_end: 30, y: 96, rows: 96 }],
+    total: 100,
+    missing: 4,
+    other: 0,
+    is_sample: false,
+    period: null,
+  },
+  TableExport: { file_name: 'customers.xlsx' },
   TableRows: {
     columns: ['age', 'city'],
     rows: [

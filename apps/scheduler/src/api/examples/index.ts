@@ -10,8 +10,11 @@ import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
 import { bundleExamples } from './bundle.ts'
 import { operatorExamples } from './operator.ts'
+import { lifeCycleExamples } from './dag-life-cycle.ts'
+import { trackingExamples } from './tracking.ts'
 import { poolExamples } from './pool.ts'
 import { previewExamples } from './preview.ts'
+import { retentionExamples } from './retention.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
 import { taskCallExamples } from './task-calls.ts'
@@ -203,14 +206,6 @@ const firing = {
   created_at: createdAt,
   started_at: createdAt,
 }
-const retentionPolicy = {
-  runs_s: 7_776_000,
-  logs_s: 2_592_000,
-  artifacts_s: 7_776_000,
-  audit_s: 34_560_000,
-  model_versions_s: null,
-}
-
 /** By name of the schema. */
 const reason = {
   code: 'waits_for_upstream',
@@ -332,6 +327,7 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     preview: { columns: ['age', 'balance'], rows: [[31, 1_200.5]] },
   },
   Dataset: dataset,
+  DatasetReaders: { dags: ['credit'], schedules: ['nightly'] },
   RemovedDataset: { ...dataset, failing_schedules: ['nightly'] },
   DatasetPage: { items: [dataset], next_cursor: null },
   Algorithm: algorithm,
@@ -342,43 +338,14 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   ...inferenceExamples,
   ...irisExamples,
   ...bundleExamples,
+  ...lifeCycleExamples,
   ...poolExamples,
+  ...trackingExamples,
   ...previewExamples,
   ...taskExamples,
-  Retention: {
-    policy: retentionPolicy,
-    is_running: false,
-    started_at: startedAt,
-    succeeded_at: finishedAt,
-    removed: {
-      runs: 212,
-      operator_tasks: 1_908,
-      logs: 40,
-      artifacts: 0,
-      task_results: 5_120,
-      audit_entries: 1_040,
-      model_versions: 3,
-      files: 252,
-      files_failed: 0,
-    },
-  },
-  RetentionPreview: {
-    policy: retentionPolicy,
-    runs: 212,
-    operator_tasks: 1_908,
-    runs_kept_for_models: 7,
-    logs: 40,
-    artifacts: 0,
-    task_results: 5_120,
-    audit_entries: 1_040,
-    model_versions: 3,
-    files_waiting: 0,
-    bytes: 73_400_320,
-    measured_runs: 200,
-  },
+  ...retentionExamples,
   ...notificationExamples,
   ...taskCallExamples,
-  RetentionStarted: { status: 'started' },
   ...fleetExamples,
   Health: { status: 'ok', version: '0.1.0' },
   Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } },

@@ -67,5 +67,19 @@ export const taskCallExamples: Readonly<Record<string, unknown>> = {
   RetryTaskCalls: { filter: { name, error: error.type, since } },
   RevokeTaskCalls: { ids: [id], terminate: true },
   TaskCallOutcome: retried,
+  TaskChangeList: {
+    items: [
+      {
+        id: '01a1fc1c-c625-74b9-83de-9685714d747e',
+        action: 'retry',
+        state: 'finished',
+        started_at: until,
+        started_by: 'admin token',
+        may_stop: true,
+        error: null,
+        groups: [{ count: 1, calls: [retried] }],
+      },
+    ],
+  },
   TaskCallChanges: { dry_run: false, matched: null, until, items: [retried], next_cursor: null },
 }

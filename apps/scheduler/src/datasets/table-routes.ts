@@ -1,0 +1,82 @@
+import {
+  tableChartQuerySchema,
+  tableChartSchema,
+  tableExportQuerySchema,
+  tableExportSchema,
+  tableRowsQuerySchema,
+  tableRowsSchema,
+} from '@celeriac/contracts'
+import type { Store } from '@celeriac/core'
+import { exportTable, openDatasetTable, queryTable, type MaterializeDeps } from '@celeriac/workflows'
+import { datasetParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import { exportDescription, nameExport, sendExport, tableQueryErrors } from '../http/table-answers.ts'
+import { findDataset } from './routes.ts'
+
+type Deps = MaterializeDeps & { readonly store: Store }
+
+const shared = { method: 'get', tag: 'datasets', access: 'viewer', params: datasetParams } as const
+const errors = ['NOT_FOUND_DATASET', ...tableQueryErrors] as const
+
+export const datasetTableRoutes: readonly Route<Deps>[] = [
+  defineRoute({
+    ...shared,
+    path: '/api/v1/datasets/{id}/rows',
+    operationId: 'getDatasetRows',
+    summary: 'A page of the rows of a data set, optionally sorted and filtered.',
+    query: tableRowsQuerySchema,
+    answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
+    errors,
+    async handle({ params, query }, deps) {
+      const { table } = await openDataset(params.id, deps)
+      return { status: 200, body: await queryTable(table, { kind: 'rows', ...query }, deps) }
+    },
+  }),
+  defineRoute({
+    ...shared,
+    path: '/api/v1/datasets/{id}/chart',
+    operationId: 'getDatasetChart',
+    summary: 'A chart of one or two columns of a data set, over all rows that match the filter.',
+    query: tableChartQuerySchema,
+    answers: { 200: { description: 'The chart', schema: tableChartSchema } },
+    errors,
+    async handle({ params, query }, deps) {
+      const { table } = await openDataset(params.id, deps)
+      return { status: 200, body: await queryTable(table, { kind: 'chart', ...query }, deps) }
+    },
+  }),
+  defineRoute({
+    ...shared,
+    path: '/api/v1/datasets/{id}/export',
+    operationId: 'exportDataset',
+    summary: 'Prepares the download of a data set without sending it.',
+    description: exportDescription,
+    query: tableExportQuerySchema,
+    answers: { 200: { description: 'The file is ready', schema: tableExportSchema } },
+    errors: [...errors, 'VALIDATION_EXCEL_LIMIT'],
+    async handle({ params, query }, deps) {
+      const { table, name } = await openDataset(params.id, deps)
+      await exportTable(table, query, deps)
+      return { status: 200, body: { file_name: nameExport(name, query.format) } }
+    },
+  }),
+  defineRoute({
+    ...shared,
+    path: '/api/v1/datasets/{id}/download',
+    operationId: 'downloadDataset',
+    summary: 'A data set as a CSV, Excel or Parquet file, optionally sorted and filtered.',
+    query: tableExportQuerySchema,
+    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    errors: [...errors, 'VALIDATION_EXCEL_LIMIT'],
+    async handle({ params, query }, deps) {
+      const { table, name } = await openDataset(params.id, deps)
+      return sendExport(await exportTable(table, query, deps), name, query.format)
+    },
+  }),
+]
+
+async function openDataset(id: number, { store, artifacts }: Deps) {
+  const dataset = await findDataset(id, store)
+  const name = dataset.name.replace(/(\.(csv|tsv|xlsx|jsonl?|parquet|gz|zip))+$/i, '')
+  return { table: openDatasetTable(dataset, artifacts), name }
+}

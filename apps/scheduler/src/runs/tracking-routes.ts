@@ -1,0 +1,64 @@
+import {
+  curvePageSchema,
+  curveQuerySchema,
+  trackedFileQuerySchema,
+  trackingQuerySchema,
+  trackingSchema,
+} from '@celeriac/contracts'
+import { operatorParams } from '../http/path-params.ts'
+import { defineRoute, type Route } from '../http/route.ts'
+import {
+  describeTracking,
+  openTrackedFile,
+  readCurve,
+  readTracked,
+  type TrackingDeps,
+} from './tracked-attempt.ts'
+import { buildUserFileHeaders } from './user-file-headers.ts'
+
+const shared = {
+  method: 'get',
+  tag: 'runs',
+  access: 'viewer',
+  params: operatorParams,
+  errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
+} as const
+
+export const trackingRoutes: readonly Route<TrackingDeps>[] = [
+  defineRoute({
+    ...shared,
+    path: '/api/v1/runs/{id}/operators/{operator}/tracking',
+    operationId: 'getTracking',
+    summary: 'The metrics, curves, files and links that an attempt of a Python operator has recorded so far.',
+    query: trackingQuerySchema,
+    answers: { 200: { description: 'The record, which may be empty', schema: trackingSchema } },
+    async handle(input, deps) {
+      return { status: 200, body: await readTracked(input, deps, describeTracking) }
+    },
+  }),
+  defineRoute({
+    ...shared,
+    path: '/api/v1/runs/{id}/operators/{operator}/tracking/curve',
+    operationId: 'getCurve',
+    summary: 'Every point of a curve; for the next page, repeat the request with `next_offset`.',
+    query: curveQuerySchema,
+    answers: { 200: { description: 'A page of points', schema: curvePageSchema } },
+    async handle(input, deps) {
+      return { status: 200, body: await readTracked(input, deps, (each) => readCurve(each, input.query)) }
+    },
+  }),
+  defineRoute({
+    ...shared,
+    path: '/api/v1/runs/{id}/operators/{operator}/tracking/file',
+    operationId: 'downloadTrackedFile',
+    summary: 'A file or figure that a Python operator has kept.',
+    description: 'Images, HTML and text have their own content types. A browser shows them in a sandbox.',
+    query: trackedFileQuerySchema,
+    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    async handle(input, deps) {
+      const { name } = input.query
+      const { bytes, content } = await readTracked(input, deps, (each) => openTrackedFile(each, name))
+      return { status: 200, headers: buildUserFileHeaders(name, bytes), stream: content }
+    },
+  }),
+]

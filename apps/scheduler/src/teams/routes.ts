@@ -1,0 +1,153 @@
+import {
+  teamListSchema,
+  teamMemberBodySchema,
+  teamMemberSchema,
+  teamMoveBodySchema,
+  teamMoveSchema,
+  teamNameSchema,
+  teamSchema,
+  type TeamView,
+} from '@celeriac/contracts'
+import { AppError, defaultTeam, mayUse, type Role } from '@celeriac/core'
+import { jsonBody } from '@celeriac/runtime/http'
+import { moveObjects, notFoundCodes, type UseDeps } from '@celeriac/workflows'
+import { z } from 'zod'
+import type { Accounts } from '../accounts/accounts.ts'
+import { userParams } from '../http/path-params.ts'
+import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
+
+export interface TeamDeps extends UseDeps {
+  readonly accounts: Pick<Accounts, 'teams'>
+}
+
+const path = '/api/v1/teams/{team}'
+const teamParams = z.object({ team: teamNameSchema.describe('Name of the team.') })
+const change = { tag: 'accounts', access: 'admin' } as const
+const target = ({ team }: Readonly<Record<string, unknown>>): unknown => team
+const membership = {
+  ...change,
+  path: `${path}/members/{id}`,
+  params: teamParams.extend(userParams.shape),
+  answers: { 200: { description: "The user's role in the team", schema: teamMemberSchema } },
+  errors: ['NOT_FOUND_TEAM', 'NOT_FOUND_USER'],
+} as const
+
+export const teamRoutes: readonly Route<TeamDeps>[] = [
+  defineRoute({
+    method: 'get',
+    path: '/api/v1/teams',
+    operationId: 'listTeams',
+    tag: 'accounts',
+    summary: 'Lists the teams. Admins also get their members.',
+    access: 'viewer',
+    answers: { 200: { description: 'All teams', schema: teamListSchema } },
+    errors: [],
+    async handle({ caller }, { store }) {
+      const all = caller !== null && mayUse(caller, 'admin') ? await store.listTeamMembers() : null
+      const items = (await store.listTeams()).map((name): TeamView => {
+        if (all === null || name === defaultTeam) return { name }
+        return {
+          name,
+          members: all.flatMap(({ team, isSso, ...member }) =>
+            team === name ? { ...member, sso: isSso } : [],
+          ),
+        }
+      })
+      return { status: 200, body: { items } }
+    },
+  }),
+  defineRoute({
+    ...change,
+    method: 'put',
+    path,
+    operationId: 'addTeam',
+    summary: 'Adds a team. Safe to repeat.',
+    description:
+      'From the second team on, a write needs the role editor in the team that owns its object. The header `X-Celeriac-Team` limits a write to one team, which owns whatever it creates.',
+    audit: { action: 'team.add', target },
+    params: teamParams,
+    answers: { 200: { description: 'The team', schema: teamSchema } },
+    errors: [],
+    async handle({ params: { team } }, { store, accounts }) {
+      await store.createTeam(team)
+      await accounts.teams.reload()
+      return { status: 200, body: { name: team } }
+    },
+  }),
+  defineRoute({
+    ...membership,
+    method: 'put',
+    operationId: 'grantTeamRole',
+    summary: 'Gives a user a role in a team.',
+    audit: { action: 'team.grant', target, details: (answer) => teamMemberSchema.parse(answer) },
+    body: jsonBody(teamMemberBodySchema),
+    handle: ({ params, body }, deps) => setRole(params, body.role, deps),
+  }),
+  defineRoute({
+    ...membership,
+    method: 'delete',
+    operationId: 'revokeTeamRole',
+    summary: "Removes a user from a team. The user's tokens for that team can then only read.",
+    audit: { action: 'team.revoke', target, details: (answer) => teamMemberSchema.parse(answer) },
+    handle: ({ params }, deps) => setRole(params, null, deps),
+  }),
+  defineRoute({
+    ...change,
+    method: 'post',
+    path: `${path}/moves`,
+    operationId: 'moveToTeam',
+    summary: 'Gives DAGs, models, data sets, schedules, pools and task queues to a team, all or none.',
+    description: 'A DAG takes its runs and schedules along.',
+    audit: {
+      action: 'team.move',
+      target,
+      details: (answer) => ({ moved: teamMoveSchema.parse(answer).moved }),
+    },
+    params: teamParams,
+    body: jsonBody(teamMoveBodySchema),
+    answers: { 200: { description: 'What was moved', schema: teamMoveSchema } },
+    errors: ['NOT_FOUND_TEAM', ...Object.values(notFoundCodes)],
+    async handle({ params: { team }, body }, deps) {
+      await deps.accounts.teams.require(team)
+      return { status: 200, body: await moveObjects(team, body.objects, deps) }
+    },
+  }),
+  defineRoute({
+    ...change,
+    method: 'delete',
+    path,
+    operationId: 'removeTeam',
+    summary: 'Removes a team that owns nothing, and deletes its tokens.',
+    audit: { action: 'team.remove', target },
+    params: teamParams,
+    answers: { 200: { description: 'The removed team', schema: teamSchema } },
+    errors: ['NOT_FOUND_TEAM', 'CONFLICT_TEAM_IN_USE'],
+    async handle({ params: { team } }, { store, accounts }) {
+      if (team === defaultTeam)
+        throw new AppError('CONFLICT_TEAM_IN_USE', 'the default team cannot be removed')
+      await accounts.teams.require(team)
+      await store.deleteTeam(team)
+      await accounts.teams.reload()
+      return { status: 200, body: { name: team } }
+    },
+  }),
+]
+
+async function setRole(
+  { team, id }: { readonly team: string; readonly id: string },
+  role: Role | null,
+  { store, accounts }: TeamDeps,
+): Promise<RouteAnswer> {
+  if (team === defaultTeam)
+    throw new AppError(
+      'VALIDATION_BODY_INVALID',
+      "in the default team, a user's own role applies; change it with celeriac users",
+    )
+  await accounts.teams.require(team)
+  const user = (await store.findUser(id))?.user
+  if (user === undefined)
+    throw new AppError('NOT_FOUND_USER', 'there is no such user', { details: { user: id } })
+  await store.setTeamMember({ team, userId: user.id, role })
+  await accounts.teams.reload()
+  return { status: 200, body: { team, username: user.username, role } }
+}
