@@ -23,6 +23,7 @@ export interface RemoteFlags {
   readonly server?: string
   readonly token?: string
   readonly context?: string
+  readonly team?: string
   readonly dataDir?: string
   readonly config?: string
   readonly json?: boolean

@@ -5,7 +5,8 @@ type CommandGroup = readonly [names: readonly string[], load: () => Promise<AddC
 /** The commands that need neither a broker nor a database, in the order of the help. Each loads only its own group. */
 export const clientCommands: readonly CommandGroup[] = [
   [['init'], async () => (await import('./commands/init.ts')).initCommand],
-  [['validate'], async () => (await import('./commands/validate.ts')).validateCommand],
+  [['validate', 'compile'], async () => (await import('./commands/validate.ts')).validateCommand],
+  [['apply'], async () => (await import('./commands/apply.ts')).applyCommand],
   [['run', 'runs', 'status'], async () => (await import('./commands/runs.ts')).runCommands],
   [['cancel', 'rerun', 'skip'], async () => (await import('./commands/run-changes.ts')).runChangeCommands],
   [
@@ -19,6 +20,7 @@ export const clientCommands: readonly CommandGroup[] = [
   [['items'], async () => (await import('./commands/items.ts')).itemsCommand],
   [['logs'], async () => (await import('./commands/logs.ts')).logsCommand],
   [['outputs'], async () => (await import('./commands/outputs.ts')).outputCommands],
+  [['tracking'], async () => (await import('./commands/tracking.ts')).trackingCommands],
   [['explain'], async () => (await import('./commands/explain.ts')).explainCommand],
   [['dags'], async () => (await import('./commands/dags.ts')).dagCommands],
   [['schedules'], async () => (await import('./commands/schedules.ts')).scheduleCommands],
@@ -29,7 +31,7 @@ export const clientCommands: readonly CommandGroup[] = [
   [['train'], async () => (await import('./commands/train.ts')).trainCommand],
   [['batch-predict'], async () => (await import('./commands/batch-predict.ts')).batchPredictCommand],
   [['task'], async () => (await import('./commands/task.ts')).taskCommand],
-  [['attention'], async () => (await import('./commands/attention.ts')).attentionCommand],
+  [['attention', 'acknowledge'], async () => (await import('./commands/attention.ts')).attentionCommand],
   [['workers', 'queues'], async () => (await import('./commands/fleet.ts')).fleetCommands],
   [['connections'], async () => (await import('./commands/connections.ts')).connectionCommands],
   [['pools'], async () => (await import('./commands/pools.ts')).poolCommands],
@@ -42,6 +44,7 @@ export const clientCommands: readonly CommandGroup[] = [
     async () => (await import('./commands/login.ts')).loginCommands,
   ],
   [['users'], async () => (await import('./commands/users.ts')).userCommands],
+  [['teams'], async () => (await import('./commands/teams.ts')).teamCommands],
   [['tokens'], async () => (await import('./commands/tokens.ts')).tokenCommands],
   [['audit'], async () => (await import('./commands/users.ts')).auditCommand],
 ]

@@ -1,3 +1,5 @@
+import { accountHelp } from './account-help.ts'
+
 interface CommandHelp {
   readonly group: string
   /** Command lines that work as they stand, once their ids and files exist. */
@@ -9,7 +11,6 @@ const runs = 'Runs:'
 const data = 'Data and models:'
 const fleet = 'Fleet:'
 const tasks = 'Tasks:'
-const accounts = 'Accounts:'
 const exampleRun = '01a1fc1c-c625-74b9-83de-9685714d747d'
 
 /** What the help says besides descriptions and options, by command. */
@@ -51,12 +52,20 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
       'celeriac compute check --platforms spark=http://master:6066 --no-session',
     ],
   },
-  console: { group: accounts, examples: ['celeriac console'] },
-  init: { group: runs, examples: ['celeriac init credit', 'celeriac init clustering flowers'] },
+  init: {
+    group: runs,
+    examples: ['celeriac init credit', 'celeriac init clustering flowers', 'celeriac init project shop'],
+  },
+  compile: { group: runs, examples: ['celeriac compile dags/orders.yaml --target production'] },
+  apply: {
+    group: runs,
+    examples: ['celeriac apply dags --dry-run', 'celeriac apply . --target production --prune --strict'],
+  },
   validate: {
     group: runs,
     examples: [
       'celeriac validate examples/demo.yaml',
+      'celeriac validate dags --strict',
       'celeriac validate examples/demo.yaml --data',
       'celeriac validate - --json < examples/demo.yaml',
     ],
@@ -73,6 +82,10 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   dags: { group: runs, examples: ['celeriac dags list'] },
   'dags list': { group: runs, examples: ['celeriac dags list -n 10'] },
   'dags versions': { group: runs, examples: ['celeriac dags versions credit'] },
+  'dags rename': { group: runs, examples: ['celeriac dags rename loans credit'] },
+  'dags archive': { group: runs, examples: ['celeriac dags archive credit'] },
+  'dags restore': { group: runs, examples: ['celeriac dags restore credit'] },
+  'dags delete': { group: runs, examples: ['celeriac dags delete credit --yes'] },
   'dags show': {
     group: runs,
     examples: ['celeriac dags show credit', 'celeriac dags show credit --version 2 --source > credit.yaml'],
@@ -103,10 +116,18 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'outputs list': { group: runs, examples: [`celeriac outputs list ${exampleRun}`] },
   'outputs show': { group: runs, examples: ['celeriac outputs show latest split --port 1'] },
   'outputs rows': { group: runs, examples: ['celeriac outputs rows latest split --offset 1000 -n 20'] },
+  'outputs chart': { group: runs, examples: ['celeriac outputs chart latest split --x AGE'] },
   'outputs download': {
     group: runs,
-    examples: ['celeriac outputs download latest split --port 1 -o test.parquet'],
+    examples: [
+      'celeriac outputs download latest split --port 1 -o test.parquet',
+      'celeriac outputs download latest split --where AGE=30 --format xlsx',
+    ],
   },
+  tracking: { group: runs, examples: ['celeriac tracking show latest train'] },
+  'tracking show': { group: runs, examples: ['celeriac tracking show latest train --attempt 1'] },
+  'tracking curve': { group: runs, examples: ['celeriac tracking curve latest train loss'] },
+  'tracking download': { group: runs, examples: ['celeriac tracking download latest train roc.png'] },
   status: {
     group: runs,
     examples: [`celeriac status ${exampleRun}`, 'celeriac status latest --watch'],
@@ -168,7 +189,14 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     examples: ['celeriac datasets add credit.csv --id 40 --rename default.payment.next.month:next_month'],
   },
   'datasets list': { group: data, examples: ['celeriac datasets list -n 5'] },
+  'datasets readers': { group: data, examples: ['celeriac datasets readers 40'] },
   'datasets show': { group: data, examples: ['celeriac datasets show 40'] },
+  'datasets rows': {
+    group: data,
+    examples: ['celeriac datasets rows 40 --where AGE=30 --sort LIMIT_BAL:desc'],
+  },
+  'datasets chart': { group: data, examples: ['celeriac datasets chart 40 --x AGE'] },
+  'datasets download': { group: data, examples: ['celeriac datasets download 40 --format xlsx'] },
   'datasets remove': { group: data, examples: ['celeriac datasets remove 40'] },
   'datasets provide': {
     group: data,
@@ -260,6 +288,13 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
   'task logs': { group: runs, examples: [`celeriac task logs ${exampleRun} -f --stage train`] },
   workers: { group: fleet, examples: ['celeriac workers'] },
   queues: { group: fleet, examples: ['celeriac queues --json'] },
+  acknowledge: {
+    group: fleet,
+    examples: [
+      "celeriac acknowledge 5d1c09e47ab2 --note 'the warehouse is being moved'",
+      'celeriac acknowledge 5d1c09e47ab2 --undo',
+    ],
+  },
   attention: { group: fleet, examples: ['celeriac attention', 'celeriac attention --days 1 --check'] },
   connections: { group: fleet, examples: ['celeriac connections list'] },
   'connections list': { group: fleet, examples: ['celeriac connections list --json'] },
@@ -301,49 +336,7 @@ export const commandHelp: Readonly<Record<string, CommandHelp>> = {
     group: runs,
     examples: ['celeriac notifications resend 7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3'],
   },
-  context: { group: accounts, examples: ['celeriac context list'] },
-  'context list': { group: accounts, examples: ['celeriac context list --json'] },
-  'context add': {
-    group: accounts,
-    examples: [
-      'celeriac context add production --server https://celeriac.example.org',
-      'celeriac context add here --data-dir .celeriac',
-    ],
-  },
-  'context use': { group: accounts, examples: ['celeriac context use production'] },
-  'context remove': { group: accounts, examples: ['celeriac context remove production'] },
-  login: {
-    group: accounts,
-    examples: ['celeriac login --username ann', 'celeriac login --username ci --json < password.txt'],
-  },
-  logout: { group: accounts, examples: ['celeriac logout', 'celeriac logout --all'] },
-  password: {
-    group: accounts,
-    examples: ['celeriac password', 'celeriac password --json < two-lines.txt'],
-  },
-  whoami: { group: accounts, examples: ['celeriac whoami'] },
-  users: { group: accounts, examples: ['celeriac users list'] },
-  'users list': { group: accounts, examples: ['celeriac users list -n 200'] },
-  'users add': {
-    group: accounts,
-    examples: ['celeriac users add ann --role editor --email ann@example.org'],
-  },
-  'users set-role': { group: accounts, examples: ['celeriac users set-role ann admin'] },
-  'users disable': { group: accounts, examples: ['celeriac users disable ann'] },
-  'users enable': { group: accounts, examples: ['celeriac users enable ann'] },
-  'users reset-password': { group: accounts, examples: ['celeriac users reset-password ann'] },
-  tokens: { group: accounts, examples: ['celeriac tokens list'] },
-  'tokens list': { group: accounts, examples: ['celeriac tokens list --all'] },
-  'tokens create': {
-    group: accounts,
-    examples: [
-      'celeriac tokens create nightly --days 30',
-      'celeriac tokens create checkout --model fraud churn',
-      'celeriac tokens create dashboard --role viewer --scope read',
-    ],
-  },
-  'tokens revoke': { group: accounts, examples: [`celeriac tokens revoke ${exampleRun}`] },
-  audit: { group: accounts, examples: ['celeriac audit -n 20', 'celeriac audit --json'] },
+  ...accountHelp,
   inspect: {
     group: tasks,
     examples: [

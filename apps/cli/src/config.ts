@@ -23,6 +23,11 @@ export const clientConfigSchema = {
     env: 'CELERIAC_CONTEXT',
     description: 'Name of a server, from `celeriac context add`; default: the current context.',
   }),
+  team: optionalSetting({
+    type: textSetting(),
+    env: 'CELERIAC_TEAM',
+    description: "Act for this team, and list only what it owns; default: the context's team.",
+  }),
   token: optionalSetting({
     type: textSetting(),
     env: 'CELERIAC_API_TOKEN',

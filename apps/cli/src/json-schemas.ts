@@ -52,6 +52,7 @@ export const outputListSchema = z.object({
 export const contextSchema = z.object({
   name: z.string(),
   server: z.string(),
+  team: z.string().optional().describe('The team that commands act for, if one was chosen.'),
   data_dir: z.string().nullable().describe('Data directory with the admin token of the server, if any.'),
   is_current: z.boolean().describe('Whether this is the default context.'),
 })

@@ -19,6 +19,15 @@ test('columns that have no room beside each other come below, with the first one
   expect(table.match(/0\.2500/g)).toHaveLength(2 * names.length)
 })
 
+test('a description gives way before an id is cut', () => {
+  const columns = [
+    { title: 'dag', value: () => 'nightly-revenue-report', shrinksTo: 12 },
+    { title: 'id', value: () => aRun().id, shrinksTo: 8 },
+    { title: 'description', value: () => 'word '.repeat(20), shrinksTo: 12, shrinksFirst: true },
+  ]
+  expect(renderTable(columns, [0], io)).toContain(`nightly-revenue-report  ${aRun().id}  word`)
+})
+
 test('what a table can do without is left out of a narrow one', () => {
   const token = {
     id: aRun().id,

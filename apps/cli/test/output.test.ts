@@ -68,6 +68,11 @@ test('evaluations stand side by side, well-known metrics first', () => {
   ])
 })
 
+test('a Python operator shows its own metrics beside well-known ones', () => {
+  const own = anOperator({ id: 'fit', algo_name: 'algo_local_python', metrics: { r2_score: 0.5, mae: 2 } })
+  expect(metricsTable(aRun({ operators: [own] }), recordedIo())).toMatch(/mae +r2_score/)
+})
+
 test("a regression's evaluation is not crowded out by other operators' counts", () => {
   const counts = anOperator({ id: 'read', metrics: { rows: 10 } })
   const run = aRun({ operators: [counts, anOperator({ id: 'eval', metrics: { r2: 0.5, rmse: 2 } })] })

@@ -54,3 +54,13 @@ test('a report is shown with its entries', async () => {
   onTestFinished(() => stub.close())
   expect((await stub.run('outputs', 'show', id, 'sum')).out).toMatch(/n +3\s+best +forest/)
 })
+
+test.each(['city!=Paris and age>30', "a='x' or b='y'", 'name=~x', 'name!=null', 'name'])(
+  'the unclear condition %s is refused',
+  async (condition) => {
+    const stub = await stubServer(() => ({ body: {} }))
+    onTestFinished(() => stub.close())
+    const { code } = await stub.run('datasets', 'rows', '1', '--where', condition)
+    expect([code === 0, stub.asked]).toEqual([false, []])
+  },
+)

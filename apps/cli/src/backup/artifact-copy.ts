@@ -2,6 +2,7 @@ import {
   checkArtifactStore,
   commitMarker,
   ensureStoreId,
+  exportsFolder,
   fileUrlOf,
   incomingPrefix,
   isColumnarCopy,
@@ -38,7 +39,7 @@ export async function copyArtifacts(
     const kind = parseAttemptEntry(name)?.kind
     if (kind === 'staging' || path === 'lost+found' || path.startsWith(`datasets/${incomingPrefix}`))
       return false
-    if (kind !== 'outputs') return !isColumnarCopy(path)
+    if (kind !== 'outputs') return path !== exportsFolder && !isColumnarCopy(path)
     const marker = await unlessGone(stat(join(source, path, commitMarker)))
     return marker === null || marker.mtimeMs <= beganAt
   }

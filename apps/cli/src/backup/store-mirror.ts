@@ -2,6 +2,7 @@
 import {
   commitMarker,
   incomingPrefix,
+  exportsFolder,
   isColumnarCopy,
   isTemporaryFile,
   openStore,
@@ -46,7 +47,7 @@ export class StoreMirror {
     const folders = new Set(['datasets', 'runs'])
     const files: ObjectHead[] = []
     for await (const { name, isFolder } of root.from.list('')) {
-      if (isPrivate(name)) continue
+      if (isPrivate(name) || name === exportsFolder) continue
       const file = isFolder ? null : await root.from.head(name)
       if (file === null) folders.add(name)
       else files.push(file)
@@ -130,8 +131,9 @@ export class StoreMirror {
     const kind = top === 'runs' ? parseAttemptEntry(name)?.kind : undefined
     // Logs only grow, so a longer one in the target is the newer one.
     if (object.bytes !== copy.bytes) return kind === 'log' && copy.bytes > object.bytes
-    // Pointers and job files are rewritten at the same size, and the clocks of two stores cannot be relied on.
-    const mayDiffer = top === 'cache' || kind === 'job' || object.modifiedAt > copy.modifiedAt
+    // Pointers, job files and live curves are rewritten at the same size, and the clocks of two stores cannot be relied on.
+    const mayDiffer =
+      top === 'cache' || kind === 'job' || kind === 'tracking' || object.modifiedAt > copy.modifiedAt
     return mayDiffer || this.#options.checksum === true ? hasSameContent(stores, object.key) : true
   }
 

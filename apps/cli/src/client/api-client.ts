@@ -4,8 +4,8 @@ import { CliFault } from '../cli-fault.ts'
 import { quickFetch } from './quick-fetch.ts'
 
 /** A client whose answers are checked against the schemas of this version. `toFault` converts its errors. */
-export const createCheckedClient = (server: string, token: string | null): Client =>
-  createClient({ server, token, fetch: quickFetch, parse: checkAnswer })
+export const createCheckedClient = (server: string, token: string | null, team?: string): Client =>
+  createClient({ server, token, team, fetch: quickFetch, parse: checkAnswer })
 
 function checkAnswer(answer: unknown, { operation, path }: ApiRequest): unknown {
   const [, name = 'file', more = {}] = operation === undefined ? [] : operations[operation]

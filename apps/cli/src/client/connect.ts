@@ -8,7 +8,7 @@ import { placeOf, type Place } from './place.ts'
 /** A client for the server that flags, environment or the data directory name. Nothing is sent yet. */
 export async function connect(flags: RemoteFlags): Promise<Client> {
   const place = await placeOf(flags)
-  return createCheckedClient(place.server, await tokenOf(place))
+  return createCheckedClient(place.server, await tokenOf(place), place.team)
 }
 
 /**
@@ -20,6 +20,9 @@ async function tokenOf(place: Place): Promise<string | null> {
   const login = await findLogin(place)
   return login === null ? readAdminToken(place.dataDir, place.server) : login.login.token
 }
+
+/** The team that lists are limited to. */
+export const loadTeam = async (flags: RemoteFlags): Promise<string | undefined> => (await placeOf(flags)).team
 
 /** The login at the server of this place, and the folder that holds it. */
 export async function findLogin({

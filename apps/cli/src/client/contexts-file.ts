@@ -7,6 +7,7 @@ import { jsonOf, writeOwnerFile, userFolder } from './user-files.ts'
 
 const contextSchema = z.object({
   server: z.string(),
+  team: z.string().optional(),
   data_dir: z.string().nullable().describe('Absolute path of the data directory that has the token, if any.'),
 })
 export type Context = z.output<typeof contextSchema>

@@ -15,6 +15,7 @@ export interface Place {
   /** Folder of the login. That of the user counts in every folder, unless a data directory was named. */
   readonly loginDir: string
   readonly context: string | null
+  readonly team?: string | undefined
 }
 
 const rank: Readonly<Record<ConfigOrigin, number>> = { flag: 3, environment: 2, file: 1, default: 0 }
@@ -36,6 +37,7 @@ export async function placeOf(flags: RemoteFlags): Promise<Place> {
   return {
     server,
     token: config.token,
+    team: config.team ?? context?.team,
     dataDir: ownDataDir ?? config.dataDir,
     loginDir: ownDataDir ?? userLoginDir(server),
     context: context === null ? null : name,

@@ -1,11 +1,12 @@
 import type { Client } from '@celeriac/client'
 import type { ApprovalView, DecisionView } from '@celeriac/contracts/http'
+import { roundFigures, spellParameters, type JsonObject, type ValueForm } from '@celeriac/core'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
-import { elapsedText } from '../output/duration.ts'
+import { elapsedText, localTime } from '../output/duration.ts'
 import { oneLine } from '../output/legible.ts'
 import { renderTable } from '../output/table.ts'
 import { wholeNumber, withPage, type PageFlags } from './options.ts'
@@ -28,7 +29,9 @@ export const approvalCommands: AddCommands = (program, { io }) => {
       const client = await connect(flags)
       const { limit, cursor, run } = flags
       const page = await client.listApprovals({ limit, cursor, run_id: run && (await runIdOf(client, run)) })
-      printResult(io, flags, page, () => approvalTable(page.items, io) || 'nothing waits for a decision')
+      printResult(io, flags, page, () =>
+        page.items.length === 0 ? 'nothing waits for a decision' : listApprovals(page.items, io),
+      )
       if (flags.json !== true && page.next_cursor !== null) io.out(`more with --cursor ${page.next_cursor}`)
     })
 
@@ -84,6 +87,29 @@ const decisionLine = ({ run_id: runId, operator_id: id, decision, is_applied }: 
     ? `${decision} ${oneLine(id)} of run ${runId}`
     : `the decision is queued, and takes effect unless an earlier one does; check with: celeriac status ${runId}`
 
+/** The values get a line of their own, because a column would cut off what tells two runs apart. */
+const listApprovals = (approvals: readonly ApprovalView[], io: Io): string[] =>
+  approvalTable(approvals, io)
+    .split('\n')
+    .flatMap((line, place) => {
+      const approval = approvals[place - 1]
+      const about = approval && describeRun(approval)
+      return about ? [line, `  ${oneLine(about)}`] : line
+    })
+
+function describeRun({ context, submitted_by: by, parent, is_draft: isDraft }: ApprovalView): string {
+  const values = spellParameters((context?.parameters ?? {}) as JsonObject, context?.form as ValueForm)
+  return [
+    isDraft && 'draft run',
+    ...Object.entries(values).map(([name, value]) => `${name}=${JSON.stringify(value)}`),
+    context && `due ${localTime(context.due_at)}`,
+    by && `started by ${by}`,
+    parent && `for ${parent.operator_id} of run ${parent.run_id}`,
+  ]
+    .filter(Boolean)
+    .join(', ')
+}
+
 const approvalTable = (approvals: readonly ApprovalView[], io: Io): string =>
   renderTable<ApprovalView>(
     [
@@ -97,7 +123,7 @@ const approvalTable = (approvals: readonly ApprovalView[], io: Io): string =>
         value: ({ since }) => elapsedText(since, null, Date.now()),
         isOptional: true,
       },
-      { title: 'question', value: ({ message }) => oneLine(message ?? ''), shrinksTo: 12 },
+      { title: 'question', value: ({ message }) => oneLine(roundFigures(message ?? '')), shrinksTo: 12 },
     ],
     approvals,
     io,

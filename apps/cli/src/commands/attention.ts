@@ -1,6 +1,7 @@
 import type { AttentionItem, AttentionView } from '@celeriac/contracts/http'
+import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { describeIntervals, formatBackfill } from '../output/backfill-lines.ts'
 import { localTime } from '../output/duration.ts'
@@ -10,6 +11,13 @@ import { wholeNumber } from './options.ts'
 interface AttentionFlags extends RemoteFlags {
   readonly days?: number
   readonly check?: boolean
+  readonly all?: boolean
+}
+
+interface AcknowledgeFlags extends RemoteFlags {
+  readonly days?: number
+  readonly note?: string
+  readonly undo?: boolean
 }
 
 const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
@@ -74,14 +82,30 @@ const wordings: Record<
   ],
 }
 
-function describeAttention({ items, unknown, cut }: AttentionView, { paint }: Io): string {
+function describeAcknowledgement({ id, acknowledgement }: AttentionItem, days: number | undefined): string[] {
+  if (id === undefined) return []
+  if (acknowledgement === undefined)
+    return [`or, if it is known: celeriac acknowledge ${id}${days === undefined ? '' : ` --days ${days}`}`]
+  const { by, at, note } = acknowledgement
+  return [
+    `acknowledged by ${by} at ${localTime(at)}${note === null ? '' : `: ${note}`}`,
+    `to list it again: celeriac acknowledge ${id} --undo`,
+  ]
+}
+
+function describeAttention(
+  { items, unknown, cut }: AttentionView,
+  { days }: AttentionFlags,
+  { paint }: Io,
+): string {
   const lines = items.flatMap((item) => {
     const [what, next] = wordings[item.kind](item)
     const reason = [item.code, item.message, describeIntervals(item.intervals ?? [])]
       .filter(Boolean)
       .join(': ')
     return [
-      oneLine(what) + (item.since === null ? '' : paint('dim', `  since ${localTime(item.since)}`)),
+      oneLine(item.team === undefined ? what : `${what} (team ${item.team})`) +
+        (item.since === null ? '' : paint('dim', `  since ${localTime(item.since)}`)),
       ...(reason === '' ? [] : [`  ${oneLine(reason)}`]),
       paint('dim', `  next: celeriac ${oneLine(next)}`),
       ...(item.kind === 'missing_intervals'
@@ -92,6 +116,7 @@ function describeAttention({ items, unknown, cut }: AttentionView, { paint }: Io
             ),
           ]
         : []),
+      ...describeAcknowledgement(item, days).map((line) => paint('dim', `  ${oneLine(line)}`)),
     ]
   })
   for (const { source, message } of unknown)
@@ -104,10 +129,34 @@ export const attentionCommand: AddCommands = (program, cli) => {
   withServer(program.command('attention'))
     .description('list what needs a person, grouped by cause')
     .option('--days <count>', 'how far to look back for failures (default: 7)', wholeNumber)
-    .option('--check', 'exit code 1 if anything is listed, or a source could not be read')
+    .option('--all', 'also list the acknowledged items')
+    .option('--check', 'exit code 1 if anything needs attention, or a source could not be read')
     .action(async (flags: AttentionFlags) => {
-      const attention = await (await connect(flags)).getAttention({ days: flags.days })
-      printResult(cli.io, flags, attention, () => describeAttention(attention, cli.io))
-      if (flags.check === true && attention.items.length + attention.unknown.length > 0) cli.end('runFailed')
+      const attention = await (
+        await connect(flags)
+      ).getAttention({ team: await loadTeam(flags), days: flags.days, acknowledged: flags.all })
+      printResult(cli.io, flags, attention, () => describeAttention(attention, flags, cli.io))
+      const open = attention.items.filter(({ acknowledgement }) => acknowledgement === undefined)
+      if (flags.check === true && open.length + attention.unknown.length > 0) cli.end('runFailed')
+    })
+
+  withServer(program.command('acknowledge'))
+    .description('take an item off the attention list; later failures are listed again')
+    .argument('<id>', 'the id that celeriac attention prints')
+    .option('-m, --note <text>', 'shown with the item, and kept in the audit log')
+    .option('--days <count>', 'the --days of the list that gave the id (default: 7)', wholeNumber)
+    .addOption(new Option('--undo', 'put the item back on the list').conflicts('note'))
+    .action(async (id: string, flags: AcknowledgeFlags) => {
+      const client = await connect(flags)
+      const item = await (flags.undo
+        ? client.undoAcknowledgement(id)
+        : client.acknowledgeItem(id, { note: flags.note || undefined, days: flags.days }))
+      const [what] = wordings[item.kind](item)
+      printResult(
+        cli.io,
+        flags,
+        item,
+        () => `${flags.undo ? 'listed again' : 'acknowledged'}: ${oneLine(what)}`,
+      )
     })
 }

@@ -1,4 +1,4 @@
-import { downloadFormats } from '@celeriac/contracts/http'
+import { downloadFormats, type ExportFormat } from '@celeriac/contracts/http'
 import { Option } from 'commander'
 import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -12,7 +12,7 @@ interface BatchFlags extends RemoteFlags {
   readonly version?: number
   readonly alias?: string
   readonly keep?: readonly string[]
-  readonly format: (typeof downloadFormats)[number]
+  readonly format: ExportFormat
   readonly explain?: boolean
   readonly out?: string
   readonly watch?: boolean
@@ -31,7 +31,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .option('--explain', 'add a column with the contribution of each input')
     .addOption(
       new Option('--format <format>', 'result format; spreadsheet is CSV in which text stays text in Excel')
-        .choices([...downloadFormats])
+        .choices([...downloadFormats, 'xlsx'])
         .default('parquet'),
     )
     .option('-o, --out <file>', 'wait for the run to finish, then download the result to this file')
@@ -46,7 +46,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
         alias,
         keep,
         explain: flags.explain,
-        format: format === 'spreadsheet' ? 'csv' : format,
+        format: format === 'csv' || format === 'spreadsheet' ? 'csv' : 'parquet',
       } as const
       const submitted = await client.batchPredict(model, body, { idempotencyKey: flags.idempotencyKey })
       const isWatched = flags.watch === true || out !== undefined

@@ -1,3 +1,4 @@
+import { describeAllowList } from '@celeriac/core'
 import type { ConnectionCheckView, ConnectionView } from '@celeriac/contracts/http'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -28,6 +29,9 @@ export const connectionCommands: AddCommands = (program, cli) => {
         [
           { title: 'connection', value: ({ name }) => name },
           { title: 'kind', value: ({ kind }) => kind },
+          ...(list.items.some(({ teams, dags }) => teams ?? dags)
+            ? [{ title: 'reserved for', value: describeAllowList, shrinksTo: 12 }]
+            : []),
           { title: 'workers', value: ({ workers }) => workers.join(' '), shrinksTo: 12 },
         ],
         list.items,

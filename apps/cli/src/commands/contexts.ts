@@ -8,6 +8,7 @@ import { clientConfigSchema, readSettings } from '../config.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
 import type { contextSchema } from '../json-schemas.ts'
+import { teamColumn } from '../output/team-column.ts'
 
 type ContextRow = z.output<typeof contextSchema>
 
@@ -36,7 +37,11 @@ export const contextCommands: AddCommands = (program, { io }) => {
         throw usageFault('pass the name of the new context as the argument, not as --context')
       const { config, origins } = await readSettings(clientConfigSchema, { ...flags })
       const hasDataDir = origins.dataDir !== 'default' || origins.server === 'default'
-      const added = { server: config.server, data_dir: hasDataDir ? resolve(config.dataDir) : null }
+      const added = {
+        server: config.server,
+        ...(config.team !== null && { team: config.team }),
+        data_dir: hasDataDir ? resolve(config.dataDir) : null,
+      }
       const { contexts } = await readContexts()
       await keep({ current: name, contexts: { ...contexts, [name]: added } }, name, flags, io)
     })
@@ -71,12 +76,7 @@ async function keep(contexts: Contexts, name: string, { json }: RemoteFlags, io:
 }
 
 const rowsOf = ({ contexts, current }: Contexts): readonly ContextRow[] =>
-  Object.entries(contexts).map(([name, { server, data_dir }]) => ({
-    name,
-    server,
-    data_dir,
-    is_current: name === current,
-  }))
+  Object.entries(contexts).map(([name, context]) => ({ name, ...context, is_current: name === current }))
 
 const contextTable = (rows: readonly ContextRow[], io: Io): string =>
   renderTable<ContextRow>(
@@ -84,6 +84,7 @@ const contextTable = (rows: readonly ContextRow[], io: Io): string =>
       { title: '', value: (row) => (row.is_current ? '*' : '') },
       { title: 'name', value: (row) => row.name, shrinksTo: 8 },
       { title: 'server', value: (row) => row.server, shrinksTo: 16 },
+      ...teamColumn(rows),
       { title: 'data directory', value: (row) => row.data_dir ?? '', shrinksTo: 16 },
     ],
     rows,

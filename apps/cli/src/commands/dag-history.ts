@@ -85,8 +85,12 @@ async function change(
   const planned = runs.length === 0 ? [] : await send(runs, true)
   const wanted = planned.filter(({ outcome }) => outcome !== 'skipped').map(({ run_id: id }) => id)
   const done = new Map<string, ChangedRunView>()
-  for (let at = 0; !plan && at < wanted.length; at += runsPerRequest) {
-    for (const item of await send(wanted.slice(at, at + runsPerRequest), false)) done.set(item.run_id, item)
+  for (let left = plan ? [] : wanted; left.length > 0;) {
+    const items = await send(left.slice(0, runsPerRequest), false)
+    // A slow server always handles the first run, and hands back those that it has not reached.
+    const unreached = items.slice(1).filter(({ reason }) => reason === 'time_limit')
+    for (const item of items) if (!unreached.includes(item)) done.set(item.run_id, item)
+    left = [...unreached.map(({ run_id: id }) => id), ...left.slice(runsPerRequest)]
     if (done.size < wanted.length) io.err(`${done.size} of ${wanted.length} runs`)
   }
   const view = { action, dry_run: plan, items: planned.map((item) => done.get(item.run_id) ?? item) }

@@ -1,20 +1,25 @@
-import type { DagSummaryView, DagView } from '@celeriac/contracts/http'
+import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts/http'
 import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { algorithmColumn } from '../output/algorithm-name.ts'
+import { describeOrigin, describeReplacement } from '../output/dag-versions.ts'
 import { localTime } from '../output/duration.ts'
+import { legible } from '../output/legible.ts'
 import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
-import { renderTable } from '../output/table.ts'
+import { renderTable, type Column } from '../output/table.ts'
+import { syntaxOption, withTarget } from '../project/targets.ts'
 import { submitDocument } from '../steps/submit-document.ts'
 import { addHistoryCommands } from './dag-history.ts'
+import { addLifeCycleCommands } from './dag-life-cycle.ts'
 import { shellWord } from './new-file.ts'
 import { withPage, type PageFlags, paramOption, poolOption, priorityOption, wholeNumber } from './options.ts'
 import { selectionOf, withSelection } from './selection-options.ts'
 import { showSubmittedRun, type SubmitFlags } from './runs.ts'
 import { tagOption } from './tag-option.ts'
+import { teamColumn } from '../output/team-column.ts'
 
 interface VersionFlags extends RemoteFlags {
   readonly version?: number
@@ -22,7 +27,16 @@ interface VersionFlags extends RemoteFlags {
 
 interface RegisterFlags extends RemoteFlags {
   readonly name?: string
+  readonly comment?: string
   readonly baseVersion?: number
+}
+
+interface ListFlags extends PageFlags {
+  readonly search?: string
+  readonly tag?: string
+  readonly owner?: string
+  readonly project?: string
+  readonly archived?: boolean
 }
 
 const dagArgument = ['<dag>', 'name or id of the DAG'] as const
@@ -31,19 +45,27 @@ export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const dags = program
     .command('dags')
-    .description('published DAGs: list, show, grid, versions, pull, register, run, rerun, cancel')
+    .description('published DAGs: list, show, register, run, rename, archive and more')
 
   withPage(withServer(dags.command('list')))
     .description('list DAGs with their newest version, newest first')
     .option('--search <text>', 'only DAGs whose name contains this text')
-    .action(async ({ limit, cursor, search, ...flags }: PageFlags & { readonly search?: string }) => {
+    .option('--tag <tag>', 'only DAGs with this tag')
+    .option('--owner <owner>', 'only DAGs with this owner')
+    .option('--project <name>', 'only DAGs that this project applies')
+    .option('--archived', 'list the archived DAGs instead')
+    .action(async ({ limit, cursor, search, tag, owner, project, archived, ...flags }: ListFlags) => {
       const client = await connect(flags)
-      const page = await client.listDags({ limit, cursor, search })
+      const team = await loadTeam(flags)
+      const page = await client.listDags({ team, limit, cursor, search, tag, owner, project, archived })
+      const isFiltered = (tag ?? owner ?? project ?? archived) !== undefined
       printResult(
         io,
         flags,
         page,
-        () => dagTable(page.items, io) || 'no DAGs; add one with celeriac dags register FILE',
+        () =>
+          dagTable(page.items, io, labelColumns) ||
+          (isFiltered ? 'no DAGs match' : 'no DAGs; add one with celeriac dags register FILE'),
       )
     })
 
@@ -53,7 +75,7 @@ export const dagCommands: AddCommands = (program, cli) => {
     .action(async (name: string, { limit, cursor, ...flags }: PageFlags) => {
       const client = await connect(flags)
       const page = await client.listDagVersions(name, { limit, cursor })
-      printResult(io, flags, page, () => dagTable(page.items, io))
+      printResult(io, flags, page, () => dagTable(page.items, io, versionColumns))
     })
 
   withServer(dags.command('show'))
@@ -67,7 +89,12 @@ export const dagCommands: AddCommands = (program, cli) => {
       const dag = await (version === undefined ? client.getDag(name) : client.getDagVersion(name, version))
       if (flags.json === true) printJson(io, dag)
       else if (flags.source === true) io.out(dag.source.trimEnd())
-      else io.out(`${dagTable([dag], io)}\n\n${operatorTable(dag, io)}`)
+      else
+        io.out(
+          [dagTable([dag], io, versionColumns), describeDag(dag), operatorTable(dag, io)]
+            .filter(Boolean)
+            .join('\n\n'),
+        )
     })
 
   withServer(dags.command('pull'))
@@ -88,10 +115,12 @@ export const dagCommands: AddCommands = (program, cli) => {
       ])
     })
 
-  withServer(dags.command('register'))
+  withTarget(withServer(dags.command('register')))
+    .addOption(syntaxOption())
     .description('publish a DAG document without running it; unchanged content creates no new version')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('--name <name>', 'name of the DAG (default: from the document)')
+    .option('--comment <text>', 'why you publish it; shown in the list of versions')
     .option(
       '--base-version <number>',
       'fail unless this is still the newest version; 0 requires a new DAG',
@@ -99,9 +128,9 @@ export const dagCommands: AddCommands = (program, cli) => {
     )
     .action(async (file: string, flags: RegisterFlags) => {
       const client = await connect(flags)
-      const query = { name: flags.name, base_version: flags.baseVersion }
-      const registered = await submitDocument(file, { client, io, flags }, (document) =>
-        client.registerDag(document, query),
+      const query = { name: flags.name, base_version: flags.baseVersion, comment: flags.comment }
+      const registered = await submitDocument(file, { client, io, flags }, (document, source) =>
+        client.registerDag(document, query, { origin: { kind: 'file', ...source } }),
       )
       if (flags.json === true) {
         printJson(io, registered)
@@ -110,9 +139,10 @@ export const dagCommands: AddCommands = (program, cli) => {
       for (const line of problemLines(registered.warnings, file, io)) io.err(line)
       const schedule = documentScheduleLine(registered.schedule)
       if (schedule !== null) io.err(schedule)
-      const { name, version, is_new: isNew } = registered
+      const { name, version, is_new: isNew, replaced } = registered
+      if (replaced) io.err(`${name} is ${describeReplacement(version, replaced)}`)
       for (const each of registered.changed_schedules ?? []) io.err(`schedule ${each} now runs v${version}`)
-      io.out(`${name} v${version}${isNew ? '' : ' (unchanged)'}`)
+      io.out(`${name} v${version}${isNew || replaced ? '' : ' (unchanged)'}`)
       io.out(`run it with: celeriac dags run ${name}`)
     })
 
@@ -141,15 +171,57 @@ export const dagCommands: AddCommands = (program, cli) => {
     })
 
   addHistoryCommands(dags, cli)
+  addLifeCycleCommands(dags, cli)
 }
 
-const dagTable = (dags: readonly DagSummaryView[], io: Io): string =>
-  renderTable<DagSummaryView>(
+const labelColumns: readonly Column<ListedDagView>[] = [
+  { title: 'owner', value: (dag) => dag.owner ?? '', shrinksTo: 10 },
+  { title: 'tags', value: (dag) => dag.tags?.join(', ') ?? '', shrinksTo: 10 },
+  {
+    title: 'description',
+    value: (dag) => dag.description?.split('\n')[0] ?? '',
+    shrinksTo: 20,
+    isOptional: true,
+  },
+]
+
+const versionColumns: readonly Column<DagSummaryView>[] = [
+  {
+    title: 'state',
+    value: (dag) => (dag.is_live === true ? 'live' : dag.publications?.length === 0 ? 'draft' : ''),
+  },
+  { title: 'author', value: (dag) => dag.publications?.at(-1)?.by ?? dag.author ?? '', shrinksTo: 12 },
+  { title: 'source', value: (dag) => (dag.origin ? describeOrigin(dag.origin) : ''), shrinksTo: 30 },
+  { title: 'comment', value: (dag) => dag.publications?.at(-1)?.comment ?? '', shrinksTo: 20 },
+]
+
+function describeDag(dag: DagView): string {
+  const facts = Object.entries({
+    owner: dag.owner,
+    tags: dag.tags?.join(', '),
+    project: dag.project,
+    'former names': dag.former_names?.join(', '),
+    archived: dag.archived && `${localTime(dag.archived.at)} by ${dag.archived.by}`,
+  }).flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${value}`))
+  return [...(dag.description?.split('\n') ?? []), ...facts].map((line) => legible(line)).join('\n')
+}
+
+/** A column of `more` is left out if all its cells are empty. */
+const dagTable = <Row extends DagSummaryView>(
+  dags: readonly Row[],
+  io: Io,
+  more: readonly Column<Row>[],
+): string =>
+  renderTable<Row>(
     [
       { title: 'dag', value: (dag) => dag.name, shrinksTo: 12 },
       { title: 'version', align: 'right', value: (dag) => String(dag.version) },
       { title: 'registered', value: (dag) => localTime(dag.created_at), shrinksTo: 10 },
       { title: 'id', value: (dag) => dag.id, shrinksTo: 8 },
+      ...teamColumn(dags),
+      ...more
+        .filter(({ value }) => dags.some((dag) => value(dag) !== ''))
+        .map((column) => ({ ...column, shrinksFirst: true })),
     ],
     dags,
     io,

@@ -1,4 +1,4 @@
-import type { DatasetView } from '@celeriac/contracts/http'
+import { describeColumnChanges, type DatasetView } from '@celeriac/contracts/http'
 import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
 import { createWriteStream } from 'node:fs'
@@ -7,7 +7,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { printJson, printResult, withJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { aboutFile, usageFault } from '../cli-fault.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import { creditDefaultCsv } from '../datasets/credit-default.ts'
 import { provideCreditDefault } from '../datasets/provide-credit-default.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
@@ -15,9 +15,12 @@ import { readingLines } from '../datasets/reading-lines.ts'
 import { uploadDataset, type UploadFlags } from '../datasets/upload-dataset.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
+import { oneLine } from '../output/legible.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
+import { addDatasetTableCommands } from './dataset-tables.ts'
 import { wholeNumber } from './options.ts'
+import { teamColumn } from '../output/team-column.ts'
 
 interface GenerateFlags {
   readonly json?: boolean
@@ -39,12 +42,15 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),
     )
     .option('--replace', 'replace the data set with this id; earlier runs keep the old data')
+    .option('--keep-columns', 'refuse a replacement that removes a column or changes its type')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
       const dataset = await aboutFile(file, uploadDataset(await connect(flags), file, flags, io))
       if (flags.json === true) printJson(io, dataset)
       else {
         io.out(datasetTable([dataset], io))
         for (const line of readingLines(dataset, io)) io.err(line)
+        if (dataset.column_changes)
+          io.err(`warning: ${oneLine(describeColumnChanges(dataset.column_changes))}`)
       }
     })
   for (const flag of readingFlags()) add.addOption(flag)
@@ -54,7 +60,7 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (flags: RemoteFlags & { readonly limit: number }) => {
       const client = await connect(flags)
-      const page = await client.listDatasets({ limit: flags.limit })
+      const page = await client.listDatasets({ team: await loadTeam(flags), limit: flags.limit })
       printResult(
         io,
         flags,
@@ -73,6 +79,20 @@ export const datasetCommands: AddCommands = (program, { io }) => {
         const reading = readingLines(dataset, io).join('\n')
         return [datasetTable([dataset], io), columnTable(dataset, io), reading].join('\n\n').trimEnd()
       })
+    })
+
+  addDatasetTableCommands(datasets, io)
+
+  withServer(datasets.command('readers'))
+    .description('list the DAGs and schedules that read a data set')
+    .argument('<id>', 'id of the data set', wholeNumber)
+    .action(async (id: number, flags: RemoteFlags) => {
+      const readers = await (await connect(flags)).getDatasetReaders(id)
+      const lines = [
+        ...readers.dags.map((name) => `DAG ${oneLine(name)}`),
+        ...readers.schedules.map((name) => `schedule ${oneLine(name)}`),
+      ]
+      printResult(io, flags, readers, () => lines.join('\n') || 'no DAG or schedule reads it')
     })
 
   withServer(datasets.command('remove'))
@@ -140,6 +160,7 @@ const datasetTable = (datasets: readonly DatasetView[], io: Io): string =>
       { title: 'columns', align: 'right', value: (dataset) => String(dataset.columns.length || '') },
       { title: 'size', align: 'right', value: (dataset) => sizeText(dataset.bytes) },
       { title: 'added', value: (dataset) => localTime(dataset.created_at), shrinksTo: 10 },
+      ...teamColumn(datasets),
     ],
     datasets,
     io,

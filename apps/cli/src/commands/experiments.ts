@@ -1,5 +1,6 @@
+import { ApiError, mergeExperimentPages, type Client, type QueryOf } from '@celeriac/client'
 import type { ExperimentPageView, ExperimentView, RunAnnotationsView } from '@celeriac/contracts/http'
-import { runStates, type RunState } from '@celeriac/core'
+import { groupByLabel, measuredLabel, runStates, type RunState } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
@@ -28,16 +29,18 @@ export const experimentCommands: AddCommands = (program, { io }) => {
     .option('--dag <dag>', 'only runs of this DAG, or of all whose name contains this text')
     .addOption(tagOption('only runs with this tag'))
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
-    .option('--sort <column>', 'sort the newest 1,000 runs by this column, best or lowest first')
+    .option('--sort <column>', 'sort all matching runs by this column, best or lowest first')
     .option('--column <column>', 'show this metric or parameter; repeatable', collect)
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
     .action(async (flags: ExperimentFlags) => {
       const client = await connect(flags)
       const { dag, tag, state, cursor, sort, limit } = flags
-      const query = { dag_search: dag, tag, state, cursor, limit: sort === undefined ? limit : undefined }
-      const page = await client.listExperiments(query)
-      const items = sort === undefined ? page.items : sortRuns(page, sort).slice(0, limit)
+      const query = { dag_search: dag, tag, state, cursor }
+      const page = await (sort === undefined
+        ? client.listExperiments({ ...query, limit })
+        : readAllRuns(client, query))
+      const items = sort === undefined ? page.items : sortRuns(page, sort, limit, io)
       printResult(io, flags, { ...page, items }, () => experimentTable({ ...page, items }, flags, io))
       if (sort !== undefined && page.next_cursor !== null)
         io.err(`only ${page.items.length} runs were sorted; for older ones use --cursor ${page.next_cursor}`)
@@ -69,6 +72,28 @@ export const experimentCommands: AddCommands = (program, { io }) => {
     })
 }
 
+/** Bounds the memory: all pages are held until they are merged. */
+const mostPages = 100
+
+async function readAllRuns(client: Client, query: QueryOf<'listExperiments'>): Promise<ExperimentPageView> {
+  // Servers of 0.3 refuse `mergeable`, so it is sent only when one page is not enough.
+  const first = await client.listExperiments(query)
+  if (first.next_cursor === null) return first
+  const pages: ExperimentPageView[] = []
+  let { cursor } = query
+  try {
+    do {
+      const page = await client.listExperiments({ ...query, mergeable: true, cursor })
+      pages.push(page)
+      cursor = page.next_cursor ?? undefined
+    } while (cursor !== undefined && pages.length < mostPages)
+  } catch (error) {
+    if (error instanceof ApiError && [400, 422].includes(error.status)) return first
+    throw error
+  }
+  return mergeExperimentPages(pages)
+}
+
 const annotationLines = ({ tags, note }: RunAnnotationsView): string[] => [
   tags.length === 0 ? 'no tags' : `tags: ${tags.join(', ')}`,
   ...(note === null ? [] : [`note by ${note.by}: ${note.text}`]),
@@ -87,20 +112,25 @@ function findColumn({ metrics, parameters }: ExperimentPageView, name: string) {
     const cells = metric === undefined ? run.parameters : run.metrics
     return Object.hasOwn(cells, key) ? cells[key] : undefined
   }
-  return { read, metric }
+  const readLabel = (run: ExperimentView) => metric && measuredLabel(metric.name, run.positive_labels?.[key])
+  return { read, readLabel, metric }
 }
 
-function sortRuns(page: ExperimentPageView, key: string): ExperimentView[] {
+function sortRuns(page: ExperimentPageView, key: string, limit: number, io: Io): ExperimentView[] {
   if (page.items.length === 0) return []
-  const { read, metric } = findColumn(page, key)
+  const { read, readLabel, metric } = findColumn(page, key)
   const sign = metric?.better === 'higher' ? -1 : 1
-  return page.items.toSorted((one, other) => {
+  const sorted = page.items.toSorted((one, other) => {
     const [a, b] = [read(one), read(other)]
     if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined)
     return typeof a === 'number' && typeof b === 'number'
       ? sign * (a - b)
       : String(a).localeCompare(String(b))
   })
+  const groups = groupByLabel(sorted, readLabel)
+  if (groups.length > 1)
+    io.err(`${key} measures different positive labels, so the best runs of each are listed`)
+  return groups.flatMap((group) => group.slice(0, limit))
 }
 
 function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentFlags, io: Io): string {
@@ -108,12 +138,13 @@ function experimentTable(page: ExperimentPageView, { column, sort }: ExperimentF
   const usual = [...page.metrics.slice(0, 3), ...page.parameters.filter(({ differs }) => differs).slice(0, 2)]
   const keys = new Set([...(sort === undefined ? [] : [sort]), ...(column ?? usual.map(({ key }) => key))])
   const columns = [...keys].map((key) => {
-    const { read, metric } = findColumn(page, key)
+    const { read, readLabel, metric } = findColumn(page, key)
     const value = (run: ExperimentView): string => {
       const cell = read(run)
       if (metric === undefined || typeof cell !== 'number')
         return cell === undefined ? '' : oneLine(String(cell))
-      return Number.isInteger(cell) ? String(cell) : cell.toPrecision(4)
+      const [figure, label] = [Number.isInteger(cell) ? String(cell) : cell.toPrecision(4), readLabel(run)]
+      return label === undefined ? figure : `${figure} (${oneLine(label)})`
     }
     return metric === undefined
       ? { title: key, value, shrinksTo: 6 }

@@ -3,6 +3,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { usageFault } from '../cli-fault.ts'
+import { writeProject } from '../project/write-project.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 
 const folder = join(import.meta.dirname, '../../templates')
@@ -19,32 +21,61 @@ const templates = {
 
 export const initCommand: AddCommands = (program, { io }) => {
   withJson(program.command('init'))
-    .description('create a starter DAG document with sample data')
+    .description('create a starter DAG document with sample data, or a project to deploy from git')
     .addArgument(
       new Argument(
         '<template>',
-        'credit is binary classification, iris is multiclass, promote retrains against the champion, nightly scores with it',
-      ).choices(Object.keys(templates)),
+        'credit is binary classification, iris is multiclass, promote retrains against the champion, nightly scores with it, project has targets, tests and a CI job',
+      ).choices([...Object.keys(templates), 'project']),
     )
-    .argument('[directory]', 'directory for the two files', '.')
-    .action(async (name: keyof typeof templates, directory: string, flags: { readonly json?: boolean }) => {
-      const { sample, id } = templates[name]
-      const [document, data] = [join(directory, `${name}.yaml`), join(directory, `${name}.csv`)]
-      refuseExisting(document)
-      refuseExisting(data)
-      await writeNewFile(document, await readFile(join(folder, `${name}.yaml`)))
-      await writeNewFile(data, gunzipSync(await readFile(join(folder, `${sample}.csv.gz`))))
-      printResult(io, flags, { document, data, dataset_id: id }, () => [
-        `wrote ${document} and ${data}`,
-        '',
-        'Next, with a platform running (celeriac standalone, in another terminal):',
-        `  celeriac datasets add ${shellWord(data)} --id ${id}`,
-        `  celeriac run ${shellWord(document)} --watch`,
-        '',
-        ...(name === 'nightly'
-          ? ['It needs the model credit@champion, which the template promote trains.']
-          : []),
-        'For your own data, change dataset and the column names in the document.',
-      ])
-    })
+    .argument('[directory]', 'directory for the files', '.')
+    .option('--data-only', 'write the sample data without the document')
+    .action(
+      async (
+        name: keyof typeof templates | 'project',
+        directory: string,
+        flags: { readonly json?: boolean; readonly dataOnly?: boolean },
+      ) => {
+        if (name === 'project') {
+          if (flags.dataOnly)
+            throw usageFault(
+              'a project has no sample data; use --data-only with another template, such as iris',
+            )
+          const written = await writeProject(directory)
+          return printResult(io, flags, written, () => [
+            ...written.files.map((file) => `wrote ${file}`),
+            '',
+            'Next:',
+            `  celeriac validate ${shellWord(directory)} --strict`,
+            `  python -m pytest ${shellWord(directory)}`,
+            `  celeriac apply ${shellWord(directory)} --dry-run`,
+            '',
+            'The tests need pytest and the Python SDK. The last command needs a platform (celeriac standalone).',
+          ])
+        }
+        const { sample, id } = templates[name]
+        const [document, data] = [join(directory, `${name}.yaml`), join(directory, `${name}.csv`)]
+        if (!flags.dataOnly) refuseExisting(document)
+        refuseExisting(data)
+        await writeNewFile(data, gunzipSync(await readFile(join(folder, `${sample}.csv.gz`))))
+        const upload = [
+          '',
+          'Next, with a platform running (celeriac standalone, in another terminal):',
+          `  celeriac datasets add ${shellWord(data)} --id ${id}`,
+        ]
+        if (flags.dataOnly)
+          return printResult(io, flags, { data, dataset_id: id }, () => [`wrote ${data}`, ...upload])
+        await writeNewFile(document, await readFile(join(folder, `${name}.yaml`)))
+        printResult(io, flags, { document, data, dataset_id: id }, () => [
+          `wrote ${document} and ${data}`,
+          ...upload,
+          `  celeriac run ${shellWord(document)} --watch`,
+          '',
+          ...(name === 'nightly'
+            ? ['It needs the model credit@champion, which the template promote trains.']
+            : []),
+          'For your own data, change dataset and the column names in the document.',
+        ])
+      },
+    )
 }

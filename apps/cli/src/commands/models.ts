@@ -2,7 +2,7 @@ import type { BodyOf } from '@celeriac/client'
 import { stringifyDecoded } from '@celeriac/core'
 import type { Command } from 'commander'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
 import { explanationTables } from '../output/explanation-tables.ts'
@@ -30,7 +30,11 @@ export const modelCommands: AddCommands = (program, cli) => {
       .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
       .action(async (flags: RemoteFlags & { readonly name?: string; readonly limit: number }) => {
         const client = await connect(flags)
-        const page = await client.listModels({ name: flags.name, limit: flags.limit })
+        const page = await client.listModels({
+          team: await loadTeam(flags),
+          name: flags.name,
+          limit: flags.limit,
+        })
         printResult(
           io,
           flags,

@@ -1,27 +1,36 @@
-import { downloadFormats, type OutputView } from '@celeriac/contracts/http'
-import { Option, type Command } from 'commander'
+import {
+  storedFileName,
+  type ExportFormat,
+  type OutputView,
+  type StoredSidecar,
+} from '@celeriac/contracts/http'
+import type { Command } from 'commander'
 import type { z } from 'zod'
-import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
-import { cellText } from '../output/cell-text.ts'
+import { renderChart, renderPage, rowTable } from '../output/table-rows.ts'
 import type { outputListSchema } from '../json-schemas.ts'
 import { wholeNumber } from './options.ts'
+import {
+  toSelectionQuery,
+  withChartOptions,
+  withExportOptions,
+  withPageOptions,
+  type ChartFlags,
+  type PageFlags,
+  type SelectionFlags,
+} from './table-options.ts'
 
 interface OutputFlags extends RemoteFlags {
   readonly port: number
 }
 
-interface RowFlags extends OutputFlags {
-  readonly offset: number
-  readonly limit: number
-}
-
-interface DownloadFlags extends OutputFlags {
-  readonly format: (typeof downloadFormats)[number]
+interface DownloadFlags extends OutputFlags, SelectionFlags {
+  readonly format: ExportFormat
   readonly out?: string
 }
 
@@ -60,36 +69,40 @@ export const outputCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, output, () => outputText(output, io))
     })
 
-  withPort(withServer(outputs.command('rows')))
+  withPageOptions(withPort(withServer(outputs.command('rows'))))
     .description('show a range of rows from a table')
-    .option('--offset <count>', 'how many rows to skip', wholeNumber, 0)
-    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
-    .action(async (given: string, operatorId: string, { port, offset, limit, ...flags }: RowFlags) => {
+    .action(async (given: string, operatorId: string, flags: PageFlags & OutputFlags) => {
       const client = await connect(flags)
-      const runId = await runIdOf(client, given)
-      const page = await client.getOutputRows(runId, operatorId, port, { offset, limit })
-      if (flags.json === true) printJson(io, page)
-      else if (page.rows.length === 0) io.out(`no rows at this offset: the table has ${page.total}`)
-      else
-        io.out(`rows ${offset + 1} to ${offset + page.rows.length} of ${page.total}\n\n${rowTable(page, io)}`)
+      const query = { offset: flags.offset, limit: flags.limit, ...toSelectionQuery(flags) }
+      const page = await client.getOutputRows(await runIdOf(client, given), operatorId, flags.port, query)
+      printResult(io, flags, page, () => renderPage(page, flags.where !== undefined, io))
     })
 
-  withPort(withServer(outputs.command('download')))
-    .description('download a table that an operator wrote')
-    .addOption(
-      new Option(
-        '--format <format>',
-        'file format; csv and spreadsheet require an operator that also wrote CSV; spreadsheet keeps text as text in Excel',
-      )
-        .choices([...downloadFormats])
-        .default('parquet'),
+  withChartOptions(withPort(withServer(outputs.command('chart'))))
+    .description('chart one or two columns of a table')
+    .action(async (given: string, operatorId: string, { x, y, bins, ...flags }: ChartFlags & OutputFlags) => {
+      const client = await connect(flags)
+      const query = { x, y, bins, ...toSelectionQuery(flags) }
+      const chart = await client.getOutputChart(await runIdOf(client, given), operatorId, flags.port, query)
+      printResult(io, flags, chart, () => renderChart(chart, io))
+    })
+
+  withExportOptions(withPort(withServer(outputs.command('download'))), 'parquet')
+    .description('download a table, a file, a folder as a tar archive, or an object as a pickle')
+    .option(
+      '-o, --out <file>',
+      'file to write (default: <operator>-<port>.<format>, or <operator>-<port>-<name>)',
     )
-    .option('-o, --out <file>', 'file to write (default: <operator>-<port>.<format>)')
     .action(async (given: string, operatorId: string, { port, format, out, ...flags }: DownloadFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const file = out ?? `${asFileName(operatorId)}-${port}.${format === 'parquet' ? format : 'csv'}`
-      const bytes = await writeWhole(file, client.downloadOutput(runId, operatorId, port, { format }))
+      const output = format === 'parquet' ? await client.getOutput(runId, operatorId, port) : null
+      const isStored = output?.type === 'Files' || output?.type === 'Object'
+      const extension = format === 'spreadsheet' ? 'csv' : format
+      const ending = isStored ? `-${asFileName(storedFileName(output.sidecar))}` : `.${extension}`
+      const file = out ?? `${asFileName(operatorId)}-${port}${ending}`
+      const query = { format: isStored ? 'file' : format, ...toSelectionQuery(flags) } as const
+      const bytes = await writeWhole(file, client.downloadOutput(runId, operatorId, port, query))
       printResult(io, flags, { file, bytes }, () => `wrote ${file} (${bytes} bytes)`)
     })
 }
@@ -111,7 +124,7 @@ const listTable = (outputs: readonly WrittenOutput[], io: Io): string =>
 function outputText({ type, rows, uri, preview, sidecar, is_view: isView }: OutputView, io: Io): string {
   const size = rows === null ? '' : `, ${rows} rows`
   const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}${estimatesLine(sidecar)}`
-  const table = type === 'Report' ? listEntries(sidecar) : preview
+  const table = type === 'Report' ? listEntries(sidecar) : (preview ?? listStored(sidecar))
   if (table === null || table.rows.length === 0) return headline
   return `${headline}\n\n${rowTable(table, io)}`
 }
@@ -123,6 +136,18 @@ function listEntries({ metrics, charts }: OutputView['sidecar']): NonNullable<Ou
   return { columns: ['name', 'value'], rows: [...Object.entries(metrics ?? {}), ...texts] }
 }
 
+/** The class of an Object, or the first files of a Files output. */
+function listStored({
+  class_name: name,
+  bytes,
+  listing = [],
+  file_count: count = 0,
+}: StoredSidecar): OutputView['preview'] {
+  if (name !== undefined) return { columns: ['class', 'bytes'], rows: [[name, bytes]] }
+  const more = count > listing.length ? [[`and ${count - listing.length} more`, '']] : []
+  return { columns: ['file', 'bytes'], rows: [...listing.map((file) => Array.from(file)), ...more] }
+}
+
 /** Names the statistics in `--json` that are not exact. */
 function estimatesLine({ columns }: OutputView['sidecar']): string {
   const described = Array.isArray(columns) ? (columns as readonly { approximate?: string[] }[]) : []
@@ -131,15 +156,3 @@ function estimatesLine({ columns }: OutputView['sidecar']): string {
     ? ''
     : `\nstatistics estimated from a sample (see --json): ${[...figures].join(', ')}`
 }
-
-const rowTable = ({ columns, rows }: NonNullable<OutputView['preview']>, io: Io): string =>
-  renderTable<readonly unknown[]>(
-    columns.map((title, position) => ({
-      title,
-      // Numbers as they are: what is looked for here may be in the last digit.
-      value: (row) => (typeof row[position] === 'number' ? String(row[position]) : cellText(row[position])),
-      shrinksTo: 4,
-    })),
-    rows,
-    io,
-  )

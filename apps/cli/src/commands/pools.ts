@@ -7,6 +7,7 @@ import { printResult, withServer, type AddCommands, type RemoteFlags } from '../
 import { connect } from '../client/connect.ts'
 import { renderTable, type Column } from '../output/table.ts'
 import { readInput } from './read-input.ts'
+import { teamColumn } from '../output/team-column.ts'
 
 const notInUse = 'pools are not in use yet; to begin: celeriac pools set default'
 
@@ -42,7 +43,8 @@ const columns: readonly Column<PoolView>[] = [
 
 export const poolCommands: AddCommands = (program, { io }) => {
   const pools = program.command('pools').description('manage the pools through which runs share worker slots')
-  const table = (items: readonly PoolView[]): string => renderTable(columns, items, io)
+  const table = (items: readonly PoolView[]): string =>
+    renderTable<PoolView>([...columns, ...teamColumn(items)], items, io)
 
   withServer(pools.command('list'))
     .description('list pools with their running and waiting operators')

@@ -5,12 +5,14 @@ import { printResult, withServer, type AddCommands, type RemoteFlags } from '../
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { oneLine } from '../output/legible.ts'
+import { planTable } from '../output/plan-table.ts'
 import { runHeadline } from '../output/run-table.ts'
 import { follow } from './runs.ts'
 
 interface RerunFlags extends RemoteFlags {
   readonly from: string
   readonly only?: boolean
+  readonly plan?: boolean
   readonly watch?: boolean
 }
 
@@ -45,11 +47,19 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       'failed',
     )
     .option('--only', 'rerun only that operator, not its downstream operators')
+    .option('--plan', 'show what would run, on which data and with which effects; change nothing')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (given: string, flags: RerunFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const run = await client.rerunRun(runId, { from: flags.from, only: flags.only === true })
+      const body = { from: flags.from, only: flags.only === true }
+      if (flags.plan === true) {
+        const plan = await client.planRerun(runId, body)
+        for (const warning of plan.rerun_warnings ?? []) io.err(oneLine(`warning: ${warning}`))
+        printResult(io, flags, plan, () => planTable(plan, io))
+        return
+      }
+      const run = await client.rerunRun(runId, body)
       for (const warning of run.rerun_warnings ?? []) io.err(oneLine(`warning: ${warning}`))
       if (flags.watch === true) await follow(client, runId, cli, flags)
       else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))

@@ -3,15 +3,17 @@ import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
 import { Option } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
+import { describeReplacement, describeVersion } from '../output/dag-versions.ts'
 import { planTable } from '../output/plan-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { decisionLines, valueLines } from '../output/wait-lines.ts'
+import { withTarget } from '../project/targets.ts'
 import { submitDocument } from '../steps/submit-document.ts'
 import { followRun } from '../watch/watch-run.ts'
 import {
@@ -46,7 +48,7 @@ interface ListFlags extends PageFlags {
 
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withSelection(withServer(program.command('run')))
+  withSelection(withTarget(withServer(program.command('run'))))
     .description('publish a DAG document and run it')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
@@ -67,13 +69,19 @@ export const runCommands: AddCommands = (program, cli) => {
         return
       }
       const { pool, priority, idempotencyKey } = flags
-      const submitted = await submitDocument(file, { client, io, flags }, (document) =>
-        client.submitRun(document, { ...query, pool, priority }, { idempotencyKey }),
+      const submitted = await submitDocument(file, { client, io, flags }, (document, source) =>
+        client.submitRun(
+          document,
+          { ...query, pool, priority },
+          { idempotencyKey, origin: { kind: 'file', ...source } },
+        ),
       )
       if (flags.json !== true) {
         for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
         const schedule = documentScheduleLine(submitted.schedule)
         if (schedule !== null) io.err(schedule)
+        if (submitted.replaced)
+          io.err(`${submitted.dag_name} is ${describeReplacement(submitted.dag_version, submitted.replaced)}`)
         for (const name of submitted.changed_schedules ?? [])
           io.err(
             `schedule ${name} now runs v${submitted.dag_version}; use --draft to try a document without publishing it`,
@@ -98,7 +106,7 @@ export const runCommands: AddCommands = (program, cli) => {
       const { limit, state, cursor, dag, tag, from, until } = flags
       const parent = flags.parent && (await runIdOf(client, flags.parent))
       const query = { limit, state, cursor, dag, tag, parent, from, until, submitted_by: flags.submittedBy }
-      const page = await client.listRuns(query as QueryOf<'listRuns'>)
+      const page = await client.listRuns({ ...query, team: await loadTeam(flags) } as QueryOf<'listRuns'>)
       printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
 
@@ -131,7 +139,7 @@ export async function showSubmittedRun(
   const recomputesAll = flags.replaces !== undefined && (flags.from ?? flags.only) === undefined
   if (flags.json !== true)
     io.out(
-      `run ${submitted.id} of ${submitted.dag_name} v${submitted.dag_version}${submitted.is_dry_run ? ' (dry run)' : submitted.is_draft ? ' (draft)' : ''}`,
+      `run ${submitted.id} of ${submitted.dag_name} ${describeVersion(submitted.dag_version)}${submitted.is_dry_run ? ' (dry run)' : submitted.is_draft ? ' (draft)' : ''}`,
     )
   if (flags.json !== true && reuse !== undefined)
     io.out(

@@ -2,7 +2,7 @@ import { catchUpKinds, type ScheduleView } from '@celeriac/contracts/http'
 import { overlapPolicies, stringifyDecoded } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
-import { connect } from '../client/connect.ts'
+import { connect, loadTeam } from '../client/connect.ts'
 import { firingTable, missingFacts, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
 import { withPage, type PageFlags, paramOption, wholeNumber } from './options.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
@@ -18,7 +18,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     .action(async (flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
-      const page = await client.listSchedules({ limit, cursor })
+      const page = await client.listSchedules({ team: await loadTeam(flags), limit, cursor })
       printResult(
         io,
         flags,

@@ -9,6 +9,7 @@ import type { ParamFlags } from './options.ts'
 
 export interface DataFlags extends RemoteFlags, ParamFlags {
   readonly data?: boolean
+  readonly strict?: boolean
   readonly rows?: number
   readonly runCode?: boolean
   readonly columns?: boolean
@@ -24,14 +25,14 @@ export async function validateWithData(
 ): Promise<void> {
   const client = await connect(flags)
   const { runCode: code = false, rows, param: parameters } = flags
-  const submission = { client, io, flags: { json: flags.json === true, plan: !code } }
+  const submission = { client, io, flags: { ...flags, syntaxCheck: false, plan: !code } }
   const { warnings: problems, ...answer } = await submitDocument(file, submission, async (text) => {
     const found = await client.previewDag(text, { parameters, rows, code })
     // The files of a step are uploaded only if it runs.
     return { ...found, warnings: found.problems.filter((each) => code || each.code !== 'unknown_bundle') }
   })
   const { unchecked, operators } = answer
-  const valid = problems.every(({ severity }) => severity !== 'error')
+  const valid = problems.every(({ severity }) => severity !== 'error' && flags.strict !== true)
   const isUsersFault = unchecked?.code === 'parameters' || unchecked?.code === 'too_large'
   if (!valid || isUsersFault) end('invalid')
   else if (unchecked !== null) end('unavailable')

@@ -1,16 +1,27 @@
-import type { ProblemView } from '@celeriac/contracts'
-import type { Problem } from '@celeriac/dag'
+import type { ParseDagOptions } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
 import { Option } from 'commander'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { CliFault, usageFault } from '../cli-fault.ts'
+import { printResult, withJson, type AddCommands } from '../cli.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
-import { problemCount, problemLines } from '../output/problem-lines.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
+import type { Io } from '../io.ts'
+import { problemCount, problemLines } from '../output/problem-lines.ts'
+import { isError } from '../project/loaded-dags.ts'
+import {
+  aimAtTarget,
+  findTarget,
+  isFolder,
+  syntaxOption,
+  targetOption,
+  type TargetFlags,
+} from '../project/targets.ts'
 import { withSettings } from '../setting-options.ts'
-import { compileIfPython, packSteps } from '../steps/submit-document.ts'
+import { loadFile } from '../steps/submit-document.ts'
 import { paramOption, wholeNumber } from './options.ts'
-import { readInputBytes } from './read-input.ts'
 import { validateWithData, type DataFlags } from './validate-data.ts'
+
+type Flags = DataFlags & TargetFlags & { readonly syntaxCheck: boolean }
 
 /** Settings of this command: what a scheduler's verdict depends on, besides the document. */
 const validateConfigSchema = {
@@ -21,11 +32,22 @@ const validateConfigSchema = {
 const implyingData = (flags: string, description: string): Option =>
   new Option(flags, `with --data: ${description}`).implies({ data: true })
 
-/** Without `--data` it needs no server, and works with the same parser and manifests. */
+async function loadRules(flags: Flags, io: Io): Promise<ParseDagOptions> {
+  const { config } = await readSettings(validateConfigSchema, { ...flags })
+  const algorithms = await installedAlgorithms(config.algorithmsDir, (fault) =>
+    io.err(manifestFaultLine(fault)),
+  )
+  return { algorithms, executors: ['local', 'dc', ...config.executors] }
+}
+
+/** Without `--data` these need no server, and work with the same parser and manifests. */
 export const validateCommand: AddCommands = (program, { io, end }) => {
   withSettings(withJson(program.command('validate')), { ...validateConfigSchema, ...clientConfigSchema })
-    .description('check a DAG document and list every problem (offline, unless --data is given)')
-    .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
+    .description('check a DAG document or a folder and list every problem (offline, unless --data is given)')
+    .argument('<file>', 'YAML or JSON document, Python file with a @dag, or folder; - reads standard input')
+    .option('--strict', 'treat warnings as errors')
+    .addOption(targetOption())
+    .addOption(syntaxOption())
     .option('--data', 'also run it on a sample of rows, on a worker; nothing is stored or changed')
     .addOption(implyingData('--rows <count>', 'size of the sample (default: 1000)').argParser(wholeNumber))
     .addOption(
@@ -33,38 +55,55 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
     )
     .addOption(implyingData('--columns', 'list the columns of each output'))
     .addOption(paramOption().implies({ data: true }))
-    .action(async (file: string, flags: DataFlags & Readonly<Record<string, unknown>>) => {
-      if (flags.data === true) return validateWithData(file, flags, { io, end })
-      const { config } = await readSettings(validateConfigSchema, flags)
-      const compiled = await compileIfPython(file, io)
-      const { decodeText, parseDagDocument, unreadableText } = await import('@celeriac/contracts')
-      const algorithms = await installedAlgorithms(config.algorithmsDir, (fault) =>
-        io.err(manifestFaultLine(fault)),
-      )
-      const decoded = compiled ?? decodeText(await readInputBytes(file))
-      const packed = compiled ?? (await packSteps('text' in decoded ? decoded.text : '', file))
-      const parsed =
-        'problem' in decoded
-          ? { ok: false as const, problems: [unreadableText(decoded.problem)] }
-          : parseDagDocument(packed.text, { algorithms, executors: ['local', 'dc', ...config.executors] })
-      // A file that cannot be packed has no bundle either, which is not worth a second error.
-      const unpacked = new Set(
-        packed.problems.flatMap(({ severity, path }) => (severity === 'error' ? [path] : [])),
-      )
-      const found = (parsed.ok ? parsed.warnings : parsed.problems).filter(({ path }) => !unpacked.has(path))
-      const problems = [...packed.problems, ...packed.relocate(found.map(viewOf))]
-      const operatorCount = parsed.ok ? parsed.plan.operators.length : 0
-      const operators = `${operatorCount} operator${operatorCount === 1 ? '' : 's'}`
-      if (!parsed.ok) end('invalid')
-      if (flags['json'] === true) {
-        const name = parsed.ok ? (parsed.name ?? null) : null
-        printJson(io, { valid: parsed.ok, name, operator_count: operatorCount, problems })
-        return
+    .action(async (path: string, flags: Flags) => {
+      if (flags.data === true) {
+        if (isFolder(path)) throw usageFault(`--data takes one file, and ${path} is a folder`)
+        return validateWithData(path, { ...flags, ...(await aimAtTarget(path, flags)) }, { io, end })
       }
-      for (const line of problemLines(problems, file, io)) io.out(line)
-      const verdict = parsed.ok ? io.paint('green', '✓ valid') : io.paint('red', '✗ not valid')
-      io.out(`${verdict}: ${parsed.ok ? `${operators}, ` : ''}${problemCount(problems)}`)
+      const { validatePath } = await import('../project/validate-path.ts')
+      const { dags, problems, targets } = await validatePath(path, flags, await loadRules(flags, io), io)
+      const valid = !problems.some((problem) => flags.strict === true || isError(problem))
+      if (!valid) end('invalid')
+      const operatorCount = dags.reduce((sum, dag) => sum + dag.operator_count, 0)
+      const result = isFolder(path)
+        ? { name: null, problems, dags }
+        : {
+            name: dags[0]?.name ?? null,
+            problems: problems.map(({ file, ...problem }) =>
+              file === path ? problem : { ...problem, file },
+            ),
+          }
+      printResult(io, flags, { valid, operator_count: operatorCount, ...result }, () => {
+        const [count, noun] = isFolder(path) ? [dags.length, 'DAG'] : [operatorCount, 'operator']
+        const size = `${count} ${noun}${count === 1 ? '' : 's'}${targets.length === 0 ? '' : ` (${targets.join(', ')})`}`
+        const verdict = valid
+          ? `${io.paint('green', '✓ valid')}: ${size},`
+          : `${io.paint('red', '✗ not valid')}:`
+        return [...problemLines(problems, path, io), `${verdict} ${problemCount(problems)}`]
+      })
+    })
+
+  withSettings(withJson(program.command('compile')), validateConfigSchema)
+    .description('print the document that a server would get, with its variables filled in (offline)')
+    .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
+    .addOption(targetOption())
+    .action(async (file: string, flags: Flags) => {
+      if (isFolder(file)) throw usageFault(`compile takes one file, and ${file} is a folder`)
+      const rules = await loadRules(flags, io)
+      const { checkOffline } = await import('../project/check-offline.ts')
+      const { text, bundles, parsed, problems } = checkOffline(
+        await loadFile(file, await findTarget(file, flags), io),
+        rules,
+      )
+      if (!parsed.ok || problems.some(isError))
+        throw new CliFault('invalid', 'the DAG document has problems', { problems })
+      const { writeOutline } = await import('../project/outline.ts')
+      const compiled = {
+        name: parsed.name,
+        source: text,
+        bundles: Object.fromEntries([...bundles].map(([id, { files }]) => [id, files])),
+        outline: writeOutline(text, parsed, rules.algorithms),
+      }
+      printResult(io, flags, compiled, () => text.replaceAll('\r\n', '\n').replace(/\n$/, ''))
     })
 }
-
-const viewOf = (problem: Problem): ProblemView => ({ ...problem, suggestion: problem.suggestion ?? null })

@@ -12,6 +12,7 @@ export interface UploadFlags {
   readonly rename?: readonly string[]
   readonly format?: string
   readonly replace?: boolean
+  readonly keepColumns?: boolean
 }
 
 /** Streams a file to the server, with its progress on a terminal; nothing of it is held in memory. */
@@ -25,7 +26,15 @@ export async function uploadDataset(
   const format = flags.format ?? formatOfName(file)
   const name = flags.name ?? (datasetNameOf(file) || undefined)
   const { id, rename, replace } = flags
-  const query = { id, name, rename, format, ...readingQuery(flags), replace: replace || undefined }
+  const query = {
+    id,
+    name,
+    rename,
+    format,
+    ...readingQuery(flags),
+    replace: replace || undefined,
+    keep_columns: flags.keepColumns,
+  }
   const progress = await uploadProgress({ name: basename(file), bytes: blob.size }, io)
   return client
     .uploadDataset(blob, query as QueryOf<'uploadDataset'>, {

@@ -1,5 +1,6 @@
 import type { AuditEntryView, TokenView, UserView } from '@celeriac/contracts'
 import { renderTable, type TableRoom } from './table.ts'
+import { teamColumn } from './team-column.ts'
 
 /** `2026-11-21 02:50:00`, in UTC. */
 const timeText = (instant: string | null): string => instant?.slice(0, 19).replace('T', ' ') ?? ''
@@ -38,6 +39,7 @@ export const tokenTable = (tokens: readonly TokenView[], io: TableRoom): string 
       },
       { title: 'state', value: stateOf },
       { title: 'last used', value: ({ last_used_at: at }) => timeText(at).slice(0, 16), isOptional: true },
+      ...teamColumn(tokens),
     ],
     tokens,
     io,
@@ -54,6 +56,7 @@ export const auditTable = (entries: readonly AuditEntryView[], io: TableRoom): s
       },
       { title: 'target', value: ({ target }) => target ?? '', shrinksTo: 10 },
       { title: 'from', value: ({ address }) => address ?? '', shrinksTo: 9 },
+      ...teamColumn(entries),
     ],
     entries,
     io,

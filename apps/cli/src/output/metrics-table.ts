@@ -39,8 +39,12 @@ export function metricsTable(run: RunView, io: TableRoom): string {
   const measured = run.operators.filter((operator) => Object.keys(operator.metrics).length > 0)
   const evaluated = measured.filter((operator) => metricOrder.some((name) => name in operator.metrics))
   const operators = evaluated.length > 0 ? evaluated : measured
+  // Users name the metrics of their own code, so none of those is a detail.
+  const own = operators.filter((operator) => operator.algo_name === 'algo_local_python')
+  const isShown = (name: string): boolean =>
+    rank(name) < metricOrder.length || own.some((operator) => name in operator.metrics)
   const metrics = [...new Set(operators.flatMap((operator) => Object.keys(operator.metrics)))]
-    .filter((name) => evaluated.length === 0 || rank(name) < metricOrder.length)
+    .filter((name) => evaluated.length === 0 || isShown(name))
     .toSorted((a, b) => rank(a) - rank(b) || a.localeCompare(b))
     .slice(0, mostMetrics)
     .map((name): Metric => ({ name, isCount: isCount(name, operators) }))

@@ -4,6 +4,7 @@ import { readPlainName } from './algorithm-name.ts'
 import { localTime } from './duration.ts'
 import { oneLine } from './legible.ts'
 import { renderTable } from './table.ts'
+import { teamColumn } from './team-column.ts'
 
 /** `native`, `python`; '' when that was not found out. */
 const runtimeOf = ({ serving }: ModelView): string => textOf(serving?.['runtime'])
@@ -37,6 +38,7 @@ export const modelTable = (models: readonly ModelView[], io: Io): string =>
       { title: 'run', value: (model) => model.run_id, isOptional: true },
       { title: 'by', value: (model) => model.created_by ?? '', shrinksTo: 6, isOptional: true },
       { title: 'deployed', value: (model) => localTime(model.created_at), shrinksTo: 10 },
+      ...teamColumn(models),
     ],
     models,
     io,

@@ -1,11 +1,15 @@
-import type { RunPlanView } from '@celeriac/contracts/http'
+import type { PlannedDatasetView, PlannedEffectView, RunPlanView } from '@celeriac/contracts/http'
 import { changesInWords } from '@celeriac/core'
 import type { Io } from '../io.ts'
+import { oneLine } from './legible.ts'
 import { renderTable } from './table.ts'
 
 type Planned = RunPlanView['operators'][number]
 
-export function planTable({ operators, reuse, context }: RunPlanView, io: Io): string {
+export function planTable(
+  { operators, reuse, context, datasets = [], effects = [] }: RunPlanView,
+  io: Io,
+): string {
   const table = renderTable<Planned>(
     [
       { title: 'operator', value: ({ id }) => id, shrinksTo: 16 },
@@ -19,6 +23,8 @@ export function planTable({ operators, reuse, context }: RunPlanView, io: Io): s
   if (reuse !== null) lines.push(`outputs are reused from run ${reuse}`)
   for (const name of context === null ? [] : ['due_at', 'parameters'])
     lines.push(`${name}: ${JSON.stringify(context?.[name])}`)
+  for (const line of [...datasets.map(describeDataset), ...effects.map(describeEffect)])
+    lines.push(oneLine(line))
   return lines.join('\n')
 }
 
@@ -26,4 +32,32 @@ function noteOf({ cache, skipped, changes }: Planned): string {
   if (changes.length > 0) return `changed since: ${changesInWords(changes)}`
   if (skipped) return 'it was skipped'
   return cache ? 'unless cached' : ''
+}
+
+function describeDataset({ id, name, is_read: isRead, is_current: isCurrent }: PlannedDatasetView): string {
+  return `${isRead ? 'reads' : 'keeps outputs from'} ${isCurrent ? 'the current' : 'an older'} file of data set ${id} (${name})`
+}
+
+const effectWords: Readonly<Record<PlannedEffectView['kind'], string>> = {
+  database: 'writes to a database',
+  file: 'writes a file',
+  dataset: 'writes a data set',
+  deployment: 'registers a model version',
+  command: 'runs a command',
+  request: 'sends an HTTP request',
+  task: 'sends a task',
+  dag: 'runs another DAG',
+  code: 'runs code that may change other systems',
+  undeclared: 'may change other systems',
+}
+
+function describeEffect(effect: PlannedEffectView): string {
+  const { operator_id: id, kind, target, appends, deployment } = effect
+  const line = `${id} ${effectWords[kind]}${target === '' ? '' : `: ${target}`}`
+  if (effect.is_skipped) return `${line} (skipped in this dry run)`
+  if (appends === 'once') return `${line} (unless it has already appended)`
+  if (deployment === undefined) return line
+  if (deployment.held !== undefined) return `${line} (held: ${deployment.held.replaceAll('_', ' ')})`
+  if (deployment.is_served === null) return `${line} (may be served)`
+  return `${line} (${deployment.is_served ? 'served' : 'the champion stays'})`
 }

@@ -4,9 +4,13 @@ import type { Io } from '../io.ts'
 import { legible } from './legible.ts'
 
 /** Problems as compilers print them, so that editors can jump to them: `file:line:column: error code: message`. */
-export const problemLines = (problems: readonly ProblemView[], file: string, io: Io): string[] =>
+export const problemLines = (
+  problems: readonly (ProblemView & { readonly file?: string | null })[],
+  file: string,
+  io: Io,
+): string[] =>
   problems.flatMap((problem) => {
-    const place = [file, problem.line, problem.column]
+    const place = [legible(problem.file ?? file), problem.line, problem.column]
       .filter((part) => part !== null && part !== '')
       .join(':')
     const severity = io.paint(problem.severity === 'error' ? 'red' : 'yellow', problem.severity)

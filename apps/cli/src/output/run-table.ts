@@ -7,6 +7,8 @@ import { oneLine } from './legible.ts'
 import { signColumn, stateColumn, stateSign, stateStyle } from './state-style.ts'
 import { renderTable } from './table.ts'
 import { waitNote } from './wait-lines.ts'
+import { teamColumn } from './team-column.ts'
+import { describeVersion } from './dag-versions.ts'
 
 export const tagColumn = {
   title: 'tags',
@@ -18,7 +20,7 @@ export const tagColumn = {
 export const dagColumn = {
   title: 'dag',
   value: (run: Pick<RunSummaryView, 'dag_name' | 'dag_version' | 'is_draft' | 'is_dry_run'>): string =>
-    `${run.is_dry_run ? '(dry run) ' : run.is_draft ? '(draft) ' : ''}${run.dag_name} v${run.dag_version}`,
+    `${run.is_dry_run ? '(dry run) ' : run.is_draft ? '(draft) ' : ''}${run.dag_name} ${describeVersion(run.dag_version)}`,
   shrinksTo: 8,
 }
 
@@ -35,6 +37,7 @@ export const runListTable = (runs: readonly RunSummaryView[], now: number, io: I
         value: (run) => elapsedText(run.started_at, run.finished_at, now),
       },
       ...(runs.some(({ tags }) => tags !== undefined) ? [tagColumn] : []),
+      ...teamColumn(runs),
     ],
     runs,
     io,
@@ -52,7 +55,7 @@ export function runHeadline(
   )
   const took = elapsedText(run.started_at, run.finished_at, now)
   const by = run.submitted_by ?? ''
-  return `${run.id}  ${run.dag_name} v${run.dag_version}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
+  return `${run.id}  ${run.dag_name} ${describeVersion(run.dag_version)}  ${state}${took === '' ? '' : `  ${took}`}${by === '' ? '' : `  by ${by}`}`
 }
 
 /** The interval that the run stands for, its values, the models that it loads and its trace, as far as it has any. */

@@ -4,6 +4,7 @@ import type { Io } from '../io.ts'
 import { describeIntervals, formatBackfill } from './backfill-lines.ts'
 import { legible } from './legible.ts'
 import { renderTable } from './table.ts'
+import { teamColumn } from './team-column.ts'
 
 /** An instant in a time zone: `2026-11-22 02:00:00`. One that this machine does not know is shown in UTC. */
 export function zonedTime(instant: string | null, zone: string): string {
@@ -130,6 +131,7 @@ export const scheduleTable = (schedules: readonly ScheduleView[], io: Io): strin
         ? [{ title: 'waits for', value: waitText, shrinksTo: 10 }]
         : []),
       ...(schedules.some(({ failure }) => failure) ? [failureColumn(io)] : []),
+      ...teamColumn(schedules),
     ],
     schedules,
     io,

@@ -12,6 +12,8 @@ export interface Column<T> {
   readonly align?: 'left' | 'right'
   /** Gives up width first, down to this many cells; columns without it are never cut. */
   readonly shrinksTo?: number
+  /** Is cut as far as it may be before any other column is. */
+  readonly shrinksFirst?: boolean
   /** Left out where the terminal has no room for all columns; a command that shows more has it too. */
   readonly isOptional?: boolean
   /** Colours the cell after it was cut and measured. */
@@ -111,10 +113,12 @@ function fitWidths<T>(
   let excess = widths.reduce((sum, width) => sum + width + gap, -gap) - available
   // The widest shrinkable column gives way first, so that columns end up about equally cut.
   while (excess > 0) {
+    const rankOf = (position: number): number =>
+      (widths[position] ?? 0) + (columns[position]?.shrinksFirst ? available + excess : 0)
     const widest = widths.reduce((best, width, position) => {
       const { shrinksTo, title = '' } = columns[position] ?? {}
       if (shrinksTo === undefined || width <= Math.max(shrinksTo, widthOf(title))) return best
-      return best === -1 || width > (widths[best] ?? 0) ? position : best
+      return best === -1 || rankOf(position) > rankOf(best) ? position : best
     }, -1)
     if (widest === -1) break
     widths[widest] = (widths[widest] ?? 1) - 1

@@ -8,21 +8,26 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { CliFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
+import type { Target } from '../project/project-file.ts'
 import type { PackedDocument } from './pack-document.ts'
 
-/** The result that `celeriac/sdk/__main__.py` writes. */
-type Compiled =
-  | { readonly error: string }
-  | {
-      readonly source: string
-      readonly bundles: Readonly<Record<string, { readonly operator: string; readonly files: BundleFiles }>>
-      /** For each line of the document, the line of the script. Empty if the DAG was imported from elsewhere. */
-      readonly lines: readonly number[]
-      readonly warnings?: readonly Pick<ProblemView, 'message' | 'line'>[]
-    }
+type Compiled = { readonly error: string } | CompiledDag
+
+/** The result that `celeriac/sdk/script_files.py` writes. */
+export interface CompiledDag {
+  readonly source: string
+  readonly bundles: Readonly<Record<string, { readonly operator: string; readonly files: BundleFiles }>>
+  /** For each line of the document, the line of the script. Empty if the DAG was imported from elsewhere. */
+  readonly lines: readonly number[]
+  readonly warnings?: readonly Pick<ProblemView, 'message' | 'line'>[]
+}
 
 /** `reference` is `FILE.py`, or `FILE.py:NAME` for one of several DAGs. */
-export async function compilePythonDag(reference: string, io: Io): Promise<PackedDocument> {
+export async function compilePythonDag(
+  reference: string,
+  target: Target | null,
+  io: Io,
+): Promise<PackedDocument> {
   const end = reference.lastIndexOf('.py') + '.py'.length
   const [script, name] = [reference.slice(0, end), reference.slice(end + 1)]
   await access(script)
@@ -30,36 +35,55 @@ export async function compilePythonDag(reference: string, io: Io): Promise<Packe
   const python = await findDagCompiler((line) => io.err(line))
   const folder = await mkdtemp(path.join(tmpdir(), 'celeriac-dag-'))
   try {
-    const compiled = await runCompiler(python, path.join(folder, 'dag.json'), [script, name])
+    const compiled = await runCompiler(python, path.join(folder, 'dag.json'), [script, name], target)
     if ('error' in compiled) throw new CliFault('invalid', compiled.error)
-    return {
-      text: compiled.source,
-      bundles: new Map(Object.entries(compiled.bundles)),
-      problems: (compiled.warnings ?? []).map((warning) => ({
-        ...warning,
-        code: 'differs_in_run',
-        severity: 'warning',
-        column: null,
-        path: '',
-        suggestion: null,
-      })),
-      relocate: (found) =>
-        found.map((problem) => ({
-          ...problem,
-          line: compiled.lines[(problem.line ?? 1) - 1] ?? null,
-          column: null,
-        })),
-    }
+    return packCompiled(compiled)
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-async function runCompiler(python: string, result: string, args: readonly string[]): Promise<Compiled> {
+export function packCompiled(compiled: CompiledDag): PackedDocument {
+  return {
+    text: compiled.source,
+    bundles: new Map(Object.entries(compiled.bundles)),
+    problems: (compiled.warnings ?? []).map((warning) => ({
+      ...warning,
+      code: 'differs_in_run',
+      severity: 'warning',
+      column: null,
+      path: '',
+      suggestion: null,
+    })),
+    relocate: (found) =>
+      found.map((problem) => ({
+        ...problem,
+        line: compiled.lines[(problem.line ?? 1) - 1] ?? null,
+        column: null,
+      })),
+  }
+}
+
+export function compilerEnvironment(target: Target | null): NodeJS.ProcessEnv {
   const searched = [path.resolve(builtinAlgorithmsDir(), '../..'), process.env['PYTHONPATH']].filter(Boolean)
+  return {
+    // A loop over a set would otherwise give another document each time.
+    PYTHONHASHSEED: '0',
+    ...process.env,
+    PYTHONPATH: searched.join(path.delimiter),
+    CELERIAC_TARGET: target?.name,
+  }
+}
+
+async function runCompiler(
+  python: string,
+  result: string,
+  args: readonly string[],
+  target: Target | null,
+): Promise<Compiled> {
   // -P keeps the current folder off the import path. The script prints to stderr, so that --json stays valid.
   const child = spawn(python, ['-P', '-m', 'celeriac.sdk', result, ...args], {
-    env: { ...process.env, PYTHONPATH: searched.join(path.delimiter) },
+    env: compilerEnvironment(target),
     stdio: ['ignore', 2, 2],
   })
   try {

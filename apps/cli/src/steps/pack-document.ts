@@ -3,6 +3,7 @@ import { dirname } from 'node:path'
 import { packSql } from './pack-sql.ts'
 import { packStep, type PackedStep } from './pack-step.ts'
 import { normalizePath, ProjectFolder } from './project-folder.ts'
+import { findScriptFiles } from './script-files.ts'
 import { applyEdits, findSteps, moveProblems, writeBeforeFile } from './written-steps.ts'
 
 export interface PackedDocument {
@@ -15,11 +16,18 @@ export interface PackedDocument {
 }
 
 /** Each step gets a bundle of its own, so that a change to one step keeps the cached results of the others. */
-export function packDocument(source: string, documentFile: string): PackedDocument {
+export function packDocument(
+  written: string,
+  documentFile: string,
+  { hasUnixLines = false } = {},
+): PackedDocument {
+  // With Unix line ends, a checkout on Windows has the same hash. A single file keeps the hash that it always had.
+  const normalize = (text: string): string => (hasUnixLines ? text.replaceAll(/\r\n?/g, '\n') : text)
+  const source = normalize(written)
   const project = new ProjectFolder(dirname(documentFile))
   const packedByFile = new Map<string, PackedStep>()
   const bundles = new Map<string, { operator: string; files: BundleFiles }>()
-  const { problems, edits } = packSql(source, project)
+  const { problems, edits } = packSql(source, project, normalize)
   for (const step of findSteps(source)) {
     // The validation explains that a reference cannot choose the file.
     if (step.file === null || step.file.includes('${{')) continue
@@ -36,8 +44,10 @@ export function packDocument(source: string, documentFile: string): PackedDocume
         )
       continue
     }
-    const packed = packedByFile.get(file) ?? packStep(file, project)
-    packedByFile.set(file, packed)
+    const script = findScriptFiles(step.params.value)
+    const key = JSON.stringify([file, script])
+    const packed = packedByFile.get(key) ?? packStep(file, project, script)
+    packedByFile.set(key, packed)
     for (const message of packed.errors) report('error', message)
     for (const message of packed.warnings) report('warning', message)
     if (packed.bundle === null) continue

@@ -14,6 +14,7 @@ const textParams: ReadonlyMap<string, string> = new Map([
 export function packSql(
   source: string,
   project: ProjectFolder,
+  normalize: (text: string) => string,
 ): { edits: TextEdit[]; problems: ProblemView[] } {
   const [problems, edits]: [ProblemView[], TextEdit[]] = [[], []]
   for (const step of findOperators(source)) {
@@ -24,7 +25,7 @@ export function packSql(
     const written = step.params.value[param] ?? null
     const at = { suggestion: null, ...step.fileAt }
     if (written === null && 'text' in read)
-      edits.push(...writeBeforeFile(source, step, file, param, read.text))
+      edits.push(...writeBeforeFile(source, step, file, param, normalize(read.text)))
     else if (written === null && 'fault' in read)
       problems.push({ code: 'unpackable_file', severity: 'error', message: `${file} ${read.fault}`, ...at })
     else if ('text' in read && read.text !== written) {

@@ -6,6 +6,7 @@ import { readFileSync, realpathSync } from 'node:fs'
 import { posix } from 'node:path'
 import { normalizePath, type Entry, type ProjectFolder } from './project-folder.ts'
 import { scanPython, type Reference } from './scan-python.ts'
+import type { ScriptFiles } from './script-files.ts'
 
 export interface PackedStep {
   /** Null if there are errors. */
@@ -18,8 +19,12 @@ const privateKey = /-----BEGIN [A-Z ]*PRIVATE KEY(?: BLOCK)?-----(?:\s|\\[rn])+[
 const codingLine = /^(?:[ \t]*(?:#.*)?\n)?[ \t]*#.*?coding[:=][ \t]*([-\w.]+)/
 const limitAdvice = 'upload large data as a data set, and install libraries through requirements'
 
-export function packStep(file: string, project: ProjectFolder): PackedStep {
-  return new Packer(file, project).pack()
+export function packStep(
+  file: string,
+  project: ProjectFolder,
+  script: ScriptFiles | null = null,
+): PackedStep {
+  return new Packer(file, project).pack(script)
 }
 
 class Packer {
@@ -30,6 +35,7 @@ class Packer {
   readonly #excluded: string[] = []
   readonly #errors = new Set<string>()
   readonly #warnings = new Set<string>()
+  #portPaths: readonly string[] = []
   #bytes = 0
   #isFull = false
 
@@ -38,8 +44,11 @@ class Packer {
     this.#project = project
   }
 
-  pack(): PackedStep {
+  pack(script: ScriptFiles | null): PackedStep {
+    this.#portPaths = script?.ports ?? []
     this.#addEntryFile()
+    for (const entry of script?.named.flatMap((path) => this.#project.find(path) ?? []) ?? [])
+      if (!entry.isFolder) this.#add(entry, 'args: ', this.#warnings)
     // The list grows while it is read.
     for (const { path, references } of this.#sources)
       for (const reference of references) this.#follow(reference, path)
@@ -120,7 +129,8 @@ class Packer {
   }
 
   #isSkipped(path: string): boolean {
-    return this.#isFull || this.#excluded.some((each) => `${path}/`.startsWith(`${each}/`))
+    const skipped = path.endsWith('.py') ? this.#excluded : [...this.#excluded, ...this.#portPaths]
+    return this.#isFull || skipped.some((each) => `${path}/`.startsWith(`${each}/`))
   }
 
   /** `refused` takes the message if the file may not be packed. */

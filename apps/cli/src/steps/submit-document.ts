@@ -1,8 +1,12 @@
 import type { Client } from '@celeriac/client'
-import type { ProblemView } from '@celeriac/contracts'
-import { CliFault, toFault } from '../cli-fault.ts'
+import type { DagOriginView, ProblemView } from '@celeriac/contracts'
+import { CliFault, toFault, usageFault } from '../cli-fault.ts'
+import { shellWord } from '../commands/new-file.ts'
 import { readInput } from '../commands/read-input.ts'
 import type { Io } from '../io.ts'
+import { isError, mayHoldCode, type LoadedDag } from '../project/loaded-dags.ts'
+import type { Target } from '../project/project-file.ts'
+import { findTarget, isFolder, type TargetFlags } from '../project/targets.ts'
 import type { PackedDocument } from './pack-document.ts'
 
 /** Packs the files that a document's Python and SQL operators name. Other documents do not pay for loading the parser. */
@@ -13,17 +17,30 @@ export async function packSteps(text: string, file: string): Promise<PackedDocum
   return packDocument(text, file)
 }
 
-/** Compiles `FILE.py` or `FILE.py:NAME`. Returns null for any other file. */
-export async function compileIfPython(file: string, io: Io): Promise<PackedDocument | null> {
-  if (!/\.py(?::[\w-]+)?$/.test(file)) return null
-  const { compilePythonDag } = await import('./compile-python-dag.ts')
-  return compilePythonDag(file, io)
+/** Reads a document, `FILE.py` or `FILE.py:NAME` as a server gets it. */
+export async function loadFile(file: string, target: Target | null, io: Io): Promise<LoadedDag> {
+  const packed = await packFile(file, target, io)
+  if (target === null) return { ...packed, file }
+  const { fillTarget } = await import('../project/fill-variables.ts')
+  return { ...fillTarget(packed, target), file }
+}
+
+async function packFile(file: string, target: Target | null, io: Io): Promise<PackedDocument> {
+  if (/\.py(?::[\w-]+)?$/.test(file))
+    return (await import('./compile-python-dag.ts')).compilePythonDag(file, target, io)
+  const text = await readInput(file)
+  if (target === null) return packSteps(text, file)
+  return (await import('./pack-document.ts')).packDocument(text, file, { hasUnixLines: true })
 }
 
 export interface Submission {
   readonly client: Client
   readonly io: Io
-  readonly flags: { readonly json?: boolean; readonly plan?: boolean }
+  readonly flags: TargetFlags & {
+    readonly syntaxCheck?: boolean
+    readonly json?: boolean
+    readonly plan?: boolean
+  }
 }
 
 const mostListed = 8
@@ -32,14 +49,26 @@ const mostListed = 8
 export async function submitDocument<Answer extends object>(
   file: string,
   { client, io, flags }: Submission,
-  send: (document: string) => Promise<Answer & { readonly warnings?: readonly ProblemView[] }>,
+  send: (
+    document: string,
+    source: Omit<DagOriginView, 'kind'>,
+  ) => Promise<Answer & { readonly warnings?: readonly ProblemView[] }>,
 ): Promise<Answer> {
-  const { text, bundles, problems, relocate } =
-    (await compileIfPython(file, io)) ?? (await packSteps(await readInput(file), file))
-  if (problems.some(({ severity }) => severity === 'error'))
-    throw Object.assign(new CliFault('invalid', 'the files of an operator cannot be packed', { problems }), {
-      file,
-    })
+  if (isFolder(file))
+    throw usageFault(`${file} is a folder; publish its DAGs with: celeriac apply ${shellWord(file)}`)
+  const target = await findTarget(file, flags)
+  const dag = await loadFile(file, target, io)
+  const { text, bundles, relocate } = dag
+  const problems = [...dag.problems]
+  if (flags.syntaxCheck === true && mayHoldCode(dag))
+    problems.push(...(await (await import('../project/check-code.ts')).warnOfCode([dag])))
+  if (problems.some(isError)) {
+    const isUnpackable = problems.some(({ code }) => code === 'unpackable_file')
+    const message = isUnpackable
+      ? 'the files of an operator cannot be packed'
+      : 'the DAG document has problems'
+    throw Object.assign(new CliFault('invalid', message, { problems }), { file })
+  }
   try {
     // A plan stores nothing, and needs only the hashes.
     for (const { operator, files } of flags.plan === true ? [] : bundles.values()) {
@@ -49,7 +78,11 @@ export async function submitDocument<Answer extends object>(
         io.err(`${operator}: uploading ${paths.slice(0, mostListed).join(', ')}${more}`)
       await client.uploadBundle({ files })
     }
-    const answer = await send(text)
+    const { describeSource } = await import('../project/git-source.ts')
+    const answer = await send(text, {
+      ...(await describeSource(file)),
+      ...(target?.name !== undefined && { project: target.project, target: target.name }),
+    })
     return answer.warnings === undefined
       ? answer
       : { ...answer, warnings: [...problems, ...relocate(answer.warnings)] }

@@ -8,6 +8,7 @@ import { failureLines, noteOf } from '../output/run-table.ts'
 import { stateSign, stateStyle } from '../output/state-style.ts'
 import { decisionHint, valueLines } from '../output/wait-lines.ts'
 import { fit, fitMiddle, pad, padLeft, widthOf } from '../output/text-width.ts'
+import { describeVersion } from '../output/dag-versions.ts'
 
 type Screen = Pick<Io, 'columns' | 'rows' | 'paint'>
 
@@ -65,7 +66,7 @@ function linesBelow(run: RunView, io: Screen): number {
 function headline(run: RunView, now: number, io: Screen): string {
   const state = `${stateSign(run.state)} ${run.state}`
   const took = elapsedText(run.started_at, run.finished_at, now)
-  const version = ` v${run.dag_version}`
+  const version = ` ${describeVersion(run.dag_version)}`
   const after = `${took === '' ? '' : `  ${took}`}`
   const fixed = widthOf(version) + gap + widthOf(state) + widthOf(after)
   const withId = io.columns - fixed - widthOf(run.id) - gap

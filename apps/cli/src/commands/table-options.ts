@@ -1,0 +1,90 @@
+/** The flags with which outputs and data sets are sorted, filtered and charted. */
+import type { TableFilter, TableSort } from '@celeriac/contracts/http'
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { wholeNumber } from './options.ts'
+
+export interface SelectionFlags {
+  readonly where?: readonly TableFilter[]
+  readonly sort?: readonly TableSort[]
+}
+
+export interface PageFlags extends SelectionFlags {
+  readonly offset: number
+  readonly limit: number
+}
+
+export interface ChartFlags extends SelectionFlags {
+  readonly x: string
+  readonly y?: string
+  readonly bins: number
+}
+
+const signs = {
+  '=': 'eq',
+  '==': 'eq',
+  '!=': 'ne',
+  '<>': 'ne',
+  '<': 'lt',
+  '<=': 'le',
+  '>': 'gt',
+  '>=': 'ge',
+  '~': 'contains',
+  '!~': 'not_contains',
+  '^=': 'starts_with',
+} as const
+const condition = /^("[^"]*"|.+?)(?:\s*([=!<>^]=|<>|!~|[=<>~])\s*(.*)| is (not )?null)$/is
+const unquote = (text: string): string => text.replace(/^(["'])((?:(?!\1).)*)\1$/s, '$2')
+
+function addFilter(text: string, earlier: readonly TableFilter[] = []): TableFilter[] {
+  const [, name, sign, value = '', not] = condition.exec(text.trim()) ?? []
+  if (name === undefined)
+    throw new InvalidArgumentError("expected a condition such as 'age>=30' or 'city is null'")
+  if (unquote(value) === value && /\s(and|or)\s|^[=<>~]|^null$/i.test(value))
+    throw new InvalidArgumentError(
+      'repeat --where for each condition, write "is null" for missing values, or put the value in quotes',
+    )
+  const column = unquote(name)
+  if (sign === undefined) return [...earlier, { column, op: not === undefined ? 'is_null' : 'not_null' }]
+  return [...earlier, { column, op: signs[sign as keyof typeof signs], value: unquote(value) }]
+}
+
+const addSort = (text: string, earlier: readonly TableSort[] = []): TableSort[] => [
+  ...earlier,
+  { column: text.replace(/:(asc|desc)$/, ''), descending: text.endsWith(':desc') },
+]
+
+const withFilter = (command: Command): Command =>
+  command.option(
+    '--where <condition>',
+    "keep matching rows, as in 'age>=30'; takes = != < <= > >= ~ (contains) !~ ^= (starts with), is null and is not null; repeatable",
+    addFilter,
+  )
+
+const withSelection = (command: Command): Command =>
+  withFilter(command).option('--sort <column>', 'sort by a column; add :desc to reverse; repeatable', addSort)
+
+export const withPageOptions = (command: Command): Command =>
+  withSelection(command)
+    .option('--offset <count>', 'how many rows to skip', wholeNumber, 0)
+    .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
+
+export const withChartOptions = (command: Command): Command =>
+  withFilter(command)
+    .requiredOption('--x <column>', 'column to chart')
+    .option('--y <column>', 'column of numbers to show in place of the number of rows')
+    .option('--bins <count>', 'maximum number of bars', wholeNumber, 20)
+
+export const withExportOptions = (command: Command, format: 'csv' | 'parquet'): Command =>
+  withSelection(command).addOption(
+    new Option(
+      '--format <format>',
+      'file format of a table; csv is exact, and spreadsheet is CSV in which text stays text in Excel',
+    )
+      .choices(['parquet', 'csv', 'spreadsheet', 'xlsx'])
+      .default(format),
+  )
+
+export const toSelectionQuery = ({ where, sort }: SelectionFlags): { filter?: string; sort?: string } => ({
+  ...(where && { filter: JSON.stringify(where) }),
+  ...(sort && { sort: JSON.stringify(sort) }),
+})

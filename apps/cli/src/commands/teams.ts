@@ -1,0 +1,81 @@
+import type { TeamView } from '@celeriac/contracts'
+import { defaultTeam, ownedKinds, roles, type OwnedKind, type Role } from '@celeriac/core'
+import { Argument } from 'commander'
+import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { connect } from '../client/connect.ts'
+import { usageFault } from '../cli-fault.ts'
+import { oneLine } from '../output/legible.ts'
+
+type MoveFlags = RemoteFlags & Partial<Record<OwnedKind, readonly string[]>>
+
+const describeTeam = ({ name, members = [] }: TeamView): string[] => [
+  name,
+  ...(name === defaultTeam ? ['  every user, with their own role'] : []),
+  ...members.map(({ username, role, sso }) => `  ${username}: ${role}${sso ? ', from single sign-on' : ''}`),
+]
+
+export const teamCommands: AddCommands = (program, { io }) => {
+  const teams = program.command('teams').description('share the installation between teams')
+  const change = (name: string, description: string) =>
+    withServer(teams.command(name))
+      .description(`${description} (admin only)`)
+      .argument('<team>', 'name of the team')
+
+  withServer(teams.command('list'))
+    .description('list teams; admins also see their members')
+    .action(async (flags: RemoteFlags) => {
+      const list = await (await connect(flags)).listTeams()
+      printResult(io, flags, list, () => list.items.flatMap(describeTeam))
+    })
+
+  change('add', 'add a team; from the second team on, only owners can write').action(
+    async (name: string, flags: RemoteFlags) => {
+      const team = await (await connect(flags)).addTeam(name)
+      printResult(
+        io,
+        flags,
+        team,
+        () => `the team ${name} is ready; add members with: celeriac teams grant ${name} USER editor`,
+      )
+    },
+  )
+
+  change('remove', 'remove a team that owns nothing, and its tokens').action(
+    async (name: string, flags: RemoteFlags) => {
+      const team = await (await connect(flags)).removeTeam(name)
+      printResult(io, flags, team, () => `removed the team ${name}`)
+    },
+  )
+
+  change('grant', 'give a user a role in a team')
+    .argument('<user>', 'name or id of the user')
+    .addArgument(new Argument('<role>', 'role in this team').choices(roles))
+    .action(async (team: string, user: string, role: Role, flags: RemoteFlags) => {
+      const member = await (await connect(flags)).grantTeamRole(team, user, { role })
+      printResult(io, flags, member, () => `${member.username} has the role ${role} in ${team}`)
+    })
+
+  change('revoke', 'remove a user from a team')
+    .argument('<user>', 'name or id of the user')
+    .action(async (team: string, user: string, flags: RemoteFlags) => {
+      const member = await (await connect(flags)).revokeTeamRole(team, user)
+      printResult(io, flags, member, () => `${member.username} is no longer in ${team}`)
+    })
+
+  change('move', 'give objects to a team, all or none')
+    .option('--dag <names...>', 'DAGs, with their runs and schedules')
+    .option('--model <names...>', 'models')
+    .option('--dataset <ids...>', 'data sets')
+    .option('--schedule <names...>', 'schedules of plain tasks')
+    .option('--pool <names...>', 'pools')
+    .option('--queue <names...>', 'queues of plain tasks')
+    .action(async (team: string, flags: MoveFlags) => {
+      const objects = ownedKinds.flatMap((kind) => (flags[kind] ?? []).map((name) => ({ kind, name })))
+      if (objects.length === 0) throw usageFault('name what to move, as in --dag nightly --model churn')
+      const move = await (await connect(flags)).moveToTeam(team, { objects })
+      if (flags.json !== true) for (const warning of move.warnings) io.err(`warning: ${oneLine(warning)}`)
+      printResult(io, flags, move, () =>
+        move.moved.map(({ kind, name, from }) => oneLine(`moved ${kind} ${name} from ${from} to ${team}`)),
+      )
+    })
+}

@@ -1,0 +1,125 @@
+import type { Client } from '@celeriac/client'
+import type { ApplyResultView } from '@celeriac/contracts/http'
+import { existsSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { toFault, usageFault } from '../cli-fault.ts'
+import { legible } from '../output/legible.ts'
+import { checkCode } from './check-code.ts'
+import { isExcluded, pathWithin } from './find-files.ts'
+import { identifyFolder, readCommit } from './git-source.ts'
+import { loadFolder, type FolderOptions } from './load-folder.ts'
+import { fileError, inFile, isError, sortProblems, type FileProblem, type LoadedDag } from './loaded-dags.ts'
+import type { Project } from './project-file.ts'
+import { projectFileName } from './targets.ts'
+
+export interface ApplyFlags {
+  readonly dryRun?: boolean
+  readonly prune?: boolean
+  readonly strict?: boolean
+  readonly force?: boolean
+  readonly syntaxCheck: boolean
+}
+
+/** An apply may have to wait for another one. */
+const applyTimeoutMs = 15 * 60_000
+
+/** Plans first, so that nothing is uploaded or changed unless both this machine and the server accept every file. */
+export async function applyFolder(
+  folder: string,
+  { dryRun = false, prune = false, strict = false, force = false, syntaxCheck }: ApplyFlags,
+  options: FolderOptions & { readonly client: Client },
+): Promise<ApplyResultView> {
+  const { client, project, target, progress } = options
+  const root = project?.root ?? resolve(folder)
+  const isWhole = root === resolve(folder)
+  if (prune && !isWhole)
+    throw usageFault(
+      `--prune needs the whole project, and ${folder} is only a part of it; apply ${relative('.', root) || '.'}`,
+    )
+  const commit = await readCommit(root)
+  const { dags, problems: unloaded } = await loadFolder(folder, options)
+  if (dags.length + unloaded.length === 0)
+    throw usageFault(
+      `${folder} holds no DAG, so nothing was changed; name the folder that has the DAGs or their ${projectFileName}, or remove a last DAG with celeriac dags archive`,
+    )
+  const unsendable = [...unloaded, ...dags.flatMap(({ file, problems }) => inFile(file, problems))]
+  const local = [...unsendable, ...(syntaxCheck ? await checkCode(dags) : [])]
+  const shown = (file: string): string => join(folder, relative(folder, join(root, file)))
+  const conclude = (result: ApplyResultView): ApplyResultView => {
+    const remote = result.problems.map((problem) => {
+      const dag = dags[problem.document ?? -1]
+      const file = dag?.file ?? problem.file ?? (problem.dag === null ? '' : `DAG ${problem.dag}`)
+      return { ...problem, ...dag?.relocate([problem])[0], file }
+    })
+    return {
+      valid: result.valid && !local.some((problem) => strict || isError(problem)),
+      applied: result.applied,
+      dags: result.dags.filter(({ change }) => isWhole || change !== 'orphaned'),
+      problems: sortProblems([...local.map((each) => ({ ...each, document: null, dag: null })), ...remote]),
+    }
+  }
+  // To the server, a broken file would look as if it had left the folder.
+  if (unsendable.some(isError)) return conclude({ valid: false, applied: false, dags: [], problems: [] })
+  const request = {
+    project: project?.name ?? (await identifyFolder(root)),
+    target: target?.name,
+    commit,
+    documents: dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) })),
+    prune,
+    strict,
+    force,
+  }
+  progress(`checking ${dags.length} DAG${dags.length === 1 ? '' : 's'} of ${request.project} on the server`)
+  const send = (more: { dry_run: boolean; force?: boolean }): Promise<ApplyResultView> =>
+    client.applyDags({ ...request, ...more }, { timeoutMs: applyTimeoutMs })
+  const plan = await send({ dry_run: true })
+  const doubts = plan.valid ? findDoubtfulPruning(plan, shown, project) : []
+  if (!force) local.push(...doubts)
+  else if (plan.valid) {
+    const { problems } = await send({ dry_run: true, force: false })
+    for (const { message } of [...problems, ...doubts].filter(isError))
+      progress(`--force overrides: ${legible(message)}`)
+  }
+  if (dryRun || !conclude(plan).valid) return conclude(plan)
+  const changed = plan.dags.flatMap(({ change, document }) =>
+    change === 'unchanged' ? [] : (dags[document ?? -1] ?? []),
+  )
+  await uploadBundles(changed, options)
+  try {
+    return conclude(await send({ dry_run: false }))
+  } catch (thrown) {
+    const fault = toFault(thrown)
+    const hint = 'the server has applied either everything or nothing; it is safe to apply again'
+    throw fault.reason === 'unavailable' ? Object.assign(fault, { hint }) : fault
+  }
+}
+
+async function uploadBundles(
+  dags: readonly LoadedDag[],
+  { client, progress }: FolderOptions & { readonly client: Client },
+): Promise<void> {
+  const bundles = new Map(dags.flatMap((dag) => [...dag.bundles]))
+  if (bundles.size > 0)
+    progress(`uploading the code of ${bundles.size} operator${bundles.size === 1 ? '' : 's'}`)
+  for (const { files } of bundles.values()) await client.uploadBundle({ files })
+}
+
+function findDoubtfulPruning(
+  { dags }: ApplyResultView,
+  shown: (file: string) => string,
+  project: Project | null,
+): FileProblem[] {
+  const archived = dags.filter(({ change }) => change === 'archived')
+  const kept = dags.filter(({ change }) => change !== 'archived')
+  // A project file that was copied into another repository has the name of its original.
+  if (project !== null && archived.length > 0 && kept.every(({ change }) => change === 'new')) {
+    const message = `this folder has none of the DAGs that the project ${project.name} has on the server; if it is another project, change its name, and otherwise pass --force`
+    return [fileError(shown(projectFileName), 'invalid_value', message)]
+  }
+  return archived.flatMap(({ name, file }) => {
+    if (file === null || kept.some((each) => each.file === file)) return []
+    if (!existsSync(shown(file)) || isExcluded(shown(file), project)) return []
+    const message = `this file held the DAG ${name}, and now none is found in it; fix it, delete it, or pass --force to archive the DAG`
+    return [fileError(shown(file), 'unloadable_file', message)]
+  })
+}

@@ -1,0 +1,28 @@
+import { spawn } from 'node:child_process'
+import { createInterface } from 'node:readline'
+import { CliFault } from '../cli-fault.ts'
+import { compilerEnvironment } from '../steps/compile-python-dag.ts'
+import type { Target } from './project-file.ts'
+
+/** Runs a job of `celeriac/sdk/folder` in one interpreter, and yields its results. Throws unless the job has finished. */
+export async function* runPythonJob<Result>(
+  python: string,
+  job: 'compile' | 'check',
+  request: object,
+  target: Target | null = null,
+): AsyncGenerator<Result> {
+  const child = spawn(python, ['-P', '-m', 'celeriac.sdk.folder', job], {
+    env: compilerEnvironment(target),
+    stdio: ['pipe', 'pipe', job === 'compile' ? 'inherit' : 'ignore'],
+  })
+  const ended = new Promise((resolve) => child.on('error', resolve).on('exit', resolve))
+  // A broken pipe means that Python has ended, which is reported below.
+  child.stdin.on('error', () => undefined).end(JSON.stringify(request))
+  for await (const line of createInterface({ input: child.stdout }))
+    // A wrapper or a sitecustomize may print before the job starts.
+    if (line.startsWith('{"')) yield JSON.parse(line) as Result
+  if ((await ended) !== 0)
+    throw new CliFault('usage', `${python} did not ${job} the files`, {
+      hint: 'set CELERIAC_PYTHON to a working Python 3.11 or newer',
+    })
+}
