@@ -4,6 +4,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms, type Algorithms } from '../api/algorithms.ts'
 import { connect, disconnect, moveOperators, viewOf } from '../document/commands/index.ts'
 import { manifestOf, type DagDocument, type Edge, type Operator, type Point } from '../document/document.ts'
+import { changeNote, readNotes } from '../document/notes.ts'
 import { fitsWith, reachedFrom, type Fit, type PortEnd } from '../document/ports.ts'
 import { DagGraph } from '../graph/dag-graph.tsx'
 import type { GraphEditing } from '../graph/editing.ts'
@@ -15,6 +16,7 @@ import { OperatorStates, OperatorStatesContext } from '../graph/operator-states.
 import { TemplateGallery } from '../templates/template-gallery.tsx'
 import { useTrialResults } from '../trial/use-trials.ts'
 import { addEntry } from './add-entry.ts'
+import { addNote } from './add-note.ts'
 import { useClipboard } from './clipboard.ts'
 import { CommandButton } from './command-button.tsx'
 import { useEditor, useEditorState, type Editor } from './editor-state.ts'
@@ -33,6 +35,7 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
   const edge = useEditorState((state) => state.edge)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
   const operators = useDrawnOperators(document)
+  const notes = useMemo(() => readNotes(document), [document])
   const view = useRef<GraphView | null>(null)
   const pointer = useRef<Point | undefined>(undefined)
   const editing = useEditing()
@@ -82,6 +85,7 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
             label={t('canvas.label')}
             operators={operators}
             edges={document.edges}
+            notes={notes}
             selected={selected}
             onSelect={editor.select}
             selectedEdge={edge}
@@ -205,6 +209,13 @@ function useEditing(): GraphEditing {
           popup: { kind: 'add', screen, at, ...(from === null ? { after: operator } : { from }) },
         }),
       onAddAt: (at, screen) => editor.set({ popup: { kind: 'add', screen, at } }),
+      onAddAfter: (from, screen) => {
+        editor.select([from.operator])
+        editor.set({ popup: { kind: 'add', screen, at: null, from } })
+      },
+      onAddNote: () => addNote(editor),
+      onNote: (id, change, burst) =>
+        editor.change((document) => changeNote(document, id, change), burst && `${burst} ${id}`),
       onOpen: (id) => {
         editor.select([id])
         editor.host.openForm()

@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue } from '@celeriac/core'
+import type { JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import {
   keepRunReferences,
@@ -7,15 +7,17 @@ import {
   setKey,
   setMaxActiveRuns,
   setName,
-  setSchedule,
+  setScheduleKey,
   setSection,
 } from '../document/commands/index.ts'
 import { AfterField } from '../forms/after-field.tsx'
+import { MetadataFields, OperatorDefaultsFields, StartPausedField } from '../forms/dag-fields.tsx'
 import { DraftScope } from '../forms/drafts.tsx'
 import { FieldFrame } from '../forms/field-frame.tsx'
 import { readScalar, showValue } from '../forms/param-kind.ts'
 import { ParametersField } from '../forms/parameters-field.tsx'
-import { readJson, readTyped } from '../forms/read-typed.ts'
+import { readOrKeep } from '../forms/read-typed.ts'
+import { ScheduleField } from '../forms/schedule-field.tsx'
 import { SchedulingFields } from '../forms/scheduling-fields.tsx'
 import { NotifyField } from '../forms/section-fields.tsx'
 import { TypedInput } from '../forms/typed-input.tsx'
@@ -37,6 +39,12 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
   const given = (key: Parameters<typeof readKey>[1]): JsonValue | undefined => readKey(document, key)
   const schedule = given('schedule')
   const faults = useFaults(null)
+  const fields = {
+    given,
+    faults,
+    onChange: (key: Parameters<typeof readKey>[1], value: JsonValue | undefined) =>
+      editor.change((now) => setKey(now, key, value), key),
+  }
   const section = (key: 'parameters' | 'notify') => ({
     value: document.data[key],
     faults: faults.get(key),
@@ -64,30 +72,16 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
               />
             )}
           </FieldFrame>
-          <FieldFrame
-            label={t('dag.schedule')}
-            description={t('dag.scheduleMore')}
-            faults={faults.get('schedule')}
-          >
-            {(names) => (
-              <TypedInput<JsonValue>
-                {...names}
-                value={schedule}
-                placeholder={t('panel.noSchedule')}
-                show={showValue}
-                read={(text) => {
-                  if (text.trim() === '') return undefined
-                  return text.trim().startsWith('{') ? readJson(text) : text
-                }}
-                onChange={(value) =>
-                  editor.change(
-                    (now) => setSchedule(now, value as string | JsonObject | undefined),
-                    'schedule',
-                  )
-                }
-              />
-            )}
-          </FieldFrame>
+          <MetadataFields {...fields} />
+          <ScheduleField faults={faults.get('schedule')} />
+          {schedule !== undefined && (
+            <StartPausedField
+              schedule={schedule}
+              onChange={(value) =>
+                editor.change((now) => setScheduleKey(now, 'start_paused', value), 'start paused')
+              }
+            />
+          )}
           <AfterField
             schedule={schedule}
             onChange={(after) => editor.change((now) => setAfter(now, after), 'after')}
@@ -110,7 +104,11 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
               />
             )}
           </FieldFrame>
-          <FieldFrame label={t('dag.maxRuns')} description={t('dag.maxRunsMore')}>
+          <FieldFrame
+            label={t('dag.maxRuns')}
+            description={t('dag.maxRunsMore')}
+            faults={faults.get('max_active_runs')}
+          >
             {(names) => (
               <TypedInput<JsonValue>
                 {...names}
@@ -118,26 +116,15 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
                 value={given('max_active_runs')}
                 placeholder={t('settings.noLimit')}
                 show={showValue}
-                fault={t('form.notANumber')}
-                read={(text) =>
-                  text.trim() === ''
-                    ? undefined
-                    : /^[1-9]\d*$/.test(text.trim())
-                      ? readTyped(text, ['integer'])
-                      : null
-                }
+                read={(text) => (text.trim() === '' ? undefined : readOrKeep(text, ['integer']))}
                 onChange={(value) =>
                   editor.change((now) => setMaxActiveRuns(now, value as number | undefined), 'max runs')
                 }
               />
             )}
           </FieldFrame>
-          <SchedulingFields
-            given={given}
-            faults={faults}
-            otherwise={t('settings.notSet')}
-            onChange={(key, value) => editor.change((now) => setKey(now, key, value), key)}
-          />
+          <OperatorDefaultsFields {...fields} />
+          <SchedulingFields {...fields} otherwise={t('settings.notSet')} />
           <NotifyField {...section('notify')} />
         </DraftScope>
       </fieldset>

@@ -22,6 +22,7 @@ import {
   Settings2,
   Square,
   SquareDashedMousePointer,
+  StickyNote,
   Trash2,
   Undo2,
   Upload,
@@ -29,6 +30,7 @@ import {
   Workflow,
   type LucideIcon,
 } from 'lucide-react'
+import { addNote } from './add-note.ts'
 import { copySelected, duplicateSelected, pasteCopied, removeSelected } from './clipboard.ts'
 import type { Editor, EditorState } from './editor-state.ts'
 import { layOut } from './lay-out.ts'
@@ -128,6 +130,7 @@ const table = [
     whyNot: writable,
     run: ({ set }) => set({ popup: { kind: 'add', screen: null, at: null } }),
   }),
+  command('addNote', 'edit', { icon: StickyNote, keys: ['N'], whyNot: all(writable, filled), run: addNote }),
   command('connect', 'edit', {
     icon: Waypoints,
     keys: ['C'],

@@ -4,7 +4,7 @@ import { useAlgorithms } from '../api/algorithms.ts'
 import type { Point } from '../document/document.ts'
 import { manifestOf } from '../document/document.ts'
 import { categoryOf } from '../graph/graph-data.ts'
-import { categoryIcons } from '../graph/operator-node.tsx'
+import { chooseOperatorIcon } from '../ui/operator-icon.tsx'
 import { editorCommands } from './editor-commands.ts'
 import { useEditor } from './editor-state.ts'
 import { showKeys } from './keys.ts'
@@ -44,7 +44,7 @@ export function FindPopup({ screen }: { readonly screen: Point | null }) {
           id: `operator ${id}`,
           label: title,
           detail: id,
-          icon: categoryIcons[category],
+          icon: chooseOperatorIcon({ algoName: manifest?.algo_name, category }),
           tone: category,
           act: () => show(editor, id),
         })

@@ -10,6 +10,7 @@ import { OperatorOutputs } from '../run/output/operator-outputs.tsx'
 import { Note } from '../ui/fault.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Loaded } from '../ui/loaded.tsx'
+import { labelVersion } from '../run/version-label.ts'
 
 /** Each run that is looked into is a request. */
 const mostRuns = 5
@@ -47,7 +48,10 @@ export function LastOutputs({ dag, operator }: { readonly dag: string | null; re
               params={{ run: found.run.id }}
               search={{ operator: operator.id, view: 'outputs' }}
             >
-              {t('data.of', { at: short(found.run.created_at), version: found.run.dag_version })}
+              {t('data.of', {
+                at: short(found.run.created_at),
+                version: labelVersion(found.run.dag_version),
+              })}
             </Link>
             {!isEqual(found.params, operator.params) && <Note tone="warn">{t('data.changed')}</Note>}
             <OperatorOutputs run={found.run.id} operator={found.task} ports={ports} />

@@ -2,7 +2,7 @@ import type { AlgorithmManifest } from '@celeriac/dag'
 import { X } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { disconnect } from '../document/commands/index.ts'
-import { portLetters, type PortPlace } from '../graph/port.tsx'
+import type { PortPlace } from '../graph/port.tsx'
 import { IconButton } from '../ui/button.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import styles from './operator-panel.module.css'
@@ -24,10 +24,9 @@ export function OperatorInputs({ operator, manifest }: OperatorInputsProps) {
         const port: PortPlace = { operator, side: 'in', index }
         return (
           <div key={index}>
-            <span>
+            <span title={type.join(' | ')}>
               {titles.port(port)}
               {required && <b title={t('form.required')}> *</b>}
-              <small title={type.join(' | ')}> {type.map((each) => portLetters[each]).join('/')}</small>
             </span>
             <InputChoice port={port} isRequired={required} />
           </div>

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { manifestOf, type Operator } from '../document/document.ts'
 import { categoryOf } from '../graph/graph-data.ts'
-import { categoryIcons } from '../graph/operator-node.tsx'
+import { OperatorIcon } from '../ui/operator-icon.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import { InputChoice } from './operator-inputs.tsx'
 import styles from './operator-list.module.css'
@@ -89,7 +89,6 @@ function Cells({ operator }: { readonly operator: Operator }) {
   const manifest = manifestOf(useAlgorithms(), operator)
   const isSelected = useEditorState(({ selected }) => selected.has(id))
   const count = useProblemCounts().get(id)
-  const Icon = categoryIcons[categoryOf(operator, manifest)]
   const title = titles.operator(id)
   const what = taskName ?? (manifest === undefined ? algoName : nameOf(manifest))
   return (
@@ -106,7 +105,7 @@ function Cells({ operator }: { readonly operator: Operator }) {
           }}
           onDoubleClick={() => editor.host.openForm()}
         >
-          <Icon size={16} aria-hidden />
+          <OperatorIcon algoName={manifest?.algo_name} category={categoryOf(operator, manifest)} />
           <strong className="ellipsis">{title}</strong>
           <small className="ellipsis">{what === title ? id : `${what} · ${id}`}</small>
         </button>

@@ -10,6 +10,7 @@ import { useRead } from '../api/queries.ts'
 import {
   renameOperator,
   renamingFault,
+  readKey,
   setSetting,
   type OperatorSetting,
 } from '../document/commands/index.ts'
@@ -74,6 +75,7 @@ export function OperatorPanel({
   const faults = useWithTrialFault(useFaults(operator), operator)
   const [tab, setTab] = useState<'params' | 'settings'>('params')
   const { id, algoName, taskName, flow } = operator
+  const defaults = useEditorState((state) => readKey(state.document, 'operator_defaults'))
   const found = manifestOf(algorithms, operator)
   // The form reads and writes each parameter under the name that this operator uses.
   const manifest = flow === null ? found && spellManifest(found, algoName ?? '', operator.params) : found
@@ -116,6 +118,7 @@ export function OperatorPanel({
               <fieldset disabled={isOff} className={styles['fields']}>
                 <Names operator={operator} onChange={change} />
                 <SettingsForm
+                  defaults={defaults}
                   usualExecutor={manifest?.executor}
                   isPreparation={
                     manifest?.executor === 'local' && ['preprocess', 'feature'].includes(manifest.category)

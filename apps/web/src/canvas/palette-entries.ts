@@ -1,8 +1,9 @@
-import { algorithmCategories, portCoercions, type AlgorithmManifest, type PortType } from '@celeriac/dag'
-import { isOnSpark, plainName } from '../api/algorithm-names.ts'
+import { algorithmCategories, type AlgorithmManifest, type PortType } from '@celeriac/dag'
+import { isOnSpark, plainName, shortName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 import { flowAlgorithms, flowManifest } from '../document/flow-manifests.ts'
 import { flowKinds, type FlowKind } from '../document/flow-operators.ts'
+import { listSynonyms, matchesTerm, splitWords } from './palette-words.ts'
 
 /** A node for the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
 export type PaletteEntry =
@@ -42,8 +43,21 @@ function rankOf(entry: PaletteEntry, words: readonly string[]): number | null {
           more: `${entry.kind === 'flow' ? flowWords : `${entry.manifest.category} ${entry.manifest.cn_category}`} ${entry.manifest.description} ${entry.manifest.cn_description}`.toLowerCase(),
         }
   if (entry.kind === 'task' && entry.name !== null) return 0
-  if (words.every((word) => names.includes(word))) return names.startsWith(words[0] ?? '') ? 0 : 1
-  return words.every((word) => names.includes(word) || more.includes(word)) ? 2 : null
+  const synonyms = listSynonyms(idOfEntry(entry))
+  const titles = entry.kind === 'task' ? [] : [entry.manifest.en_name, entry.manifest.cn_name]
+  const phrase = words.join(' ')
+  const isKnownAs = (word: string): boolean =>
+    names.includes(word) || synonyms.some((term) => matchesTerm(word, term))
+  const isNamed = words.every((word) => names.includes(word))
+  const rank = [
+    titles.some((title) => title.toLowerCase() === phrase),
+    synonyms.includes(phrase),
+    isNamed && names.startsWith(words[0] ?? ''),
+    isNamed,
+    words.every(isKnownAs),
+    words.every((word) => isKnownAs(word) || more.includes(word)),
+  ].indexOf(true)
+  return rank < 0 ? null : rank
 }
 
 /** An end that is looking for a partner. */
@@ -52,19 +66,18 @@ export interface Wanted {
   readonly takes?: PortType
   /** …or to give one of these. */
   readonly gives?: readonly PortType[]
+  /** The short names of the algorithms that usually come next, the likeliest first. */
+  readonly likely?: readonly string[]
 }
 
-/** A Model fits a Table port too: it stands for the table that it was fitted on. */
-const isFed = (port: readonly PortType[], type: PortType): boolean =>
-  port.includes(type) || portCoercions.some(({ from, to }) => type === from && port.includes(to))
-
+/** An edge may also lead from a Model to a Table port, but that is rarely meant, so it is not offered. */
 function suits(entry: PaletteEntry, { takes, gives }: Wanted): boolean {
   if (takes === undefined && gives === undefined) return true
   if (entry.kind === 'task') return false
   const { inputs, outputs } = entry.manifest
   return (
-    (takes === undefined || inputs.some(({ type }) => isFed(type, takes))) &&
-    (gives === undefined || outputs.some(({ type }) => isFed(gives, type)))
+    (takes === undefined || inputs.some(({ type }) => type.includes(takes))) &&
+    (gives === undefined || outputs.some(({ type }) => gives.includes(type)))
   )
 }
 
@@ -73,10 +86,9 @@ export function findEntries(
   algorithms: Algorithms,
   { search, wanted = {} }: { readonly search: string; readonly wanted?: Wanted },
 ): readonly PaletteEntry[] {
-  const words = search
-    .toLowerCase()
-    .split(/\s+/)
-    .filter((word) => word !== '')
+  const words = splitWords(search)
+  const { likely = [] } = wanted
+  const likelihood = (entry: PaletteEntry): number => likely.toReversed().indexOf(shortName(idOfEntry(entry)))
   // The categories are listed in the order in which work is done.
   const order = (entry: PaletteEntry): number =>
     entry.kind === 'algorithm'
@@ -99,8 +111,9 @@ export function findEntries(
     .toSorted(
       (a, b) =>
         (words.length === 0 ? 0 : a.rank - b.rank) ||
-        order(a.entry) - order(b.entry) ||
-        needsCluster(a.entry) - needsCluster(b.entry),
+        needsCluster(a.entry) - needsCluster(b.entry) ||
+        likelihood(b.entry) - likelihood(a.entry) ||
+        order(a.entry) - order(b.entry),
     )
     .map(({ entry }) => entry)
 }

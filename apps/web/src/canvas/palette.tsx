@@ -1,10 +1,11 @@
 import { algorithmCategories } from '@celeriac/dag'
 import { useCallback, useMemo, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { isOnSpark, plainName } from '../api/algorithm-names.ts'
+import { isOnSpark } from '../api/algorithm-names.ts'
 import { useAlgorithmName, type Algorithms } from '../api/algorithms.ts'
-import { categoryIcons } from '../graph/operator-node.tsx'
+import { OperatorIcon } from '../ui/operator-icon.tsx'
 import { findEntries, idOfEntry, type PaletteEntry } from './palette-entries.ts'
+import { findAdvice } from './palette-words.ts'
 import styles from './palette.module.css'
 
 /** Type of what is dragged from the palette; its data is the id of the entry. */
@@ -21,7 +22,7 @@ export interface PaletteProps {
 const groupOf = (entry: PaletteEntry) =>
   entry.kind !== 'algorithm' ? entry.kind : isOnSpark(entry.manifest) ? 'spark' : entry.manifest.category
 
-/** All operators by category. Arrows move through them, Enter adds one below the selected operator. */
+/** All operators by category. Arrows move through them. A click or Enter adds one below the selected operator. */
 export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
   const { t } = useTranslation('editor')
   const [search, setSearch] = useState('')
@@ -33,6 +34,15 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
       items: entries.filter((entry) => groupOf(entry) === category),
     }))
     .filter(({ items }) => items.length > 0)
+  const advice = useAdvice()(search)
+  const renderEntry = (entry: PaletteEntry) => (
+    <Entry
+      key={idOfEntry(entry)}
+      entry={entry}
+      isOff={whyNot !== null}
+      onAdd={() => whyNot === null && onAdd(entry)}
+    />
+  )
   const go = (step: number): void => {
     const buttons = [...(frame.current?.querySelectorAll<HTMLElement>('button') ?? [])]
     const at = buttons.indexOf(document.activeElement as HTMLElement)
@@ -59,26 +69,28 @@ export function Palette({ algorithms, whyNot, onAdd }: PaletteProps) {
         placeholder={t('palette.searchShort')}
         value={search}
         onChange={({ target }) => setSearch(target.value)}
-        onKeyDown={({ key }) => {
+        onKeyDown={({ key, nativeEvent }) => {
+          if (nativeEvent.isComposing) return
           const [first] = entries
           if (key === 'Enter' && search !== '' && first !== undefined && whyNot === null) onAdd(first)
         }}
       />
       {whyNot !== null && <p className="hint">{whyNot}</p>}
-      {entries.length === 0 && <p className="hint">{t('palette.nothing')}</p>}
-      {groups.map(({ category, items }) => (
-        <section key={category} aria-label={t(`category.${category}`)}>
-          <h2>{t(`category.${category}`)}</h2>
-          {items.map((entry) => (
-            <Entry
-              key={idOfEntry(entry)}
-              entry={entry}
-              isOff={whyNot !== null}
-              onAdd={() => whyNot === null && onAdd(entry)}
-            />
-          ))}
-        </section>
-      ))}
+      {(advice !== undefined || entries.length === 0) && (
+        <p className="hint" role="status">
+          {advice ?? t('palette.nothing')}
+        </p>
+      )}
+      {search.trim() === '' ? (
+        groups.map(({ category, items }) => (
+          <section key={category} aria-label={t(`category.${category}`)}>
+            <h2>{t(`category.${category}`)}</h2>
+            {items.map(renderEntry)}
+          </section>
+        ))
+      ) : (
+        <div>{entries.map(renderEntry)}</div>
+      )}
     </div>
   )
 }
@@ -93,7 +105,6 @@ function Entry({
   readonly onAdd: () => void
 }) {
   const { name, about, category } = useEntryText()(entry)
-  const Icon = categoryIcons[category]
   return (
     <button
       type="button"
@@ -106,10 +117,10 @@ function Entry({
         dataTransfer.setData(dragType, idOfEntry(entry))
         dataTransfer.effectAllowed = 'copy'
       }}
-      onDoubleClick={onAdd}
-      onKeyDown={({ key }) => key === 'Enter' && onAdd()}
+      // The second click of a double-click must not add another.
+      onClick={({ detail }) => detail < 2 && onAdd()}
     >
-      <Icon size={16} aria-hidden />
+      <OperatorIcon algoName={idOfEntry(entry)} category={category} />
       {name}
     </button>
   )
@@ -124,13 +135,21 @@ export function useEntryText() {
         return { name: t('palette.task'), about: t('palette.taskMore'), category: 'task' } as const
       const { manifest } = entry
       const about = i18n.language === 'zh' ? manifest.cn_description : manifest.description
-      if (entry.kind === 'flow') return { name: nameOf(manifest), about, category: 'flow' } as const
       return {
         name: nameOf(manifest),
-        about: `${plainName(manifest)}: ${about}`,
-        category: manifest.category,
-      }
+        about,
+        category: entry.kind === 'flow' ? 'flow' : manifest.category,
+      } as const
     },
     [t, i18n.language, nameOf],
   )
+}
+
+/** Says how to do what was searched for, if that needs no operator. */
+export function useAdvice(): (search: string) => string | undefined {
+  const { t } = useTranslation('forms')
+  return (search) => {
+    const topic = findAdvice(search)
+    return topic && t(`advice.${topic}`)
+  }
 }

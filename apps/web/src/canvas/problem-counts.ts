@@ -1,21 +1,35 @@
 import { useMemo } from 'react'
-import type { OperatorMark } from '../graph/operator-marks.ts'
-import { useEditorState } from './editor-state.ts'
+import { markProblems, type OperatorMark, type ShownProblem } from '../graph/operator-marks.ts'
+import { problemText, warningText } from '../text/server-text.ts'
+import { useTrialResults } from '../trial/use-trials.ts'
+import { useEditorState, type EditorState } from './editor-state.ts'
+import { useTitles } from './titles.ts'
+
+/** The problems of the document, and the warnings of the results that are still current. */
+export function useProblems(): readonly (EditorState['problems'][number] & ShownProblem)[] {
+  const problems = useEditorState((state) => state.problems)
+  const results = useTrialResults()
+  const titles = useTitles()
+  return useMemo(() => {
+    const known = new Set(problems.map(({ operator_id: id, message }) => `${id} ${message}`))
+    const warnings = [...results].flatMap(([id, { task, change }]) =>
+      (change === null ? (task.warnings ?? []) : [])
+        .filter(({ message }) => !known.has(`${id} ${message}`))
+        .map((warning) => ({
+          ...runWarning,
+          ...warning,
+          operator_id: id,
+          text: warningText(warning, titles.operator),
+        })),
+    )
+    return [...problems.map((problem) => ({ ...problem, text: problemText(problem) })), ...warnings]
+  }, [problems, results, titles])
+}
+
+const runWarning = { severity: 'warning', path: '', line: null, column: null, suggestion: null } as const
 
 /** How many problems each operator has. */
 export function useProblemCounts(): ReadonlyMap<string, OperatorMark> {
-  const problems = useEditorState((state) => state.problems)
-  return useMemo(() => {
-    const counts = new Map<string, OperatorMark>()
-    for (const problem of problems) {
-      const { operator_id: operator } = problem
-      if (operator === undefined) continue
-      const { errors, warnings } = counts.get(operator) ?? { errors: 0, warnings: 0 }
-      counts.set(
-        operator,
-        problem.severity === 'error' ? { errors: errors + 1, warnings } : { errors, warnings: warnings + 1 },
-      )
-    }
-    return counts
-  }, [problems])
+  const problems = useProblems()
+  return useMemo(() => markProblems(problems), [problems])
 }

@@ -1,9 +1,10 @@
 import type { ProblemView } from '@celeriac/contracts/http'
 import { CircleAlert, TriangleAlert } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { problemText } from '../text/server-text.ts'
+import { RowWiseFix } from '../trial/row-wise-fix.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import { show } from './navigate.ts'
+import { useProblems } from './problem-counts.ts'
 import { withSuggestion } from './problem-places.ts'
 import styles from './problem-list.module.css'
 import { useTitles } from './titles.ts'
@@ -21,7 +22,7 @@ export function ProblemList({ onShowText }: ProblemListProps) {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const titles = useTitles()
-  const problems = useEditorState((state) => state.problems)
+  const problems = useProblems()
   const text = useEditorState((state) => state.text)
   const readOnly = useEditorState((state) => state.readOnly)
   const sorted = problems.toSorted(
@@ -48,7 +49,7 @@ export function ProblemList({ onShowText }: ProblemListProps) {
             >
               <Icon size={15} aria-label={t(`problems.${problem.severity}`)} />
               <strong>{operator === null ? '' : titles.operator(operator)}</strong>
-              <span className="ellipsis">{problemText(problem)}</span>
+              <span>{problem.text}</span>
               <small>{problem.line !== null && t('problems.line', { line: problem.line })}</small>
             </button>
             {fixed !== null && (
@@ -56,6 +57,7 @@ export function ProblemList({ onShowText }: ProblemListProps) {
                 {t('problems.fix', { value: problem.suggestion })}
               </button>
             )}
+            <RowWiseFix message={problem.message} />
           </li>
         )
       })}

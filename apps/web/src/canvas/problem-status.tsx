@@ -1,20 +1,23 @@
 import { useTranslation } from 'react-i18next'
 import { usePreviewState } from '../preview/preview-state.ts'
 import { useUncheckedText } from '../preview/reason-text.ts'
-import { useEditorState } from './editor-state.ts'
+import { useProblems } from './problem-counts.ts'
 
 /** The text of the problems bar. It says "No problems" only after the check with data. */
 export function ProblemsStatus() {
-  const { t } = useTranslation(['preview', 'editor'])
+  const { t } = useTranslation(['preview', 'editor', 'canvas'])
   const uncheckedText = useUncheckedText()
-  const problems = useEditorState((state) => state.problems)
+  const problems = useProblems()
   const status = usePreviewState((state) => state.status)
   const previewed = usePreviewState((state) => state.previewed)
   const errors = problems.filter(({ severity }) => severity === 'error').length
   const skipped = [...previewed.values()].filter(({ view }) => view.state === 'skipped').length
   const isSettled = status.kind === 'done' || status.kind === 'empty'
   const parts = [
-    problems.length > 0 && t('editor:problems.count', { errors, warnings: problems.length - errors }),
+    problems.length > 0 &&
+      errors === 0 &&
+      t(problems.length === 1 ? 'canvas:warning' : 'canvas:warnings', { total: problems.length }),
+    errors > 0 && t('editor:problems.count', { errors, warnings: problems.length - errors }),
     problems.length === 0 && isSettled && t('editor:problems.none'),
     status.kind === 'pending' && errors === 0 && t('pending'),
     status.kind === 'unchecked' && errors === 0 && uncheckedText(status),
@@ -24,7 +27,7 @@ export function ProblemsStatus() {
       t('skippedCount', { skipped, all: previewed.size }),
   ]
   return (
-    <span aria-live="polite" className="ellipsis">
+    <span aria-live="polite" className="ellipsis" title={parts.filter(Boolean).join(' · ')}>
       {parts.filter(Boolean).join(' · ')}
     </span>
   )

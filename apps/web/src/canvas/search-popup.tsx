@@ -8,6 +8,8 @@ export interface Found {
   readonly id: string
   readonly label: string
   readonly detail?: string
+  /** A second line. */
+  readonly description?: string
   /** On hover. */
   readonly about?: string
   readonly icon?: LucideIcon
@@ -24,14 +26,16 @@ export interface SearchPopupProps {
   readonly screen: Point | null
   /** Best ones first. */
   readonly find: (search: string) => readonly Found[]
+  /** A sentence to show above the results. */
+  readonly advise?: (search: string) => string | undefined
   readonly onClose: () => void
 }
 
-const size = { width: 320, height: 360 } as const
+const size = { width: 380, height: 420 } as const
 const wide = 560
 
 /** One search for everything on the canvas: type, arrows, Enter. */
-export function SearchPopup({ label, placeholder, screen, find, onClose }: SearchPopupProps) {
+export function SearchPopup({ label, placeholder, screen, find, advise, onClose }: SearchPopupProps) {
   const { t } = useTranslation('editor')
   const [search, setSearch] = useState('')
   const [at, setAt] = useState(0)
@@ -47,9 +51,10 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
   }, [onClose])
   useEffect(() => {
     frame.current?.querySelector('[aria-selected=true]')?.scrollIntoView({ block: 'nearest' })
-  }, [at])
+  }, [at, search])
   const chosen = found[Math.min(at, found.length - 1)]
-  const width = screen === null ? wide : size.width
+  const note = advise?.(search) ?? (found.length === 0 ? t('search.nothing') : undefined)
+  const width = Math.min(screen === null ? wide : size.width, window.innerWidth - 16)
   const place = {
     width,
     left: screen === null ? (window.innerWidth - width) / 2 : within(screen.x, width, window.innerWidth),
@@ -98,6 +103,11 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
           if (!event.nativeEvent.isComposing && press(event.key)) event.preventDefault()
         }}
       />
+      {note !== undefined && (
+        <p className={styles['note']} role="status">
+          {note}
+        </p>
+      )}
       <div id="search-found" role="listbox" aria-label={label} className={styles['found']}>
         {found.map((item, index) => (
           <div
@@ -114,9 +124,9 @@ export function SearchPopup({ label, placeholder, screen, find, onClose }: Searc
             {item.icon !== undefined && <item.icon size={16} aria-hidden />}
             <span className="ellipsis">{item.label}</span>
             <small className="ellipsis">{item.whyNot ?? item.detail}</small>
+            {item.description !== undefined && <p className="ellipsis">{item.description}</p>}
           </div>
         ))}
-        {found.length === 0 && <p className={styles['note']}>{t('search.nothing')}</p>}
       </div>
     </div>
   )

@@ -2,7 +2,7 @@ import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { manifestOf } from '../document/document.ts'
-import { titleOf } from '../graph/graph-data.ts'
+import { labelPort, titleOf } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import { useEditor } from './editor-state.ts'
 
@@ -31,7 +31,7 @@ export function useTitles(): Titles {
       port({ operator, side, index }) {
         const port = of(operator).manifest?.[side === 'in' ? 'inputs' : 'outputs'][index]
         if (port === undefined) return String(index)
-        return (i18n.language === 'zh' ? port.cn_name : undefined) ?? port.name
+        return labelPort(of(operator).manifest, port, i18n.language === 'zh')
       },
     }
   }, [store, algorithms, nameOf, i18n.language])

@@ -17,6 +17,8 @@ export function deferredCalls(calls: TextCalls, data: JsonObject): TextCalls {
       return Promise.resolve()
     },
     open(given) {
+      // Only the data of the first text is known.
+      if (text !== '') return read().then(() => calls.open(given))
       text = given
       return Promise.resolve({ ok: true, data: { value: data } })
     },

@@ -105,6 +105,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
 export const flowAlgorithms: Partial<Readonly<Record<FlowKind, string>>> = {
   file: 'algo_local_wait_file',
   sql: 'algo_local_wait_sql',
+  answer: 'algo_local_wait_http',
   command: 'algo_local_command',
   http: 'algo_local_http',
 }
@@ -112,7 +113,7 @@ export const flowAlgorithms: Partial<Readonly<Record<FlowKind, string>>> = {
 const every = durationField(['Check every', '检查间隔'], 'The time between two checks.', { default: '1m' })
 
 /** A wait writes the algorithm's parameter `param` under the name of its kind, and adds `every`. */
-function asPoll(manifest: AlgorithmManifest, kind: FlowKind, param: string): AlgorithmManifest {
+function asPoll(manifest: AlgorithmManifest, kind: string, param: string): AlgorithmManifest {
   const { [param]: main, ...others } = manifest.params.properties
   const required = [manifest.params['required'] ?? []].flat().map((name) => (name === param ? kind : name))
   const properties = { ...(main && { [kind]: main }), every, ...others }
@@ -125,6 +126,7 @@ export function flowManifest(
   kind: FlowKind,
 ): AlgorithmManifest | undefined {
   const manifest = engineManifests[kind] ?? manifests.get(flowAlgorithms[kind] ?? '')
+  if (manifest !== undefined && kind === 'answer') return asPoll(manifest, 'http', 'path')
   if (manifest === undefined || (kind !== 'file' && kind !== 'sql')) return manifest
   return asPoll(manifest, kind, kind === 'file' ? 'path' : 'query')
 }

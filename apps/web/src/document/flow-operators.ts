@@ -2,13 +2,30 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { isObject, objectIn, withKey } from './json.ts'
 
-export const flowKinds = ['duration', 'time', 'file', 'sql', 'approval', 'run', 'command', 'http'] as const
+export const flowKinds = [
+  'duration',
+  'time',
+  'file',
+  'sql',
+  'answer',
+  'approval',
+  'run',
+  'command',
+  'http',
+] as const
 export type FlowKind = (typeof flowKinds)[number]
 
 export const flowKeys = ['wait', 'run', 'command', 'http'] as const
 
 /** The field that tells one kind of wait from another. It stays in the document while it is empty. */
-const waitFields = { approval: 'approval', file: 'file', sql: 'sql', time: 'until', duration: 'for' } as const
+const waitFields = {
+  approval: 'approval',
+  file: 'file',
+  sql: 'sql',
+  answer: 'http',
+  time: 'until',
+  duration: 'for',
+} as const
 type WaitKind = keyof typeof waitFields
 
 export const isWait = (kind: FlowKind | null): kind is WaitKind => kind !== null && kind in waitFields

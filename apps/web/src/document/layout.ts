@@ -20,7 +20,7 @@ export interface LayoutRequest {
   /** The operators to lay out: all, or the selection. */
   readonly operators: readonly { readonly id: string; readonly at: Point | null }[]
   /** Edges that lead out of them are passed over. */
-  readonly edges: readonly Pick<Edge, 'source' | 'target'>[]
+  readonly edges: readonly (Pick<Edge, 'source' | 'target'> & Partial<Pick<Edge, 'sourcePort'>>)[]
   /** Of every operator. */
   readonly size: { readonly width: number; readonly height: number }
 }
@@ -41,7 +41,9 @@ const decrossInTime: Decross<unknown, unknown> = (layers) =>
 const coordInTime: Coord<unknown, unknown> = (layers, separation) =>
   (sizeOf(layers) > mostStraightened ? coordCenter() : coordGreedy())(layers, separation)
 
-const gap = { x: 40, y: 60 } as const
+const gapX = 24
+/** Rows move closer together as they get more, so that ten of them can be read on a laptop. */
+const chooseGapY = (rows: number): number => (rows <= 8 ? 72 : rows === 10 ? 46 : 58)
 
 /** Places from top to bottom, along the edges. The middle of what had places stays where it was. Gives places, no more. */
 export function layoutOf({ operators, edges, size }: LayoutRequest): ReadonlyMap<string, Point> {
@@ -53,19 +55,36 @@ export function layoutOf({ operators, edges, size }: LayoutRequest): ReadonlyMap
     const [from, to] = [nodes.get(source), nodes.get(target)]
     if (from !== undefined && to !== undefined) drawing.link(from, to, undefined)
   }
-  const layered = sugiyama().nodeSize([size.width, size.height]).gap([gap.x, gap.y])
+  const layered = sugiyama().nodeSize([size.width, size.height]).gap([gapX, 0])
   if (operators.length <= mostOptimal) layered.coord(coordSimplex())(drawing)
   else {
     const layering = operators.length <= mostShortened ? layeringSimplex() : layeringLongestPath()
     layered.layering(layering).decross(decrossInTime).coord(coordInTime)(drawing)
   }
   const places = new Map<string, Point>()
+  const rows = new Set([...nodes.values()].map(({ y }) => y)).size
+  const spread = 1 + chooseGapY(rows) / size.height
+  const sign = countCrossedOutputs(edges, nodes) > 0 ? -1 : 1
   // A layout tells the middles of operators, a document their corners.
-  for (const [id, { x, y }] of nodes) places.set(id, { x: x - size.width / 2, y: y - size.height / 2 })
+  for (const [id, { x, y }] of nodes)
+    places.set(id, { x: sign * x - size.width / 2, y: (y - size.height / 2) * spread })
   const before = middleOf(operators.flatMap(({ at }) => at ?? []))
   const after = middleOf([...places.values()])
   if (before === null || after === null) return rounded(places, { x: 0, y: 0 })
   return rounded(places, { x: before.x - after.x, y: before.y - after.y })
+}
+
+/** The pairs of outputs whose targets stand in the opposite order, less those in order. The layout knows no ports. */
+function countCrossedOutputs(edges: LayoutRequest['edges'], places: ReadonlyMap<string, Point>): number {
+  const previous = new Map<string, { readonly port: number; readonly x: number }>()
+  let count = 0
+  for (const { source, sourcePort: port, target } of edges) {
+    const [x, other] = [places.get(target)?.x, previous.get(source)]
+    if (x === undefined || port == null) continue
+    if (other !== undefined) count -= Math.sign((port - other.port) * Math.round(x - other.x))
+    previous.set(source, { port, x })
+  }
+  return count
 }
 
 const rounded = (places: ReadonlyMap<string, Point>, by: Point): ReadonlyMap<string, Point> =>

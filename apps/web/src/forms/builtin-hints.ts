@@ -5,7 +5,7 @@
 import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 
-/** `x-key` and `x-value` name the two headings of a map, below `fields` in the texts. */
+/** `x-key` and `x-value` name the two headings of a map, below `fields` in the texts. `x-choices` names a group below `choices`. */
 const columnTo = (value: string): JsonObject => ({ 'x-columns': true, 'x-value': value })
 const rename = { ...columnTo('newName'), 'x-key': 'oldName' }
 const prominent = { 'x-prominent': true }
@@ -19,7 +19,10 @@ const hints: readonly (readonly [RegExp, JsonObject])[] = [
   [/^fill_missing\.strategies$/, columnTo('strategy')],
   [/^label_encode\.template$/, columnTo('values')],
   [/^model_\w+\.class_weight$/, { 'x-key': 'label', 'x-value': 'weight' }],
+  [/^python\.mlflow$/, { 'x-connection': true }],
   [/^python\.schema$/, { 'x-json': true }],
+  [/^split_data\.split_type$/, { 'x-choices': 'split' }],
+  [/^standardize\.ddof$/, { 'x-choices': 'ddof' }],
   [/^join\.keys$/, { 'x-paired-with': 'right_keys' }],
   [/^param_search\.(?:method|trials|metric)$/, prominent],
 ]

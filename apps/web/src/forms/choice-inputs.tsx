@@ -7,7 +7,7 @@ import type { ValueInputProps } from './value-props.ts'
 
 export interface Choice {
   readonly value: JsonValue
-  readonly label?: string
+  readonly label?: string | undefined
 }
 
 interface ChoiceSelectProps extends Pick<ValueInputProps, 'names' | 'value'> {

@@ -1,6 +1,6 @@
 import type { DatasetView } from '@celeriac/contracts/http'
 import { encodeExact } from '@celeriac/core'
-import { columnsAfter, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/dag'
+import { columnsAfter, trailBack, trailTo, type ColumnGraph, type PortColumn } from '@celeriac/dag'
 import type { Algorithms } from '../api/algorithms.ts'
 import { manifestOf, type DagDocument } from '../document/document.ts'
 import type { Previewed } from '../preview/preview-state.ts'
@@ -8,19 +8,35 @@ import { currentPreview } from '../preview/same-work.ts'
 
 export type ColumnChoice = PortColumn
 
+export interface InputColumns {
+  readonly columns: readonly ColumnChoice[]
+  /** An operator on the way may change them, and it has not run as it is now. */
+  readonly isGuess: boolean
+}
+
+/** The columns that draft runs wrote, by `PORT OPERATOR`. */
+export type TrialColumns = ReadonlyMap<string, InputColumns>
+
 export interface ColumnSources {
   readonly document: DagDocument
   readonly algorithms: Algorithms
   readonly datasets: readonly DatasetView[]
   readonly previewed?: Previewed
+  readonly tried?: TrialColumns
 }
 
-/** The columns that arrive at an input, as a preview found them, or else by the server's rules. Null if neither knows. */
-export function columnsAt(
-  { document, algorithms, datasets, previewed }: ColumnSources,
+export const columnsAt = (
+  known: ColumnSources,
   operator: string,
   port: number,
-): readonly ColumnChoice[] | null {
+): readonly ColumnChoice[] | null => findInputColumns(known, operator, port)?.columns ?? null
+
+/**
+ * The columns that arrive at an input. They come from the nearest output that a draft run or a preview has seen, or else
+ * from the data set, and the server's rules carry them through the operators in between.
+ */
+export function findInputColumns(known: ColumnSources, operator: string, port: number): InputColumns | null {
+  const { document, algorithms, datasets } = known
   const sources = new Map(
     document.edges.map(({ source, sourcePort, target, targetPort }) => [
       `${targetPort} ${target}`,
@@ -33,22 +49,43 @@ export function columnsAt(
     sourceOf: (input) => sources.get(`${input.port} ${input.operator}`),
   }
   const source = graph.sourceOf({ operator, port })
-  const trail = trailTo(graph, source)
-  const dataset = datasets.find(({ id }) => id === Number(trail?.datasetId))
-  const traced = trail === null || dataset === undefined ? null : columnsAfter(trail, dataset.columns).columns
-  const outputs = source && currentPreview(previewed, document, source.operator)?.outputs
-  const output = outputs?.find((each) => each.port === source?.port)
-  if (output?.columns == null) return traced
-  // The missing values of a sample would be taken for those of the whole table.
-  const tracedNulls = new Map(traced?.map(({ name, nulls }) => [name, nulls]))
-  return output.columns.map(({ name, type, nulls }) => ({
-    name,
-    type: datasetTypeOf(type),
-    nulls: output.is_sample ? (tracedNulls.get(name) ?? null) : nulls,
-  }))
+  const whole = trailTo(graph, source)
+  const dataset = datasets.find(({ id }) => id === Number(whole?.datasetId))
+  const traced = whole && dataset && columnsAfter(whole, dataset.columns)
+  const trail = trailBack(graph, source, (output) => observe(known, output))
+  if (trail === null) return traced ? { columns: traced.columns, isGuess: !traced.isExact } : null
+  const { columns, isExact } = columnsAfter(trail, trail.start.columns)
+  const isGuess = trail.start.isGuess || !isExact
+  if (isGuess && traced?.isExact === true) return { columns: traced.columns, isGuess: false }
+  const tracedNulls = new Map(traced?.columns.map(({ name, nulls }) => [name, nulls]))
+  return {
+    columns: columns.map((column) => ({
+      ...column,
+      nulls: column.nulls ?? tracedNulls.get(column.name) ?? null,
+    })),
+    isGuess,
+  }
 }
 
-function datasetTypeOf(type: string): string {
+/** A current draft run takes precedence over a preview, and a preview over an outdated draft run. */
+function observe(
+  { document, previewed, tried }: ColumnSources,
+  { operator, port }: { readonly operator: string; readonly port: number },
+): InputColumns | null {
+  const ran = tried?.get(`${port} ${operator}`) ?? null
+  if (ran?.isGuess === false) return ran
+  const output = currentPreview(previewed, document, operator)?.outputs.find((each) => each.port === port)
+  if (output?.columns == null) return ran
+  const columns = output.columns.map(({ name, type, nulls }) => ({
+    name,
+    type: datasetTypeOf(type),
+    // The missing values of a sample would be taken for those of the whole table.
+    nulls: output.is_sample ? null : nulls,
+  }))
+  return { columns, isGuess: false }
+}
+
+export function datasetTypeOf(type: string): string {
   if (/^u?int/.test(type)) return 'integer'
   return /^(float|decimal)/.test(type) ? 'number' : type
 }

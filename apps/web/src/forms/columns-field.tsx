@@ -5,6 +5,7 @@ import { Button } from '../ui/button.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import type { ColumnChoice } from './columns-at.ts'
 import styles from './forms.module.css'
+import { GuessNote } from './guess-note.tsx'
 import type { ValueInputProps } from './value-props.ts'
 
 export interface ColumnsFieldProps {
@@ -138,6 +139,7 @@ function ColumnsDialog({ title, value, known, onChange, onClose }: ColumnsDialog
     >
       <div className={styles['form']}>
         {known === null && <p className={styles['note']}>{t('columns.notKnown')}</p>}
+        <GuessNote />
         <input
           className={styles['input']}
           type="search"

@@ -21,6 +21,7 @@ export interface FlowFormProps extends Pick<ParamFormProps, 'manifest' | 'params
 const connectionKinds: Partial<Readonly<Record<FlowKind, readonly string[]>>> = {
   file: ['http'],
   sql: ['postgresql', 'mysql', 'sqlite'],
+  answer: ['http'],
   command: ['command'],
   http: ['http'],
 }
@@ -40,9 +41,7 @@ export function FlowForm({ flow, manifest, params, faults, onChange }: FlowFormP
     if (name === 'output') return { examples: child?.operators.map(({ id }) => id) ?? [] }
     if (flow === 'run' && name === 'parameters') return { properties: describeParameters(child) }
     // These are sent as text, so a header such as `1.50` must stay as it is typed.
-    return (name === 'query' && flow === 'http') || name === 'headers'
-      ? { additionalProperties: { type: 'string' } }
-      : {}
+    return name === 'query' || name === 'headers' ? { additionalProperties: { type: 'string' } } : {}
   }
   const controls: Readonly<Record<string, (input: ValueInputProps) => ReactNode>> = {
     connection: ({ names, value, onChange: change }) => (

@@ -9,6 +9,7 @@ export interface FormInput {
   readonly source: string | null
   /** Null: not known before a run. */
   readonly columns: readonly ColumnChoice[] | null
+  readonly isGuess?: boolean
 }
 
 /** The suggestions that the fields of one operator can offer. */

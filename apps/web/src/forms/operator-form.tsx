@@ -13,15 +13,17 @@ import { keepRunReferences, setParam, setSetting, type OperatorSetting } from '.
 import type { DagDocument, Operator } from '../document/document.ts'
 import { usePreviewed } from '../preview/preview-state.ts'
 import { StepForm } from '../steps/step-form.tsx'
-import { columnsAt } from './columns-at.ts'
+import { findInputColumns } from './columns-at.ts'
 import { DraftScope } from './drafts.tsx'
 import { FlowForm } from './flow-form.tsx'
 import { FormScopeContext, type FormScope } from './form-scope.ts'
+import { GuessNote } from './guess-note.tsx'
 import { ParamForm } from './param-form.tsx'
 import { showValue } from './param-kind.ts'
 import { referenceChoices, ReferenceChoicesContext } from './reference-choices.ts'
 import { TaskForm } from './task-form.tsx'
 import type { FaultsByField } from './use-faults.ts'
+import { useTrialColumns } from './use-trial-columns.ts'
 
 export interface OperatorFormProps {
   readonly dag: string | null
@@ -65,6 +67,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
               {manifest !== undefined && manifest.inputs.length > 0 && (
                 <OperatorInputs operator={id} manifest={manifest} />
               )}
+              <GuessNote />
               {taskName !== null && <TaskForm {...{ operator, faults }} onChange={changeSetting} />}
               {flow !== null && manifest !== undefined && (
                 <FlowForm {...shared} {...{ flow, manifest, params }} />
@@ -94,19 +97,21 @@ function useScope(
   const previewed = usePreviewed()
   const document = useEditorState((state) => state.document)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
+  const tried = useTrialColumns(document, id)
   return useMemo(() => {
     const inputs = (manifest?.inputs ?? []).map(({ name, index }) => {
       const edge = document.edges.find(({ target, targetPort }) => target === id && targetPort === index)
+      const found = edge && findInputColumns({ document, algorithms, datasets, previewed, tried }, id, index)
       return {
         name,
         source: edge === undefined ? null : titles.operator(edge.source),
-        columns:
-          edge === undefined ? null : columnsAt({ document, algorithms, datasets, previewed }, id, index),
+        columns: found?.columns ?? null,
+        isGuess: found?.isGuess === true,
       }
     })
     const own = datasets.find(
       (dataset) => String(dataset.id) === showValue(params['dataset'] ?? params['data_id']),
     )
     return { inputs, columns: own?.columns ?? inputs[0]?.columns ?? null, params, algorithms, isOff }
-  }, [id, params, manifest, document, algorithms, datasets, previewed, titles, isOff])
+  }, [id, params, manifest, document, algorithms, datasets, previewed, tried, titles, isOff])
 }

@@ -8,11 +8,13 @@ import { isWait } from '../document/flow-operators.ts'
 import { FieldFrame, type FieldFault } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import { isReference, readJson, readTyped, Unreadable, type Reading } from './read-typed.ts'
+import { isReference, readJson, readOrKeep, Unreadable, type Reading } from './read-typed.ts'
 import { ReferenceChoicesContext } from './reference-choices.ts'
 import { TypedInput } from './typed-input.tsx'
 
 export interface SettingsFormProps {
+  /** The DAG's `operator_defaults`. */
+  readonly defaults?: JsonValue | undefined
   readonly operator: Operator
   /** That of its algorithm. */
   readonly usualExecutor?: string | undefined
@@ -70,14 +72,7 @@ export function ForEachFields({
               placeholder={t('form.automatic')}
               value={details['max_active']}
               show={showValue}
-              fault={t('form.notANumber')}
-              read={(text) =>
-                text.trim() === ''
-                  ? undefined
-                  : /^[1-9]\d*$/.test(text.trim())
-                    ? readTyped(text, ['integer'])
-                    : null
-              }
+              read={(text) => (text.trim() === '' ? undefined : readOrKeep(text, ['integer']))}
               onChange={(value) => onChange('max_active', value)}
             />
           )}

@@ -3,6 +3,7 @@ import type { JsonObject, JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { useOnce } from '../app/use-once.ts'
 import { textIn } from '../document/json.ts'
 import { withHints } from './builtin-hints.ts'
 import styles from './forms.module.css'
@@ -71,13 +72,14 @@ export function ParamForm({ manifest: given, params, datasets, faults, onChange 
       />
     )
   }
-  const isFaulty = groups.rest.some((name) => faults.has(name))
+  // The fold must not close over a field as soon as its fault is fixed.
+  const wasFaulty = useOnce(groups.rest.some((name) => faults.has(name)))
   return (
     <div className={styles['form']}>
       {groups.first.length === 0 && <p className={styles['note']}>{t('form.noParams')}</p>}
       {groups.first.map(field)}
       {groups.rest.length > 0 && (
-        <details className={styles['fold']} open={isFaulty || undefined}>
+        <details className={styles['fold']} open={wasFaulty || undefined}>
           <summary>{t('form.more', { count: groups.rest.length })}</summary>
           <div className={styles['form']}>{groups.rest.map(field)}</div>
         </details>

@@ -57,6 +57,12 @@ export function readTyped(text: string, types: readonly string[]): Reading {
   return new Unreadable(allows('array', 'object') ? 'json' : 'number')
 }
 
+/** A mistyped number stays as text, so that validation refuses it and nothing runs with the earlier value. */
+export function readOrKeep(text: string, types: readonly string[]): Reading {
+  const value = readTyped(text, types)
+  return value instanceof Unreadable && value.reason === 'number' ? text : value
+}
+
 function readQuoted(text: string): Reading {
   const value = readJson(text)
   return typeof value === 'string' ? value : new Unreadable('quote')

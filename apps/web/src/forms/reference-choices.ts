@@ -11,6 +11,7 @@ const flowValues: Readonly<Record<FlowKind, readonly string[]>> = {
   time: [],
   file: ['path', 'paths', 'count'],
   sql: [''],
+  answer: ['status', 'body', ''],
   approval: ['by', 'comment'],
   run: ['run_id', ''],
   command: ['stdout', 'exit_code', ''],

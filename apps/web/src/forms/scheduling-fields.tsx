@@ -70,8 +70,7 @@ export function SchedulingFields({
                 placeholder={otherwise}
                 value={given(key)}
                 show={showValue}
-                fault={t('form.notANumber')}
-                read={(text) => (text.trim() === '' ? undefined : readers[key](text.trim()))}
+                read={(text) => (text.trim() === '' ? undefined : (readers[key](text.trim()) ?? text))}
                 onChange={(value) => onChange(key, value)}
               />
             )}

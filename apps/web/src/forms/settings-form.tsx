@@ -1,13 +1,13 @@
 import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
-import { needsNoWorker } from '../document/flow-operators.ts'
+import { isWait, needsNoWorker } from '../document/flow-operators.ts'
 import { numberIn, objectIn } from '../document/json.ts'
 import { DraftScope } from './drafts.tsx'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { FailureFields, ForEachFields, SwitchField, type SettingsFormProps } from './outcome-fields.tsx'
 import { readScalar, showValue } from './param-kind.ts'
-import { readTyped } from './read-typed.ts'
+import { readOrKeep } from './read-typed.ts'
 import { SchedulingFields, schedulingKeys } from './scheduling-fields.tsx'
 import { ConfField, ResourcesField } from './section-fields.tsx'
 import { TypedInput } from './typed-input.tsx'
@@ -24,10 +24,11 @@ function SettingsFields(props: SettingsFormProps) {
   const { details, taskName, flow } = operator
   const { t } = useTranslation('editor')
   const { retries } = details
+  const usual = isWait(flow) || flow === 'run' ? {} : objectIn(props.defaults)
   const canRetry = flow === 'run' || !needsNoWorker(flow)
   const canReserve = taskName === null && !needsNoWorker(flow)
   const isJob = (details['executor'] ?? usualExecutor) === 'dc'
-  const count = numberIn(retries)
+  const count = typeof retries === 'string' ? retries : numberIn(retries)
   const given: JsonObject = count !== null ? { max: count } : objectIn(retries)
   const setRetries = (name: string, value: JsonValue | undefined): void => {
     const next = Object.fromEntries(
@@ -51,17 +52,12 @@ function SettingsFields(props: SettingsFormProps) {
             <TypedInput<JsonValue>
               {...names}
               inputMode="numeric"
-              placeholder={flow === 'file' || flow === 'sql' ? '3' : '0'}
+              placeholder={
+                isWait(flow) ? '3' : showValue(objectIn(usual['retries'])['max'] ?? usual['retries'] ?? 0)
+              }
               value={given['max']}
               show={showValue}
-              fault={t('form.notANumber')}
-              read={(text) =>
-                text.trim() === ''
-                  ? undefined
-                  : /^\d+$/.test(text.trim())
-                    ? readTyped(text, ['integer'])
-                    : null
-              }
+              read={(text) => (text.trim() === '' ? undefined : readOrKeep(text, ['integer']))}
               onChange={(value) => setRetries('max', value)}
             />
           )}
@@ -94,7 +90,7 @@ function SettingsFields(props: SettingsFormProps) {
         {(names) => (
           <TypedInput<JsonValue>
             {...names}
-            placeholder={t('settings.noLimit')}
+            placeholder={showValue(usual['timeout'] ?? t('settings.noLimit'))}
             value={details['timeout']}
             show={showValue}
             fault=""

@@ -77,7 +77,10 @@ export function TypedInput<Value>(props: TypedInputProps<Value>) {
       )}
       {message !== undefined && (
         <p className={styles['fault']} role="alert">
-          {t('unreadable.notApplied', { message })}
+          {t('unreadable.notApplied', { message })}{' '}
+          {/^.{1,40}$/.test(textOf(value))
+            ? t('unreadable.still', { value: textOf(value) })
+            : t('unreadable.unchanged')}
         </p>
       )}
       {list !== undefined && (

@@ -7,7 +7,15 @@ import { CodeField } from './code/code-field.tsx'
 import { FormScopeContext } from './form-scope.ts'
 import styles from './forms.module.css'
 import { showValue } from './param-kind.ts'
-import { anyTypes, longIntegerType, readItems, readTyped, showItems, showTyped } from './read-typed.ts'
+import {
+  anyTypes,
+  longIntegerType,
+  readItems,
+  readOrKeep,
+  readTyped,
+  showItems,
+  showTyped,
+} from './read-typed.ts'
 import { EitherInput } from './rows/either-input.tsx'
 import { ListRows } from './rows/list-rows.tsx'
 import { MapRows } from './rows/map-rows.tsx'
@@ -43,12 +51,17 @@ function ShapedInput(props: NestingProps) {
   const { columns } = useContext(FormScopeContext)
   const standard = schema['default']
   const placeholder = textIn(schema['x-placeholder']) ?? (standard === null ? t('form.automatic') : undefined)
+  const nameChoice = (choice: JsonValue): string | undefined => {
+    const groups: Record<string, Record<string, string>> = own('choices', { returnObjects: true })
+    const words = Object.entries(groups[textIn(schema['x-choices']) ?? ''] ?? {})
+    return words.find(([code]) => code === showValue(choice))?.[1]
+  }
   switch (shapeOf(schema)) {
     case 'choice':
       return (
         <ChoiceSelect
           {...{ names, value, standard, onChange }}
-          choices={enumOf(schema).map((choice) => ({ value: choice }))}
+          choices={enumOf(schema).map((choice) => ({ value: choice, label: nameChoice(choice) }))}
         />
       )
     case 'choices':
@@ -89,7 +102,7 @@ function ShapedInput(props: NestingProps) {
             given === null && standard === null && declared.length < 3 ? '' : showTyped(given, types)
           }
           read={(text) =>
-            (types.includes('string') ? text : text.trim()) === '' ? undefined : readTyped(text, types)
+            (types.includes('string') ? text : text.trim()) === '' ? undefined : readOrKeep(text, types)
           }
         />
       )

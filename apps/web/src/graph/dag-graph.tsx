@@ -7,23 +7,27 @@ import {
   useStore,
   type NodeChange,
 } from '@xyflow/react'
-import { Maximize, Minus, Plus } from 'lucide-react'
+import { Maximize, Minus, Plus, StickyNote as NoteIcon } from 'lucide-react'
 import '@xyflow/react/dist/style.css'
 import { useContext, useEffect, useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { usePreferences } from '../app/preferences.ts'
 import type { Edge, Point } from '../document/document.ts'
+import type { CanvasNote } from '../document/notes.ts'
 import { IconButton } from '../ui/button.tsx'
+import { arrangePorts } from './arrange-ports.ts'
 import styles from './dag-graph.module.css'
 import { explainEdges } from './edge-meanings.ts'
 import { EdgeRouter } from './edge-router.ts'
 import { EditingContext, type GraphEditing } from './editing.ts'
+import { nodeSize, toCanvas, toDocument } from './geometry.ts'
 import { operatorSize, type GraphData, type GraphOperator } from './graph-data.ts'
 import { scales, useGraphView, type GraphView } from './graph-view.ts'
 import { OperatorMarksContext } from './operator-marks.ts'
 import { handlesOf, OperatorNode, type OperatorFlowNode } from './operator-node.tsx'
 import { Overview } from './overview.tsx'
 import { WhyNotContext, type WhyNot } from './port.tsx'
+import { StickyNote } from './sticky-note.tsx'
 import { useConnecting } from './use-connecting.ts'
 import { useFirstView } from './use-first-view.ts'
 import { useGraphWindow } from './use-graph-window.ts'
@@ -38,6 +42,7 @@ const smallGraph = 60
 export interface DagGraphProps extends GraphData {
   /** Read aloud. */
   readonly label: string
+  readonly notes: readonly CanvasNote[]
   readonly selected?: ReadonlySet<string>
   readonly onSelect?: (ids: ReadonlySet<string>) => void
   readonly selectedEdge?: Edge | null
@@ -63,25 +68,34 @@ const none: ReadonlySet<string> = new Set()
 const nothing = { operators: [], edges: [] }
 
 function Graph(props: DagGraphProps) {
-  const { label, operators, selected = none, onSelect, selectedEdge = null, onSelectEdge } = props
-  const { editing = null, onReady, start } = props
+  const { label, selected = none, onSelect, selectedEdge = null, onSelectEdge } = props
+  const { editing = null, notes, onReady, start } = props
+  // In a large graph, operators must stay the same objects, so that a change draws only one.
+  const operators = useMemo(
+    () =>
+      props.operators.length > smallGraph
+        ? props.operators
+        : arrangePorts({ operators: props.operators, edges: props.edges }),
+    [props.operators, props.edges],
+  )
   const { theme } = usePreferences()
   const { clear, describe } = useContext(OperatorMarksContext)
-  const view = useGraphView()
+  const view = useGraphView(notes)
   const [drag, setDrag] = useState<{ readonly ids: ReadonlySet<string>; readonly by: Point } | null>(null)
   const byId = useMemo(() => new Map(operators.map((operator) => [operator.id, operator])), [operators])
   const { edges, meanings } = useMemo(
     () => explainEdges({ operators, edges: props.edges }, byId),
     [operators, props.edges, byId],
   )
-  const router = useMemo(() => new EdgeRouter(operators.map(({ at }) => at)), [operators])
+  const router = useMemo(() => new EdgeRouter(operators), [operators])
+  const sources = useMemo(() => new Set(edges.map(({ source }) => source)), [edges])
   const hasSize = useStore(({ width }) => width > 0)
   useEffect(() => {
     if (hasSize) onReady?.(view)
     // Once.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [hasSize])
-  const onTouch = useFirstView({ view, operators, selected, start, hasSize })
+  useFirstView({ view, operators, selected, start, hasSize })
   // This comes after the first view, so that nothing is drawn for a place that nobody gets to see.
   const window = useGraphWindow(hasSize)
 
@@ -94,11 +108,15 @@ function Graph(props: DagGraphProps) {
   const nodes = useMemo(
     () =>
       part.operators.map((operator) => {
-        const node = nodeOf(operator, selected.has(operator.id), describe?.(operator.id))
+        const node = nodeOf(
+          dataOf(operator, !sources.has(operator.id)),
+          selected.has(operator.id),
+          describe?.(operator.id),
+        )
         if (drag?.ids.has(operator.id) !== true) return node
-        return { ...node, position: { x: operator.at.x + drag.by.x, y: operator.at.y + drag.by.y } }
+        return { ...node, position: toCanvas({ x: operator.at.x + drag.by.x, y: operator.at.y + drag.by.y }) }
       }),
-    [part, selected, drag, describe],
+    [part, selected, drag, describe, sources],
   )
   const chosenEdge = selectedEdge === null ? null : idOfEdge(selectedEdge)
   const dragged = drag?.ids ?? none
@@ -110,6 +128,7 @@ function Graph(props: DagGraphProps) {
           wireOf(edge, meanings.get(edge) ?? {}, {
             isSelected: idOfEdge(edge) === chosenEdge,
             isFaded: clear !== null && !(clear.has(edge.source) && clear.has(edge.target)),
+            type: byId.get(edge.source)?.outputs[edge.sourcePort ?? -1]?.types[0],
             isDragged: dragged.has(edge.source) || dragged.has(edge.target),
           }),
         ),
@@ -144,7 +163,8 @@ function Graph(props: DagGraphProps) {
       if (each.type === 'position' && each.position !== undefined && each.dragging === true) {
         const from = byId.get(each.id)?.at
         if (from === undefined) continue
-        const by = { x: Math.round(each.position.x - from.x), y: Math.round(each.position.y - from.y) }
+        const to = toDocument(each.position)
+        const by = { x: Math.round(to.x - from.x), y: Math.round(to.y - from.y) }
         setDrag({ ids: next.has(each.id) ? next : new Set([each.id]), by })
       }
     }
@@ -189,10 +209,6 @@ function Graph(props: DagGraphProps) {
             zoomOnDoubleClick={editing === null}
             connectionRadius={28}
             nodeDragThreshold={3}
-            onMoveStart={(event) => {
-              // Who edits must find things where they were, even after a mere click.
-              if (event !== null && editing !== null) onTouch()
-            }}
             onNodesChange={change}
             onNodeDragStop={drop}
             onSelectionDragStop={drop}
@@ -213,12 +229,13 @@ function Graph(props: DagGraphProps) {
             {...connecting}
           >
             {/* The dots are drawn anew in each step of a pan, and a large graph needs that time. */}
-            {window?.isFar === false && operators.length <= smallGraph && <Background gap={24} />}
+            {window?.isFar === false && operators.length <= smallGraph && <Background gap={20} size={1.6} />}
             {nodes.map(({ id, position, data: { operator } }) =>
               operator.condition === undefined ? null : (
                 <ConditionGate key={id} condition={operator.condition} at={position} />
               ),
             )}
+            {window?.isFar === false && notes.map((note) => <StickyNote key={note.id} note={note} />)}
             {operators.length > 0 && <ViewControls view={view} operators={operators} />}
           </ReactFlow>
         </EdgeRouterContext>
@@ -227,26 +244,25 @@ function Graph(props: DagGraphProps) {
   )
 }
 
-const nodeOf = (
-  operator: GraphOperator,
-  isSelected: boolean,
-  description: string | undefined,
-): OperatorFlowNode => ({
-  id: operator.id,
+type NodeData = OperatorFlowNode['data']
+
+const nodeOf = (data: NodeData, isSelected: boolean, description: string | undefined): OperatorFlowNode => ({
+  id: data.operator.id,
   type: 'operator',
-  position: operator.at,
-  data: dataOf(operator),
+  position: toCanvas(data.operator.at),
+  data,
   selected: isSelected,
-  ariaLabel: description ?? operator.title,
-  ...operatorSize,
-  measured: operatorSize,
-  handles: handlesOf(operator),
+  ariaLabel: description ?? data.operator.title,
+  ...nodeSize,
+  measured: nodeSize,
+  handles: handlesOf(data.operator),
 })
 
-const known = new WeakMap<GraphOperator, { readonly operator: GraphOperator }>()
+const known = new WeakMap<GraphOperator, NodeData>()
 /** The same object for the same operator, so that React leaves it alone. */
-function dataOf(operator: GraphOperator): { readonly operator: GraphOperator } {
-  const data = known.get(operator) ?? { operator }
+function dataOf(operator: GraphOperator, isLast: boolean): NodeData {
+  const old = known.get(operator)
+  const data = old?.isLast === isLast ? old : { operator, isLast }
   known.set(operator, data)
   return data
 }
@@ -257,9 +273,13 @@ const operatorAt = (operators: readonly GraphOperator[], { x, y }: Point): Graph
   )
 
 function ViewControls({ view, operators }: Pick<GraphData, 'operators'> & { readonly view: GraphView }) {
-  const { t } = useTranslation()
+  const { t } = useTranslation(['common', 'editor'])
+  const editing = useContext(EditingContext)
   return (
     <Panel position="bottom-left" className={styles['controls'] ?? ''}>
+      {editing !== null && (
+        <IconButton icon={NoteIcon} label={t('editor:command.addNote')} onPress={editing.onAddNote} />
+      )}
       <IconButton icon={Plus} label={t('graph.larger')} onPress={() => view.zoomBy(1.3)} />
       <IconButton icon={Minus} label={t('graph.smaller')} onPress={() => view.zoomBy(1 / 1.3)} />
       <IconButton icon={Maximize} label={t('graph.fit')} onPress={() => view.fit(operators)} />

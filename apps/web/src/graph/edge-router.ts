@@ -1,6 +1,6 @@
-/** Finds a way around the operators for an edge whose curve would pass behind one. */
+/** Finds a way around the operators for an edge whose curve would pass behind one, or touch another port. */
 import type { Point } from '../document/document.ts'
-import { operatorSize } from './graph-data.ts'
+import { measureBox, measurePorts, type OperatorShape } from './geometry.ts'
 import { boundsOfPoints, grownBy, overlaps, type Rect } from './view-window.ts'
 
 export interface EdgeEnds {
@@ -11,8 +11,9 @@ export interface EdgeEnds {
 }
 
 /** The distances from an operator at which edges pass. Above and below, they stay clear of its ports. */
-const lanes = { left: [20, 12], top: [30, 22] }
+const lanes = { left: [24, 14], top: [23, 14] }
 const clearance = 6
+const portClearance = 4
 /** Costs, in pixels of length: of a bend, and of each step along an edge from another port. */
 const bendCost = 40
 const sharedCost = 120
@@ -38,13 +39,12 @@ interface Stretch {
 
 /** Routes the edges of one arrangement of operators. Later edges avoid the lanes of earlier ones. */
 export class EdgeRouter {
-  readonly #boxes: readonly Rect[]
+  readonly #operators: readonly { readonly box: Rect; readonly shape: OperatorShape }[]
   readonly #taken: Stretch[] = []
   readonly #routes = new Map<string, readonly Point[] | null>()
 
-  constructor(corners: readonly Point[]) {
-    const { width, height } = operatorSize
-    this.#boxes = corners.map(({ x, y }) => ({ left: x, top: y, right: x + width, bottom: y + height }))
+  constructor(shapes: readonly OperatorShape[]) {
+    this.#operators = shapes.map((shape) => ({ box: measureBox(shape.at), shape }))
   }
 
   /** Returns the corners of a detour, or null if the curve is clear or there is no way around. */
@@ -54,24 +54,42 @@ export class EdgeRouter {
     const known = this.#routes.get(key)
     if (known !== undefined) return known
     const area = grownBy(boundsOfPoints([from, to]), reach)
-    const near = this.#boxes.filter((box) => overlaps(box, area))
-    const isClear = sampleCurve(ends).every(({ x, y }) => {
-      const dot = { left: x, top: y, right: x, bottom: y }
-      return !near.some((box) => overlaps(box, dot))
-    })
-    const route = isClear ? null : this.#findDetour(ends, near, grownBy(area, reach))
+    const wider = grownBy(area, reach)
+    const around = this.#operators.filter(({ box }) => overlaps(box, wider))
+    const near = around.map(({ box }) => box).filter((box) => overlaps(box, area))
+    const ports = around
+      .flatMap(({ shape }) => [...measurePorts(shape, 'inputs'), ...measurePorts(shape, 'outputs')])
+      .map((box) => grownBy(box, portClearance))
+    // Rows this close have no lane between their ports, and a detour would circle whole operators.
+    const isTight = !ends.isSideways && Math.abs(to.y - from.y) < 10
+    const obstacles = [
+      ...near,
+      ...ports.filter((box) => !isTight && overlaps(box, area) && !contains(box, from) && !contains(box, to)),
+    ]
+    const isClear = sampleCurve(ends).every((point) => !obstacles.some((box) => contains(box, point)))
+    const walls = around.map(({ box }) => grownBy(box, clearance))
+    // Between operators that stand very close, no way may avoid the ports.
+    const route = isClear
+      ? null
+      : (this.#findDetour(ends, near, [...walls, ...ports], wider) ??
+        this.#findDetour(ends, near, walls, wider))
     this.#routes.set(key, route)
     return route
   }
 
   /** A* on the grid of the lanes beside the nearby operators. */
-  #findDetour({ from, to, isSideways }: EdgeEnds, near: readonly Rect[], area: Rect): Point[] | null {
-    const [stubX, stubY] = isSideways ? [8, 0] : [0, 15]
+  #findDetour(
+    { from, to, isSideways }: EdgeEnds,
+    near: readonly Rect[],
+    walls: readonly Rect[],
+    area: Rect,
+  ): Point[] | null {
+    const [stubX, stubY] = isSideways ? [8, 0] : [0, 5]
     const start = { x: from.x + stubX, y: from.y + stubY }
     const end = { x: to.x - stubX, y: to.y - stubY }
+    if (walls.some((wall) => contains(wall, end))) return null
     const xs = listLanes([start.x, end.x], near, 'left', 'right')
     const ys = listLanes([start.y, end.y], near, 'top', 'bottom')
-    const walls = this.#boxes.filter((box) => overlaps(box, area)).map((box) => grownBy(box, clearance))
     const port = `${from.x} ${from.y}`
     const taken = this.#taken.filter((each) => each.port !== port && overlaps(each.box, area))
     const [column, row] = [xs.indexOf(start.x), ys.indexOf(start.y)]
@@ -121,6 +139,9 @@ export class EdgeRouter {
     return corners
   }
 }
+
+const contains = ({ left, top, right, bottom }: Rect, { x, y }: Point): boolean =>
+  x > left && x < right && y > top && y < bottom
 
 const directions = [
   [1, 0],

@@ -1,8 +1,8 @@
 import type { AlgorithmManifest, PortType } from '@celeriac/dag'
-import { isOnSpark } from '../api/algorithm-names.ts'
+import { isOnSpark, shortName } from '../api/algorithm-names.ts'
 import type { Edge, Operator, Point } from '../document/document.ts'
 
-/** All operators have one size, so that nothing has to be measured. */
+/** The size of every operator in the coordinates of documents. `geometry.ts` has the size on the canvas. */
 export const operatorSize = { width: 184, height: 58 } as const
 
 export interface GraphPort {
@@ -10,6 +10,8 @@ export interface GraphPort {
   readonly name: string
   /** In the language of the page, where the manifest has one. */
   readonly label: string
+  /** Optional and without an edge. Its name is shown only while somebody works on the operator. */
+  readonly isSpare?: boolean
   readonly types: readonly PortType[]
 }
 
@@ -20,6 +22,9 @@ export interface GraphOperator {
   /** Its other name: that of the document, or of what it does; else its id. */
   readonly subtitle: string
   readonly category: AlgorithmManifest['category'] | 'flow' | 'task' | 'unknown'
+  /** The icon and the summary are derived from these, once the operator is in view. */
+  readonly written?: Operator
+  readonly manifest?: AlgorithmManifest | undefined
   readonly isOnSpark?: boolean
   /** It has a `for_each`. */
   readonly isRepeated?: boolean
@@ -73,8 +78,6 @@ export function graphOperator(
     readonly isChinese?: boolean
   },
 ): GraphOperator {
-  const label = (port: { readonly name: string; readonly cn_name?: string | undefined }): string =>
-    (isChinese ? port.cn_name : undefined) ?? port.name
   const title = titleOf(operator, manifest, nameOf)
   const { when } = operator.details
   const algorithm = manifest === undefined ? null : nameOf(manifest)
@@ -84,6 +87,8 @@ export function graphOperator(
     title,
     subtitle: others[0] ?? operator.id,
     category: categoryOf(operator, manifest),
+    written: operator,
+    manifest,
     isRepeated: operator.details['for_each'] != null,
     condition: ['string', 'boolean'].includes(typeof when) ? String(when as string | boolean) : undefined,
     references: operator.references,
@@ -92,17 +97,29 @@ export function graphOperator(
     inputs: (manifest?.inputs ?? []).map((port) => ({
       index: port.index,
       name: port.name,
-      label: label(port),
+      label: labelPort(manifest, port, isChinese),
       types: port.type,
     })),
     outputs: (manifest?.outputs ?? []).map((port) => ({
       index: port.index,
       name: port.name,
-      label: label(port),
+      label: labelPort(manifest, port, isChinese),
       types: [port.type],
     })),
   }
 }
 
-/** Where a port stands on the edge of its operator, as a share of the width. */
-export const portShare = (index: number, count: number): number => (index + 1) / (count + 1)
+const splitLabels = new Map([
+  ['first', { en: 'training', zh: '训练集' }],
+  ['second', { en: 'held out', zh: '留出集' }],
+])
+
+/** The name of a port for people. Documents and programs call the outputs of a split `first` and `second`. */
+export function labelPort(
+  manifest: AlgorithmManifest | undefined,
+  port: { readonly name: string; readonly cn_name?: string | undefined },
+  isChinese: boolean,
+): string {
+  const own = shortName(manifest?.algo_name ?? '') === 'split_data' ? splitLabels.get(port.name) : undefined
+  return (isChinese ? (own?.zh ?? port.cn_name) : own?.en) ?? port.name
+}

@@ -1,21 +1,33 @@
-import { getViewportForBounds, useReactFlow, useStoreApi } from '@xyflow/react'
-import { useMemo } from 'react'
+import { useReactFlow, useStoreApi } from '@xyflow/react'
+import { useEffect, useMemo, useRef } from 'react'
 import type { Point } from '../document/document.ts'
+import { measureBox, noteSize, stretch, toCanvas, toDocument } from './geometry.ts'
 import { operatorSize, type GraphOperator } from './graph-data.ts'
 import { viewOf } from './use-graph-window.ts'
-import { boundsOf, type Rect } from './view-window.ts'
+import { boundsOf, boundsOfPoints, type Rect } from './view-window.ts'
 
 export const scales = { least: 0.02, most: 2 } as const
 
+/** At this scale, the text of an operator is 12 pixels high. */
+const legibleScale = 12 / 13
 /** Kept free around what is brought into view. */
-const margin = 24
+const margin = 18
+/** Screen pixels around a fitted graph. Detours and the buttons of the selected operator need the room at the sides. */
+const padding = { x: 48, y: 16 }
 
-/** Where the graph is looked at from. */
+const listCorners = ({ left, top, right, bottom }: Rect): Point[] => [
+  { x: left, y: top },
+  { x: right, y: bottom },
+]
+
+/** Where the graph is looked at from. Places in the graph are in the coordinates of the document. */
 export interface GraphView {
-  /** All of these in view. */
+  /** Brings these operators into view, and the notes too unless that makes the operators illegible. */
   fit(operators: Iterable<GraphOperator>): void
+  /** Whether nobody has panned or zoomed since the last `fit`. */
+  isFitted(): boolean
   /** Moves only when it is out of view, or too small to read. */
-  reveal(operator: GraphOperator): void
+  reveal(operator: Pick<GraphOperator, 'at'>): void
   zoomBy(factor: number): void
   zoomTo(scale: number): void
   place(view: { readonly at: Point; readonly scale: number }): void
@@ -24,37 +36,60 @@ export interface GraphView {
   toGraph(screen: Point): Point
   /** The middle of what is seen, in the graph. */
   middle(): Point
-  /** The operator gets the focus of the keyboard, once it is drawn. */
+  /** The operator or note gets the focus of the keyboard, once it is drawn. */
   focus(id: string): void
   /** The part of the graph that is in view. */
   seen(): Rect
 }
 
-export function useGraphView(): GraphView {
+export function useGraphView(notes: readonly Point[]): GraphView {
   const flow = useReactFlow()
   const store = useStoreApi()
+  const latestNotes = useRef(notes)
+  const fitted = useRef('')
+  useEffect(() => {
+    latestNotes.current = notes
+  }, [notes])
   return useMemo(() => {
     const seen = (): Rect => viewOf(store.getState())
+    const isFitted = (): boolean => fitted.current === store.getState().transform.join()
     const middle = (): Point => {
       const { left, top, right, bottom } = seen()
-      return { x: (left + right) / 2, y: (top + bottom) / 2 }
+      return { x: Math.round((left + right) / 2), y: Math.round((top + bottom) / 2) }
     }
     return {
       fit(operators) {
         const bounds = boundsOf(operators)
         const { width, height } = store.getState()
         if (bounds === null || width === 0) return
-        const { left: x, top: y, right, bottom } = bounds
-        const box = { x, y, width: right - x, height: bottom - y }
-        void flow.setViewport(getViewportForBounds(box, width, height, scales.least, 1.1, 0.12))
+        const boxes = latestNotes.current.map((note) => measureBox(note, noteSize))
+        const corners = listCorners(bounds).map(toCanvas)
+        const chooseZoom = (box: Rect): number =>
+          Math.min(
+            1,
+            (width - 2 * padding.x) / (box.right - box.left),
+            (height - 2 * padding.y) / (box.bottom - box.top),
+          )
+        const [bare, whole] = [
+          boundsOfPoints(corners),
+          boundsOfPoints([...corners, ...boxes.flatMap(listCorners)]),
+        ]
+        const shown = chooseZoom(whole) >= Math.min(legibleScale, chooseZoom(bare)) ? whole : bare
+        const { left, top, right, bottom } = shown
+        const zoom = Math.max(scales.least, chooseZoom(shown))
+        const x = Math.round((width - (left + right) * zoom) / 2)
+        const y = Math.round((height - (top + bottom) * zoom) / 2)
+        fitted.current = [x, y, zoom].join()
+        void flow.setViewport({ x, y, zoom })
       },
+      isFitted,
       reveal({ at: { x, y } }) {
         const { width, height } = operatorSize
         const box = { left: x, top: y, right: x + width, bottom: y + height }
         const scale = flow.getZoom()
         const view = seen()
         if (scale < 0.5) {
-          void flow.setCenter(x + width / 2, y + height / 2, { zoom: 0.8 })
+          void flow.setCenter((x + width / 2) * stretch.x, (y + height / 2) * stretch.y, { zoom: 0.8 })
           return
         }
         // No further than needed: one keeps seeing what one was looking at.
@@ -66,7 +101,9 @@ export function useGraphView(): GraphView {
         ]
         if (right === 0 && down === 0) return
         const now = flow.getViewport()
-        void flow.setViewport({ x: now.x + right * scale, y: now.y + down * scale, zoom: scale })
+        const next = { x: now.x + right * stretch.x * scale, y: now.y + down * stretch.y * scale }
+        if (isFitted()) fitted.current = [next.x, next.y, scale].join()
+        void flow.setViewport({ ...next, zoom: scale })
       },
       zoomBy: (factor) => void flow.zoomTo(flow.getZoom() * factor),
       zoomTo: (scale) => void flow.zoomTo(scale),
@@ -75,13 +112,13 @@ export function useGraphView(): GraphView {
         const { x, y, zoom: scale } = flow.getViewport()
         return { at: { x, y }, scale }
       },
-      toGraph: (screen) => flow.screenToFlowPosition(screen),
+      toGraph: (screen) => toDocument(flow.screenToFlowPosition(screen)),
       middle,
       focus(id) {
         const { domNode } = store.getState()
         const look = (left: number): void => {
           const element = domNode?.querySelector<HTMLElement>(
-            `.react-flow__node[data-id="${CSS.escape(id)}"]`,
+            `:is(.react-flow__node, textarea)[data-id="${CSS.escape(id)}"]`,
           )
           if (element !== null && element !== undefined) element.focus({ preventScroll: true })
           else if (left > 0) requestAnimationFrame(() => look(left - 1))

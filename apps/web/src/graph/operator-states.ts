@@ -13,6 +13,8 @@ export type OperatorProgress = Pick<
   | 'attempts'
   | 'skipped_by'
   | 'reuse'
+  | 'outputs'
+  | 'error'
 >
 
 /**

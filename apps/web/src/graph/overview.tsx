@@ -3,6 +3,7 @@ import { useContext, useEffect, useRef } from 'react'
 import type { Edge } from '../document/document.ts'
 import { stateLook } from '../ui/state.tsx'
 import styles from './dag-graph.module.css'
+import { stretch } from './geometry.ts'
 import { operatorSize, type GraphOperator } from './graph-data.ts'
 import { OperatorMarksContext } from './operator-marks.ts'
 import { OperatorStatesContext } from './operator-states.ts'
@@ -73,6 +74,7 @@ export function Overview({ operators, byId, edges, selected }: OverviewProps) {
       pen.setTransform(density, 0, 0, density, 0, 0)
       pen.clearRect(0, 0, width, height)
       pen.setTransform(density * scale, 0, 0, density * scale, density * x, density * y)
+      pen.scale(stretch.x, stretch.y)
       // Of thousands of short lines nothing is seen but grey, and they are what takes the time.
       if (scale > 0.12 || edges.length < 1_000) {
         pen.beginPath()

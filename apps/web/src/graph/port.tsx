@@ -1,15 +1,15 @@
-import type { PortType } from '@celeriac/dag'
-import { Handle, Position, useConnection } from '@xyflow/react'
-import { createContext, useContext } from 'react'
-import { portShare, type GraphPort } from './graph-data.ts'
+import { Handle, Position, useConnection, useStore } from '@xyflow/react'
+import { Plus } from 'lucide-react'
+import { createContext, useContext, type ReactNode } from 'react'
+import { useTranslation } from 'react-i18next'
+import { useFormats } from '../ui/format.tsx'
+import { EditingContext, type PortPlace } from './editing.ts'
+import { placePort } from './geometry.ts'
+import type { GraphOperator, GraphPort } from './graph-data.ts'
 import styles from './port.module.css'
+import { useTargetStyle } from './use-target-style.ts'
 
-/** One end of an edge that is being drawn. */
-export interface PortPlace {
-  readonly operator: string
-  readonly side: 'in' | 'out'
-  readonly index: number
-}
+export type { PortPlace }
 
 /** Why an edge from one port cannot end at the other; null: it can. Given by an editor. */
 export type WhyNot = (from: PortPlace, to: PortPlace) => string | null
@@ -24,28 +24,39 @@ export function placeOf(operator: string, handle: string | null | undefined): Po
 export interface PortProps {
   readonly operator: string
   readonly port: GraphPort
+  /** Its place from the left, among `count` ports. */
+  readonly slot: number
   readonly count: number
   readonly side: 'in' | 'out'
+  readonly rows?: number | null
+  readonly children?: ReactNode
 }
 
-export function Port({ operator, port, count, side }: PortProps) {
+export function Port({ operator, port, slot, count, side, rows = null, children }: PortProps) {
   const whyNot = useContext(WhyNotContext)
   const from = useConnection(({ inProgress, fromHandle }) =>
     inProgress && fromHandle !== null ? `${fromHandle.nodeId}\n${fromHandle.id ?? ''}` : null,
   )
   const verdict = from === null || whyNot === null ? undefined : verdictOf(from, whyNot)
+  const { x, width } = placePort(slot, count)
+  // Naming the only table of an operator would add nothing.
+  const name = count === 1 && port.name === 'table' ? null : port.label
   return (
     <Handle
       id={`${side}-${port.index}`}
       type={side === 'in' ? 'target' : 'source'}
       position={side === 'in' ? Position.Top : Position.Bottom}
       className={styles['port'] ?? ''}
-      style={{ left: `${portShare(port.index, count) * 100}%` }}
+      style={{ left: x }}
       data-type={port.types[0]}
+      data-spare={(port.isSpare === true && verdict !== null) || undefined}
       data-fit={verdict === undefined ? undefined : verdict === null ? 'yes' : 'no'}
       title={verdict ?? `${port.label}: ${port.types.join(' | ')}`}
     >
-      <span className={styles['letter']}>{portLetters[port.types[0] as PortType]}</span>
+      <span className={styles['name']} style={{ maxWidth: width }}>
+        {rows === null ? name : <RowCount port={port} rows={rows} />}
+      </span>
+      {from === null && children}
       {typeof verdict === 'string' && <span className={styles['reason']}>{verdict}</span>}
     </Handle>
   )
@@ -59,11 +70,39 @@ export function Port({ operator, port, count, side }: PortProps) {
   }
 }
 
-/** Each type has a letter, a shape and a colour of its own (`port.module.css`), so that none of them is needed alone. */
-export const portLetters: Readonly<Record<PortType, string>> = {
-  Table: 'T',
-  Model: 'M',
-  Transform: 'F',
-  Report: 'R',
-  Deployment: 'D',
+function RowCount({ port, rows }: { readonly port: GraphPort; readonly rows: number }) {
+  const { t } = useTranslation('editor')
+  const { number } = useFormats()
+  if (port.name !== 'table') return `${port.label} · ${number(rows)}`
+  return t(rows === 1 ? 'trial.row' : 'trial.rows', { rows: number(rows) })
+}
+
+/** Opens the search for an operator that takes this output. */
+export function PortPlus({ operator, port }: { readonly operator: GraphOperator; readonly port: GraphPort }) {
+  const { t } = useTranslation('canvas')
+  const editing = useContext(EditingContext)
+  const style = useTargetStyle()
+  // From further away it would cover the next port.
+  const isNear = useStore(({ transform: [, , scale] }) => scale >= 0.6)
+  const label = t('addAfter', { operator: operator.title, port: port.label })
+  if (!isNear || port.types[0] === 'Deployment') return null
+  return (
+    <button
+      type="button"
+      className={styles['plus']}
+      style={style}
+      aria-label={label}
+      aria-haspopup="dialog"
+      title={label}
+      onClick={(event) => {
+        // A click on the port itself starts an edge.
+        event.stopPropagation()
+        const { left: x, bottom: y } = event.currentTarget.getBoundingClientRect()
+        editing?.onAddAfter({ operator: operator.id, side: 'out', index: port.index }, { x, y })
+      }}
+      onMouseDown={(event) => event.stopPropagation()}
+    >
+      <Plus size={18} aria-hidden />
+    </button>
+  )
 }

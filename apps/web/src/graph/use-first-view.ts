@@ -12,18 +12,17 @@ export interface FirstView {
 }
 
 /**
- * Brings the graph into view, and again when a panel takes or gives room. Once somebody has moved the view, or the returned
- * function was called, only the selected operator is kept in sight.
+ * Brings the graph into view, and again when a panel takes or gives room. Once somebody has moved the view, only
+ * the selected operator is kept in sight.
  */
-export function useFirstView({ view, operators, selected, start, hasSize }: FirstView): () => void {
-  const isTouched = useRef(false)
+export function useFirstView({ view, operators, selected, start, hasSize }: FirstView): void {
   const placed = useRef<string | null>(null)
   const size = useStore(({ width, height }) => `${width} ${height}`)
   const isFilled = operators.length > 0
   useEffect(() => {
     if (!hasSize || !isFilled) return
     const place = (): string => JSON.stringify(view.current())
-    if (isTouched.current || (placed.current !== null && placed.current !== place())) {
+    if (placed.current !== null && placed.current !== place() && !view.isFitted()) {
       const only = selected.size === 1 ? operators.find(({ id }) => selected.has(id)) : undefined
       if (only !== undefined) view.reveal(only)
       return
@@ -34,7 +33,4 @@ export function useFirstView({ view, operators, selected, start, hasSize }: Firs
     // What changes later in the graph does not move the view.
     // oxlint-disable-next-line react/exhaustive-deps
   }, [hasSize, isFilled, size])
-  return () => {
-    isTouched.current = true
-  }
 }

@@ -1,5 +1,6 @@
 import { useStoreApi, type ReactFlowState } from '@xyflow/react'
 import { useEffect, useState } from 'react'
+import { stretch } from './geometry.ts'
 import { holds, widened, type Rect } from './view-window.ts'
 
 /** Below this scale operators are coloured rectangles in one drawing. */
@@ -11,11 +12,12 @@ export interface GraphWindow {
   readonly area: Rect
 }
 
+/** The visible area, in the coordinates of the document. */
 export const viewOf = ({ transform: [x, y, scale], width, height }: ReactFlowState): Rect => ({
-  left: -x / scale,
-  top: -y / scale,
-  right: (width - x) / scale,
-  bottom: (height - y) / scale,
+  left: -x / scale / stretch.x,
+  top: -y / scale / stretch.y,
+  right: (width - x) / scale / stretch.x,
+  bottom: (height - y) / scale / stretch.y,
 })
 
 /** Changes only when the view leaves the last area, so that most steps of a pan draw nothing anew. */

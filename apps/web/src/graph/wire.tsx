@@ -14,7 +14,8 @@ import type { Edge } from '../document/document.ts'
 import type { EdgeMeaning } from './edge-meanings.ts'
 import { drawRoute, type EdgeRouter } from './edge-router.ts'
 import { EditingContext } from './editing.ts'
-import { operatorSize, type GraphOperator } from './graph-data.ts'
+import { nodeSize } from './geometry.ts'
+import type { GraphOperator } from './graph-data.ts'
 import styles from './wire.module.css'
 
 export type WireFlowEdge = FlowEdge<
@@ -25,6 +26,8 @@ export type WireFlowEdge = FlowEdge<
 export const EdgeRouterContext = createContext<EdgeRouter | null>(null)
 
 interface WireState {
+  /** The type of its output port, which gives it its colour. */
+  readonly type: string | undefined
   readonly isSelected: boolean
   readonly isFaded: boolean
   /** One of its operators is being dragged. It is a plain curve until the drop. */
@@ -37,7 +40,7 @@ export const idOfEdge = ({ source, sourcePort, target, targetPort }: Edge): stri
 export const wireOf = (
   edge: Edge,
   meaning: EdgeMeaning,
-  { isSelected, isFaded, isDragged }: WireState,
+  { type, isSelected, isFaded, isDragged }: WireState,
 ): WireFlowEdge => ({
   id: idOfEdge(edge),
   type: 'wire',
@@ -52,6 +55,7 @@ export const wireOf = (
     edge.isImplied === true ? (styles['reference'] ?? '') : '',
     meaning.isCondition === true ? (styles['condition'] ?? '') : '',
     meaning.isAdded === true ? (styles['added'] ?? '') : '',
+    styles[type?.toLowerCase() ?? ''] ?? '',
     isFaded ? (styles['faded'] ?? '') : '',
   ].join(' '),
   ...(edge.sourcePort === null ? { markerEnd: { type: MarkerType.ArrowClosed } } : {}),
@@ -126,7 +130,7 @@ export function Wire({ id, data, selected, markerEnd, ...ends }: EdgeProps<WireF
 /** The `when` of an operator at its upper right corner, where it covers no port. */
 export function ConditionGate({ condition, at }: Pick<GraphOperator, 'at'> & { readonly condition: string }) {
   const { t } = useTranslation()
-  const place = `translate(${at.x + operatorSize.width - 34}px, ${at.y - 13}px)`
+  const place = `translate(${at.x + nodeSize.width - 24}px, ${at.y - 14}px)`
   return (
     <ViewportPortal>
       <div className={styles['gate']} style={{ transform: place }} title={t('graph.when', { condition })}>

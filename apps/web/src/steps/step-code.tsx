@@ -1,7 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import { codeParams } from '@celeriac/dag'
 import { useQuery } from '@tanstack/react-query'
-import { Maximize2 } from 'lucide-react'
+import { Files, Maximize2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../api/client.ts'
@@ -10,6 +10,7 @@ import { useTitles } from '../canvas/titles.ts'
 import { setParam } from '../document/commands/index.ts'
 import { readDocument, type Operator } from '../document/document.ts'
 import { isEqual, textIn } from '../document/json.ts'
+import { CodeDialog } from '../forms/code/code-field.tsx'
 import { FaultLines, type FieldFault } from '../forms/field-frame.tsx'
 import { Button } from '../ui/button.tsx'
 import { Note } from '../ui/fault.tsx'
@@ -32,13 +33,14 @@ const tidyCode = (text: string): string => text.trimEnd() && `${text.trimEnd()}\
 
 /** Inline code is edited in place. Files are shown, and edited in a dialog because each change is an upload. */
 export function StepCode({ dag, operator, whyNot, faults }: StepCodeProps) {
-  const { t } = useTranslation('editor')
+  const { t } = useTranslation(['editor', 'forms'])
   const editor = useEditor()
   const titles = useTitles()
   const { id, params } = operator
   const files = useStepFiles(params)
   const failed = useLastFailure(dag, operator)
   const [isOpen, setOpen] = useState(false)
+  const [isWide, setWide] = useState(false)
   const entry = entryOf(params)
   const [typed, setTyped] = useState('')
   const code = textIn(params['code']) ?? ''
@@ -54,24 +56,37 @@ export function StepCode({ dag, operator, whyNot, faults }: StepCodeProps) {
         value: bundle,
       }),
     )
+  const inline = {
+    text: tidyCode(typed) === code ? typed : code,
+    onChange: whyNot === null ? type : undefined,
+    undoable: editor,
+  }
+  const allFaults =
+    failed === null
+      ? faults
+      : [
+          ...faults,
+          {
+            message: t('step.lastFailure', { message: failed.message }),
+            position: failed.path === entry ? { line: failed.line } : undefined,
+          },
+        ]
   return (
     <section className={styles['inline']}>
       <div className={styles['title']}>
         <h3 className="ellipsis">{entry === inlineName ? t('step.code') : entry}</h3>
-        <Button icon={Maximize2} onPress={() => setOpen(true)}>
+        <Button icon={Files} onPress={() => setOpen(true)}>
           {t(whyNot === null ? 'step.editFiles' : 'step.viewFiles')}
         </Button>
       </div>
       {whyNot !== null && <Note>{whyNot}</Note>}
       {entry === inlineName ? (
-        <CodeEditor
-          path={entry}
-          text={tidyCode(typed) === code ? typed : code}
-          onChange={whyNot === null ? type : undefined}
-          failed={failed}
-          faults={faults}
-          undoable={editor}
-        />
+        <>
+          <CodeEditor {...inline} path={entry} failed={failed} faults={faults} />
+          <Button icon={Maximize2} onPress={() => setWide(true)}>
+            {t('forms:code.expand', { name: t('step.code') })}
+          </Button>
+        </>
       ) : (
         <Loaded from={files}>
           {({ [entry]: text }) =>
@@ -79,13 +94,16 @@ export function StepCode({ dag, operator, whyNot, faults }: StepCodeProps) {
           }
         </Loaded>
       )}
-      <FaultLines
-        faults={
-          failed === null
-            ? faults
-            : [...faults, { message: t('step.lastFailure', { message: failed.message }) }]
-        }
-      />
+      <FaultLines faults={allFaults} />
+      {isWide && (
+        <CodeDialog
+          {...inline}
+          language="python"
+          label={titles.operator(id)}
+          faults={allFaults}
+          onClose={() => setWide(false)}
+        />
+      )}
       {isOpen && (
         <FilesDialog
           title={titles.operator(id)}

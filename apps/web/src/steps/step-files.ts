@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { requests } from '../api/client.ts'
 import { readQuery } from '../api/queries.ts'
 import { textIn } from '../document/json.ts'
+import { withoutCodeName } from '../text/server-text.ts'
 
 /** Workers use this name for the parameter `code` in errors. */
 export const inlineName = '<code>'
@@ -44,5 +45,7 @@ export interface FailedLine {
 /** A step's error begins with the user's file and line. */
 export function findFailedLine(error: { readonly message: string } | null | undefined): FailedLine | null {
   const [, path, line] = /^(<code>|[^\n:]+?\.py), line (\d+)/.exec(error?.message ?? '') ?? []
-  return error == null || path === undefined ? null : { path, line: Number(line), message: error.message }
+  return error == null || path === undefined
+    ? null
+    : { path, line: Number(line), message: withoutCodeName(error.message) }
 }

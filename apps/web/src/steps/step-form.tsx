@@ -24,8 +24,13 @@ export interface StepFormProps extends Omit<ParamFormProps, 'params'> {
 }
 
 const shownWithCode = ['code', 'file', 'bundle']
+const forScripts = ['args', 'allow_options', 'env']
+const forFunctions = ['params', 'schema', 'function', 'row_wise', 'reads']
 const shownApart = new Set([
   ...shownWithCode,
+  ...forScripts,
+  'script',
+  'mlflow',
   'params',
   'requirements',
   'connections',
@@ -42,7 +47,9 @@ export function StepForm({ dag, operator, manifest: declared, datasets, faults, 
   const whyOff = useEditorState((state) => state.readOnly ?? state.fault?.message ?? null)
   const maySubmitCode = useSession().data?.may_submit_code === true
   const whyNot = whyOff ?? (maySubmitCode ? null : t('step.mayNot'))
+  const isScript = params['script'] === true
   const field = (name: string) => {
+    if ((isScript ? forFunctions : forScripts).includes(name) && params[name] === undefined) return null
     const spec = manifest.params.properties[name]
     const own = { name, value: params[name], faults: faults.get(name) }
     return spec && <ParamField key={name} {...own} spec={spec} onChange={(value) => onChange(name, value)} />
@@ -80,16 +87,32 @@ export function StepForm({ dag, operator, manifest: declared, datasets, faults, 
         ))}
         {needsRows ? field('params') : <FaultLines faults={unplaced} />}
         <fieldset disabled={!maySubmitCode} className={panel['fields']}>
+          {['script', ...forScripts].map(field)}
           <RequirementsField
             value={params['requirements']}
             faults={faults.get('requirements')}
             onChange={(value) => onChange('requirements', value)}
           />
           {field('connections')}
+          {field('mlflow')}
           {field('function')}
         </fieldset>
-        <PortsField id={id} side="inputs" manifest={manifest} faults={faults.get('inputs')} />
-        <PortsField id={id} side="outputs" manifest={manifest} faults={faults.get('outputs')} />
+        <PortsField
+          isScript={isScript}
+          id={id}
+          side="inputs"
+          written={params['inputs']}
+          manifest={manifest}
+          faults={faults.get('inputs')}
+        />
+        <PortsField
+          isScript={isScript}
+          id={id}
+          side="outputs"
+          written={params['outputs']}
+          manifest={manifest}
+          faults={faults.get('outputs')}
+        />
         {Object.keys(manifest.params.properties)
           .filter((name) => !shownApart.has(name))
           .map(field)}

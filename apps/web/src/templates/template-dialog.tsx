@@ -36,8 +36,8 @@ export function TemplateDialog({ template, onClose }: TemplateDialogProps) {
   })
   const sample = trains && !preview.isPlaceholderData ? preview.data : undefined
   const labels = sample === undefined ? [] : listLabels(template, sample)
-  // By custom, the last column is the one to predict.
-  const label = (labels.find(({ name }) => name === picked) ?? labels.at(-1))?.name ?? ''
+  // A wrong label still trains a model, so nothing is preselected unless it is the only choice.
+  const label = labels.find(({ name }) => name === picked || labels.length === 1)?.name ?? ''
   const features = sample === undefined ? [] : listFeatures(sample, label)
   const leftOut = (sample?.columns ?? [])
     .map(({ name }) => name)
@@ -83,7 +83,14 @@ export function TemplateDialog({ template, onClose }: TemplateDialogProps) {
               label: name,
               detail: t(`data:type.${type}`),
             }))}
-            fault={isReady ? null : t(label === '' ? 'template.noLabel' : 'template.noFeatures')}
+            placeholder={t('form.choose')}
+            fault={
+              labels.length === 0
+                ? t('template.noLabel')
+                : label === '' || isReady
+                  ? null
+                  : t('template.noFeatures')
+            }
             hint={
               isReady && leftOut.length > 0 ? t('template.leftOut', { names: leftOut.join(', ') }) : undefined
             }

@@ -13,6 +13,7 @@ export {
   setMaxActiveRuns,
   setName,
   setSchedule,
+  setScheduleKey,
   setSection,
   viewOf,
 } from './set-document.ts'

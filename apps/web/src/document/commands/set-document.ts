@@ -5,7 +5,18 @@ import { isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
 import { withData } from './change-dag.ts'
 
 /** These may stand at the top or below `dag`: they are changed where they are, and new ones come to the top. */
-type DocumentKey = 'name' | 'schedule' | 'max_active_runs' | 'timeout' | 'cache' | 'pool' | 'priority'
+type DocumentKey =
+  | 'name'
+  | 'description'
+  | 'owner'
+  | 'tags'
+  | 'operator_defaults'
+  | 'schedule'
+  | 'max_active_runs'
+  | 'timeout'
+  | 'cache'
+  | 'pool'
+  | 'priority'
 
 export const readKey = ({ data }: DagDocument, key: DocumentKey): JsonValue | undefined =>
   data[key] ?? objectIn(data['dag'])[key] ?? undefined
@@ -56,12 +67,22 @@ export const setName = (document: DagDocument, name: string | undefined): DagDoc
 export const setSchedule = (document: DagDocument, schedule: string | JsonObject | undefined): DagDocument =>
   setKey(document, 'schedule', schedule)
 
-/** Sets `schedule.after`. A schedule that is written as a text becomes a mapping. */
-export function setAfter(document: DagDocument, after: JsonValue | undefined): DagDocument {
+export const setAfter = (document: DagDocument, after: JsonValue | undefined): DagDocument =>
+  setScheduleKey(document, 'after', after)
+
+/** A schedule that is written as a text becomes a mapping. */
+export function setScheduleKey(
+  document: DagDocument,
+  key: 'after' | 'start_paused',
+  value: JsonValue | undefined,
+): DagDocument {
   const written = readKey(document, 'schedule')
   const usual = typeof written === 'string' ? usualSchedule(written, null) : written
-  const schedule = withKey(typeof usual === 'string' ? { cron: usual } : objectIn(usual), 'after', after)
-  return setSchedule(document, Object.keys(schedule).length === 0 ? undefined : schedule)
+  const schedule = withKey(typeof usual === 'string' ? { cron: usual } : objectIn(usual), key, value)
+  return setSchedule(
+    document,
+    Object.keys(schedule).every((each) => each === 'start_paused') ? undefined : schedule,
+  )
 }
 
 export const setMaxActiveRuns = (document: DagDocument, limit: number | undefined): DagDocument =>

@@ -10,6 +10,7 @@ import type { TextEditor } from '../../ui/text-editor.ts'
 import { FaultLines } from '../field-frame.tsx'
 import { FormScopeContext, type FormInput } from '../form-scope.ts'
 import forms from '../forms.module.css'
+import { GuessNote } from '../guess-note.tsx'
 import type { ValueInputProps } from '../value-props.ts'
 import { CodeBox, type CodeBoxProps } from './code-box.tsx'
 import styles from './code.module.css'
@@ -52,23 +53,33 @@ export function CodeField({ schema, label, names, value, faults, onChange }: Val
     <>
       <div className={styles['field']} data-language={language}>
         <CodeBox {...box} isCompact describedBy={names['aria-describedby']} className={styles['box']} />
-        <IconButton
-          icon={Maximize2}
-          label={t('code.expand', { name: label })}
-          onPress={() => setOpen(true)}
-        />
+        {language === 'expression' && (
+          <IconButton
+            icon={Maximize2}
+            label={t('code.expand', { name: label })}
+            onPress={() => setOpen(true)}
+          />
+        )}
       </div>
+      {language !== 'expression' && (
+        <Button icon={Maximize2} onPress={() => setOpen(true)}>
+          {t('code.expand', { name: label })}
+        </Button>
+      )}
       {isOpen && <CodeDialog {...box} onClose={() => setOpen(false)} />}
     </>
   )
 }
 
-function CodeDialog({ onClose, ...box }: Omit<CodeBoxProps, 'className'> & { readonly onClose: () => void }) {
+export function CodeDialog({
+  onClose,
+  ...box
+}: Omit<CodeBoxProps, 'className'> & { readonly onClose: () => void }) {
   const { t } = useTranslation('forms')
   const { inputs, columns } = useContext(FormScopeContext)
   const editor = useRef<TextEditor | null>(null)
-  const isQuery = box.language === 'query'
-  const tables = isQuery
+  const readsTables = box.language === 'query' || box.language === 'python'
+  const tables = readsTables
     ? inputs.filter(({ source }) => source !== null)
     : columns === null
       ? []
@@ -82,7 +93,7 @@ function CodeDialog({ onClose, ...box }: Omit<CodeBoxProps, 'className'> & { rea
       onClose={onClose}
       actions={
         <>
-          <p className={styles['keys']}>{t('code.keys')}</p>
+          <p className={styles['keys']}>{t(box.language === 'python' ? 'code.pythonKeys' : 'code.keys')}</p>
           <Button look="main" onPress={onClose}>
             {t('code.done')}
           </Button>
@@ -123,6 +134,7 @@ function TableList({ tables, onInsert }: TableListProps) {
         value={search}
         onChange={({ target }) => setSearch(target.value)}
       />
+      <GuessNote />
       {tables.map(({ name, source, columns }) => {
         const found = (columns ?? []).filter((column) =>
           column.name.toLowerCase().includes(search.trim().toLowerCase()),

@@ -123,6 +123,16 @@ export function suggestSql(
 const stepApi: readonly Suggestion[] = [
   { label: 'value', detail: '(name, value)', kind: 'function' },
   { label: 'values', detail: 'dict', kind: 'value' },
+  { label: 'metric', detail: '(name, value, step=None)', kind: 'function' },
+  { label: 'figure', detail: '(name, figure)', kind: 'function' },
+  { label: 'file', detail: '(path, name=None)', kind: 'function' },
+  { label: 'link', detail: '(label, url)', kind: 'function' },
+  { label: 'checkpoint', detail: '.save(path), .restore(path)', kind: 'value' },
+  ...['metrics', 'curves', 'files', 'links'].map((label): Suggestion => ({
+    label,
+    detail: 'dict',
+    kind: 'value',
+  })),
   { label: 'connection', detail: '(name)', kind: 'function' },
   { label: 'skip', detail: '(reason="")', kind: 'function' },
   { label: 'not_yet', detail: '(note="", after=None)', kind: 'function' },
