@@ -3,6 +3,7 @@ import type { ModelView } from '@celeriac/contracts/http'
 /** A model as one line of the list. */
 export interface ModelLine {
   readonly name: string
+  readonly team?: string | undefined
   readonly newest: ModelView
   /** Answers requests that name no version; null: all are archived. */
   readonly serving: ModelView | null
@@ -29,6 +30,7 @@ export function modelLines(versions: readonly ModelView[]): readonly ModelLine[]
     const sorted = of.toSorted((a, b) => b.version - a.version)
     return {
       name,
+      team: sorted[0]?.team,
       newest: sorted[0] as ModelView,
       serving: servingOf(sorted),
       versions: sorted.length,

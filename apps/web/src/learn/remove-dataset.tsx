@@ -2,6 +2,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import { Trash2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../api/client.ts'
+import { useWhyNotInTeam } from '../api/session.ts'
 import { ActButton } from './act-button.tsx'
 
 export interface RemoveDatasetProps {
@@ -11,7 +12,11 @@ export interface RemoveDatasetProps {
   readonly onRemoved?: () => Promise<void>
 }
 
-export function RemoveDataset({ dataset: { id, name }, isShort = false, onRemoved }: RemoveDatasetProps) {
+export function RemoveDataset({
+  dataset: { id, name, team },
+  isShort = false,
+  onRemoved,
+}: RemoveDatasetProps) {
   const { t } = useTranslation('data')
   return (
     <ActButton
@@ -24,6 +29,7 @@ export function RemoveDataset({ dataset: { id, name }, isShort = false, onRemove
         await onRemoved?.()
       }}
       changes="datasets"
+      whyNot={useWhyNotInTeam('editor', team)}
       isDangerous
       isShort={isShort}
     />

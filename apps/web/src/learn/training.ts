@@ -44,9 +44,6 @@ export interface TrainingChoice {
 
 export const isSupervised = ({ params }: AlgorithmManifest): boolean => 'y_col' in params.properties
 
-/** The last column: by custom it is the one to be predicted. */
-export const usualTarget = (columns: readonly Column[]): string | null => columns.at(-1)?.name ?? null
-
 /** By its name: such a column says which row it is, not what it is like. */
 export const isRowNumber = (name: string): boolean => /^(id|index)$/i.test(name)
 

@@ -10,6 +10,8 @@ export interface Upload {
   readonly options?: OptionTexts
   /** Of the data set whose place the file takes. */
   readonly replaces?: number | undefined
+  /** Refuses a replacement that removes a column or changes its type. */
+  readonly keepsColumns?: boolean
   /** The id that a new data set gets. Default: the next free one. */
   readonly id?: number | undefined
 }
@@ -21,7 +23,7 @@ export interface UploadOptions {
 }
 
 export const uploadDataset = (
-  { file, name, rename, options = {}, replaces, id }: Upload,
+  { file, name, rename, options = {}, replaces, keepsColumns, id }: Upload,
   { onProgress, signal }: UploadOptions,
 ): Promise<DatasetView> =>
   api.uploadDataset(
@@ -32,7 +34,7 @@ export const uploadDataset = (
       ...queryOf(options),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),
-      ...(replaces !== undefined && { id: replaces, replace: true }),
+      ...(replaces !== undefined && { id: replaces, replace: true, keep_columns: keepsColumns }),
       ...(/\.parquet$/i.test(file.name) && { format: 'parquet' }),
     },
     { signal, onProgress: ({ sent, total = 0 }) => onProgress(total && sent / total) },

@@ -1,4 +1,4 @@
-import type { DatasetView } from '@celeriac/contracts/http'
+import type { ColumnChangesView, DatasetView } from '@celeriac/contracts/http'
 import { readCsvHeader } from '@celeriac/tabular/browser'
 import { useNavigate } from '@tanstack/react-router'
 import { FileUp } from 'lucide-react'
@@ -15,6 +15,7 @@ import { TextField } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Stack } from '../ui/page.tsx'
 import { Table } from '../ui/table.tsx'
+import { ColumnChanges } from './dataset-readers.tsx'
 import { Progress } from './progress.tsx'
 import { ReadingFields } from './reading-fields.tsx'
 import { headerOptionsOf, textsOf, type OptionTexts } from './reading-options.ts'
@@ -27,6 +28,13 @@ export interface Opened {
   readonly replaces?: DatasetView
   /** Default: those of the data set that is replaced. */
   readonly options?: OptionTexts
+}
+
+interface Warning {
+  readonly file: File
+  readonly names: Readonly<Record<string, string>>
+  readonly options: OptionTexts
+  readonly changes: ColumnChangesView
 }
 
 type DropEvent = Parameters<NonNullable<DropZoneProps['onDrop']>>[0]
@@ -51,6 +59,10 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
   const [options, setOptions] = useState(opened.options ?? textsOf(replaces?.reading?.options ?? []))
   const [share, setShare] = useState<number | null>(null)
   const [error, setError] = useState<unknown>(null)
+  const [warning, setWarning] = useState<Warning | null>(null)
+  // Another file or other options may change other columns, so they are checked again.
+  const changes =
+    warning?.file === file && warning.names === names && warning.options === options ? warning.changes : null
   const sending = useRef<AbortController | null>(null)
   useEffect(() => () => sending.current?.abort(), [])
   useEffect(() => {
@@ -82,6 +94,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           rename: renamed(names, header),
           options,
           replaces: replaces?.id,
+          keepsColumns: changes === null,
           id: Number(id) || undefined,
         },
         { onProgress: setShare, signal: controller.signal },
@@ -90,7 +103,9 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
       onClose()
       await navigate({ to: '/datasets/$dataset', params: { dataset: String(made.id) } })
     } catch (cause) {
-      if (!controller.signal.aborted) setError(cause)
+      if (cause instanceof ApiError && cause.code === 'CONFLICT_DATASET_COLUMNS')
+        setWarning({ file, names, options, changes: cause.details['column_changes'] as ColumnChangesView })
+      else if (!controller.signal.aborted) setError(cause)
     } finally {
       setShare(null)
     }
@@ -106,8 +121,13 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
           <Button onPress={() => (isSending ? sending.current?.abort() : onClose())}>
             {common('action.cancel')}
           </Button>
-          <Button look="main" isDisabled={file === null || !isId || isSending} onPress={() => void send()}>
-            {t('upload.button')}
+          <Button
+            look={changes === null ? 'main' : 'danger'}
+            isDisabled={file === null || !isId || isSending}
+            // The second click of a double click would confirm a warning that nobody has read.
+            onClick={({ detail }) => detail < 2 && void send()}
+          >
+            {t(changes === null ? 'upload.button' : 'upload.anyway')}
           </Button>
         </>
       }
@@ -145,6 +165,7 @@ export function UploadDialog({ opened, onClose }: { readonly opened: Opened; rea
             share={share < 1 ? share : null}
           />
         )}
+        {changes !== null && <ColumnChanges changes={changes} />}
         <UploadFaults error={error} />
       </Stack>
     </Dialog>

@@ -1,0 +1,92 @@
+import type { ExportFormat } from '@celeriac/contracts/http'
+import { useMutation, useMutationState } from '@tanstack/react-query'
+import { Download } from 'lucide-react'
+import { Header, Menu, MenuItem, MenuSection, MenuTrigger, Popover } from 'react-aria-components'
+import { useTranslation } from 'react-i18next'
+import { Button } from '../ui/button.tsx'
+import { Fault } from '../ui/fault.tsx'
+import type { TableSource } from './table-source.ts'
+import type { TableRows } from './use-table-rows.ts'
+import styles from './viewer.module.css'
+
+const formats = ['xlsx', 'spreadsheet', 'csv', 'parquet'] as const
+/** The header takes one of a sheet's 1,048,576 rows. */
+const mostExcelRows = 1_048_575
+
+/** Waits for the file, and lets the browser stream it to disk. A viewer that is reopened shows how it went. */
+export function useDownload(source: TableSource, { selection }: TableRows) {
+  const mutationKey = ['export', source.key]
+  const latest = useMutationState({ filters: { mutationKey } }).at(-1)
+  const waiting = (latest?.variables as { stop: AbortController } | undefined)?.stop
+  const { mutate } = useMutation({
+    mutationKey,
+    async mutationFn({ format, stop }: { format: ExportFormat; stop: AbortController }) {
+      const link = document.createElement('a')
+      link.href = await source.prepareFile({ ...selection, format }, stop.signal)
+      link.download = ''
+      link.click()
+    },
+  })
+  return {
+    isPending: latest?.status === 'pending',
+    error: waiting?.signal.aborted === true ? null : latest?.error,
+    start: (format: ExportFormat): void => mutate({ format, stop: new AbortController() }),
+    cancel: (): void => waiting?.abort(),
+  }
+}
+
+interface DownloadProps {
+  readonly download: ReturnType<typeof useDownload>
+}
+
+export function DownloadMenu({
+  download,
+  rows: { matching, filters },
+}: DownloadProps & { readonly rows: TableRows }) {
+  const { t } = useTranslation('table')
+  const scope = t(filters.length === 0 ? 'download.whole' : 'download.filtered')
+  return (
+    <MenuTrigger>
+      <Button look="quiet" icon={Download}>
+        {t('download.button')}
+      </Button>
+      <Popover className={styles['popover'] ?? ''} placement="bottom end">
+        <Menu className={styles['formats'] ?? ''}>
+          <MenuSection>
+            <Header>{matching === null ? scope : `${scope} · ${t('count', { count: matching })}`}</Header>
+            {formats.map((format) => {
+              const isTooLong = format === 'xlsx' && (matching ?? 0) > mostExcelRows
+              return (
+                <MenuItem
+                  key={format}
+                  textValue={t(`format.${format}`)}
+                  isDisabled={isTooLong || download.isPending}
+                  onAction={() => download.start(format)}
+                >
+                  <span>{t(`format.${format}`)}</span>
+                  <span className="hint">
+                    {isTooLong ? t('download.tooLong', { most: mostExcelRows }) : t(`formatHint.${format}`)}
+                  </span>
+                </MenuItem>
+              )
+            })}
+          </MenuSection>
+        </Menu>
+      </Popover>
+    </MenuTrigger>
+  )
+}
+
+export function DownloadProgress({ download: { isPending, error, cancel } }: DownloadProps) {
+  const { t } = useTranslation('table')
+  if (!isPending) return <Fault error={error} />
+  return (
+    <div className={styles['line']}>
+      <span role="status">{t('download.preparing')}</span>
+      <progress aria-label={t('download.preparing')} />
+      <Button look="quiet" onPress={cancel}>
+        {t('download.stop')}
+      </Button>
+    </div>
+  )
+}
