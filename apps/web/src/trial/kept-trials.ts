@@ -15,7 +15,7 @@ export interface KeptTrials {
 export const noTrials = (): KeptTrials => ({
   runs: [],
   values: null,
-  scratchName: `untitled-${randomHex(3)}`,
+  scratchName: `draft-${new Date().toISOString().slice(0, 10)}-${randomHex(3)}`,
 })
 
 const storageKey = (key: string): string => `celeriac-trials${basePath}\n${key}`

@@ -1,8 +1,10 @@
+import type { PlannedEffectView } from '@celeriac/contracts/http'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { ApiError } from '../api/client.ts'
 import { useEditorState } from '../canvas/editor-state.ts'
 import { useTitles } from '../canvas/titles.ts'
+import { EffectList } from '../run/again/run-impact.tsx'
 import { DueField } from '../run/start/due-field.tsx'
 import { ValuesDialog } from '../run/start/values-dialog.tsx'
 import { errorText } from '../text/server-text.ts'
@@ -11,8 +13,6 @@ import { Dialog } from '../ui/dialog.tsx'
 import { Fault } from '../ui/fault.tsx'
 import { Checkbox } from '../ui/fields.tsx'
 import { Stack } from '../ui/page.tsx'
-import type { Effect } from './effects.ts'
-import styles from './trial.module.css'
 import type { TrialStarter } from './use-start-trial.ts'
 
 /** The questions that come up before a trial. Closing any of them stores nothing. */
@@ -73,7 +73,7 @@ export function TrialDialogs({ starter }: { readonly starter: TrialStarter }) {
 }
 
 interface EffectsDialogProps {
-  readonly effects: readonly Effect[]
+  readonly effects: readonly PlannedEffectView[]
   readonly starter: TrialStarter
   readonly isBusy: boolean
 }
@@ -104,16 +104,7 @@ function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
     >
       <Stack>
         <p>{t('trial.effectsMore', { count: effects.length })}</p>
-        <ul className={styles['effects']}>
-          {effects.map(({ operator: { id }, kind, target }) => (
-            <li key={id}>
-              <strong>{titles.operator(id)}</strong>
-              <span>
-                {t(`trial.effect.${kind}`)} {target !== '' && <code>{target}</code>}
-              </span>
-            </li>
-          ))}
-        </ul>
+        <EffectList effects={effects} titleOf={titles.operator} />
         <Checkbox label={t('trial.remember')} isSelected={isRemembered} onChange={setRemembered} />
         <Fault error={starter.error} />
       </Stack>

@@ -1,4 +1,5 @@
 import { Link } from '@tanstack/react-router'
+import { Fragment } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useEditor } from '../canvas/editor-state.ts'
 import { LastOutputs } from '../canvas/last-outputs.tsx'
@@ -17,6 +18,7 @@ import { Note } from '../ui/fault.tsx'
 import { When } from '../ui/format.tsx'
 import { Facts } from '../ui/page.tsx'
 import { PortOutputs } from './port-outputs.tsx'
+import { RowWiseFix } from './row-wise-fix.tsx'
 import type { TrialResult } from './trial-results.ts'
 import styles from './trial.module.css'
 import { useTrialResults } from './use-trials.ts'
@@ -30,6 +32,7 @@ export interface TrialOutputProps {
 /** The rows, report or error of the selected operator. */
 export function TrialOutput({ dag, operator }: TrialOutputProps) {
   const { t } = useTranslation('editor')
+  const titles = useTitles()
   const results = useTrialResults()
   if (operator === undefined) return <Failures />
   const result = results.get(operator.id)
@@ -40,9 +43,10 @@ export function TrialOutput({ dag, operator }: TrialOutputProps) {
       <Origin result={result} />
       {task.error !== null && <Failure error={task.error} />}
       {task.warnings?.map((warning) => (
-        <Note key={warning.message} tone="warn">
-          {warningText(warning)}
-        </Note>
+        <Fragment key={warning.message}>
+          <Note tone="warn">{warningText(warning, titles.operator)}</Note>
+          <RowWiseFix message={warning.message} />
+        </Fragment>
       ))}
       {task.skipped !== null && <Note>{task.skipped}</Note>}
       {task.state === 'upstream_failed' && <Failures />}

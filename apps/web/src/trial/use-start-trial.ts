@@ -1,4 +1,4 @@
-import type { RunPlanView } from '@celeriac/contracts/http'
+import type { PlannedEffectView as Effect, RunPlanView } from '@celeriac/contracts/http'
 import { stringifyDecoded } from '@celeriac/core'
 import { useRef, useState } from 'react'
 import { api, ApiError, requests } from '../api/client.ts'
@@ -9,7 +9,6 @@ import { dueToSend } from '../run/start/due-field.tsx'
 import { useRunKey } from '../run/start/run-key.ts'
 import { spellValues, valuesToSend, type RunValues } from '../run/start/run-values.ts'
 import { problemText } from '../text/server-text.ts'
-import { listEffects, type Effect } from './effects.ts'
 import { prepareTrial, type PreparedTrial } from './prepare-trial.ts'
 import { definitionOf, findSourceRun } from './trial-results.ts'
 import type { Trials } from './use-trials.ts'
@@ -87,7 +86,7 @@ export function useStartTrial(
     ...(reuse !== undefined && { reuse }),
   })
   const submit = async (trial: PlannedTrial): Promise<void> => {
-    const query = queryOf(trial)
+    const query = { ...queryOf(trial), numbered: false }
     const { id } = await api.submitRun(trial.text, query, { idempotencyKey: runKey.of([trial.text, query]) })
     runKey.renew()
     // The buttons stay off until the run has loaded, so that the second half of a double click finds them off.
@@ -119,15 +118,13 @@ export function useStartTrial(
     const { scope, text, document, declared, readsInterval } = prepared
     const asked = { scope, text, document, declared, readsInterval, values, isReal: confirmed !== undefined }
     try {
-      const [trial, { operators }] = await findPlan(asked)
+      const [trial, { effects = [] }] = await findPlan(asked)
       if (isDismissed.current) return
-      const running = operators.filter(({ action }) => action === 'run').map(({ id }) => id)
-      const effects = listEffects(trial.document, running)
-      const chosen = effects.map((effect) => choices.current.get(effectKey(effect, values)))
+      const chosen = effects.map((effect) => choices.current.get(effectKey(effect, trial)))
       const isAgreed =
         confirmed === undefined
           ? chosen.every((choice) => choice === false)
-          : effects.every(({ operator }) => confirmed.some((each) => each.operator.id === operator.id))
+          : effects.every(({ operator_id: id }) => confirmed.some((each) => each.operator_id === id))
       if (isAgreed) await submit(trial)
       // A real trial cannot reuse dry ones, so it is planned again.
       else if (chosen.every((choice) => choice === true)) await plan(prepared, values, effects)
@@ -151,6 +148,7 @@ export function useStartTrial(
       show(editor, id)
       return editor.host.openForm()
     }
+    await trials.adopt(name)
     const { values } = trials.kept
     if (trial.declared.length === 0 && !trial.readsInterval && due === '') return plan(trial, null)
     // Trying one step after another keeps the values; only the whole draft asks every time.
@@ -168,8 +166,7 @@ export function useStartTrial(
     confirm({ isReal, isRemembered }) {
       if (question?.kind !== 'effects') return
       const { trial, effects } = question
-      if (isRemembered)
-        for (const effect of effects) choices.current.set(effectKey(effect, trial.values), isReal)
+      if (isRemembered) for (const effect of effects) choices.current.set(effectKey(effect, trial), isReal)
       void attempt(() => (isReal ? plan(trial, trial.values, effects) : submit({ ...trial, isReal: false })))
     },
     dismiss() {
@@ -182,5 +179,7 @@ export function useStartTrial(
 }
 
 /** Values are part of the key, because they can change where an operator writes. */
-const effectKey = ({ operator }: Effect, values: RunValues | null): string =>
-  stringifyDecoded([operator.id, definitionOf(operator), values])
+function effectKey({ operator_id: id }: Effect, { document, values }: PlannedTrial): string {
+  const operator = document.operators.get(id)
+  return stringifyDecoded([id, operator === undefined ? null : definitionOf(operator), values])
+}

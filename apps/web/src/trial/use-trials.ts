@@ -2,8 +2,8 @@ import type { RunView } from '@celeriac/contracts/http'
 import { useQueries } from '@tanstack/react-query'
 import { createContext, useContext, useEffect, useMemo, useState } from 'react'
 import { useAlgorithms } from '../api/algorithms.ts'
-import { ApiError, requests } from '../api/client.ts'
-import { queryClient, readQuery } from '../api/queries.ts'
+import { api, ApiError, requests } from '../api/client.ts'
+import { queryClient, readQuery, refresh } from '../api/queries.ts'
 import { useEditor, useEditorState } from '../canvas/editor-state.ts'
 import { emptyDocumentWith, readDocument } from '../document/document.ts'
 import { readStored } from '../document/text-document.ts'
@@ -21,6 +21,8 @@ export interface Trials {
   readonly runs: readonly RunView[]
   readonly results: ReadonlyMap<string, TrialResult>
   readonly add: (run: string, values: RunValues | null) => void
+  /** Gives the document's name to the runs that started before it had one. */
+  readonly adopt: (name: string) => Promise<void>
   readonly clear: () => void
 }
 
@@ -105,6 +107,15 @@ export function useTrials(key: string, initial: () => KeptTrials): Trials {
         values: values ?? old.values,
         runs: [run, ...old.runs.filter((id) => id !== run && shown.has(id))].slice(0, mostTrials),
       }))
+    },
+    async adopt(name) {
+      const unnamed = runs.find((run) => run.dag_name === kept.scratchName)
+      if (unnamed === undefined || name === kept.scratchName) return
+      // If the name is taken, the runs keep the one that they have.
+      await api.renameDag(unnamed.dag_id, { name, free_names: true }).then(
+        () => refresh('runs'),
+        () => undefined,
+      )
     },
     clear: () => setKept((old) => ({ ...old, runs: [] })),
   }

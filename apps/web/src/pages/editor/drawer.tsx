@@ -1,8 +1,9 @@
-import { ChevronDown, ChevronsDownUp, ChevronsUpDown } from 'lucide-react'
+import { ChevronDown, Maximize2, Minimize2 } from 'lucide-react'
 import { useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
-import { useEditor, useEditorState, useSelectedOperator, type Shown } from '../../canvas/editor-state.ts'
+import { useEditor, useSelectedOperator, type Shown } from '../../canvas/editor-state.ts'
+import { useProblems } from '../../canvas/problem-counts.ts'
 import { ProblemList } from '../../canvas/problem-list.tsx'
 import { offsetOf } from '../../canvas/problem-places.ts'
 import { ProblemsStatus } from '../../canvas/problem-status.tsx'
@@ -17,16 +18,16 @@ type Part = (typeof parts)[number]
 export interface DrawerProps {
   readonly shown: Shown
   readonly dag: string | null
-  /** Shown at the end of the bar. */
+  /** Shown above the tabs. */
   readonly status: ReactNode
 }
 
-/** The panel below the canvas: the document's problems, and the preview, output and log of the selected operator. */
+/** The panel below the form: the document's problems, and the preview, output and log of the selected operator. */
 export function Drawer({ shown, dag, status }: DrawerProps) {
   const { t } = useTranslation(['editor', 'preview'])
   const editor = useEditor()
   const operator = useSelectedOperator()
-  const problems = useEditorState((state) => state.problems)
+  const problems = useProblems()
   const [asked, setPart] = useSearchState<string>('panel', '')
   const [isTall, setTall] = useState(false)
   const part = parts.find((each) => each === asked)
@@ -66,6 +67,7 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
       data-tall={(isTall && part !== undefined) || undefined}
     >
       <div className={styles['bar']}>
+        {status}
         <div className={styles['parts']}>
           {toggle(
             'problems',
@@ -78,7 +80,7 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
           {part !== undefined && (
             <span className={styles['sizes']}>
               <IconButton
-                icon={isTall ? ChevronsDownUp : ChevronsUpDown}
+                icon={isTall ? Minimize2 : Maximize2}
                 label={t('drawer.tall')}
                 isOn={isTall}
                 onPress={() => setTall(!isTall)}
@@ -87,7 +89,6 @@ export function Drawer({ shown, dag, status }: DrawerProps) {
             </span>
           )}
         </div>
-        {status}
       </div>
       {part !== undefined && (
         <section

@@ -1,8 +1,7 @@
-import { useEffect, useRef, useState } from 'react'
+import { useEffect, useRef, useState, type CSSProperties } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useWhyNot } from '../../api/session.ts'
 import { useSearchChange, useSearchState } from '../../app/search.ts'
-import { draftKey } from '../../canvas/drafts.ts'
 import { useEditor, useEditorState, type EditorHost, type Shown } from '../../canvas/editor-state.ts'
 import { EditorViews } from '../../canvas/editor-views.tsx'
 import { useKeys } from '../../canvas/keys.ts'
@@ -18,6 +17,7 @@ import { Page } from '../../ui/page.tsx'
 import { Drawer } from './drawer.tsx'
 import styles from './editor.module.css'
 import { HeaderActions, PublishState } from './header-actions.tsx'
+import { InspectorGrip } from './inspector-grip.tsx'
 import { Notices } from './notices.tsx'
 import { PublishDialog } from './publish-dialog.tsx'
 import { targetNameOf } from './saved.ts'
@@ -25,6 +25,7 @@ import { focusForm, FormSide, PaletteSide } from './side-panels.tsx'
 import { useDraft } from './use-draft.ts'
 import { useFiles } from './use-files.ts'
 import { usePublishing, type Opening } from './use-publishing.ts'
+import { useReplacing } from './use-replacing.tsx'
 import { useTabLock } from './use-tab-lock.ts'
 import { useValidation } from './use-validation.ts'
 import { VersionsDialog } from './versions-dialog.tsx'
@@ -41,19 +42,19 @@ export interface EditorFrameProps extends Opening {
 
 /** Palette, canvas, form and results around one open document. */
 export function EditorFrame(props: EditorFrameProps) {
-  const { user, shown, onActions, onReady } = props
+  const { shown, onActions, onReady } = props
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const publishing = usePublishing(props)
-  const { saved, published, candidate } = publishing
-  const kept = useDraft(editor, publishing.draftKey, { text: saved.text, version: publishing.baseVersion })
-  const lock = useTabLock(editor, publishing.draftKey, kept.keep)
-  const files = useFiles(editor, saved.name)
+  const { saved, published, candidate, trialsKey } = publishing
+  const kept = useDraft(editor, publishing, props.draft)
+  const lock = useTabLock(publishing.draftKey, kept)
+  const replacing = useReplacing(kept)
+  const files = useFiles(editor, saved.name, replacing.replace)
   const name = useEditorState((state) => targetNameOf(state.document.name, saved))
 
   const [linkedRun] = useSearchState<string>('run', '')
   const [panel, setPanel] = useSearchState<string>('panel', '')
-  const trialsKey = draftKey(user, saved.id ?? 'new')
   const trials = useTrials(trialsKey, () => openTrials(trialsKey, props, linkedRun))
   const [lastRun] = trials.kept.runs
   const starter = useStartTrial(
@@ -65,6 +66,7 @@ export function EditorFrame(props: EditorFrameProps) {
 
   const [isComparing, setComparing] = useState(false)
   const [isFormAsked, setFormAsked] = useState(false)
+  const [share, setShare] = useState(35)
   const form = useRef<HTMLElement>(null)
   const readOnly = useWhyNot('editor') ?? (lock.isOurs ? null : t('tab.other'))
   const fallbackName = saved.name ?? trials.kept.scratchName
@@ -102,18 +104,12 @@ export function EditorFrame(props: EditorFrameProps) {
       />
       <Fault error={cancel.variables === lastRun ? cancel.error : null} />
       <TrialResultsContext value={trials.results}>
-        <div className={styles['frame']}>
-          <div className={styles['middle']}>
-            <div className={styles['work']}>
-              {shown !== 'text' && <PaletteSide shown={shown} />}
-              <EditorViews shown={shown} onReady={onReady} />
-            </div>
-            <Drawer
-              shown={shown}
-              dag={published?.name ?? null}
-              status={lastRun !== undefined && <TrialStatus id={lastRun} onClear={trials.clear} />}
-            />
+        <div className={styles['frame']} style={{ '--inspector': `${share}%` } as CSSProperties}>
+          <div className={styles['work']}>
+            {shown !== 'text' && <PaletteSide shown={shown} />}
+            <EditorViews shown={shown} onReady={onReady} />
           </div>
+          <InspectorGrip share={share} onChange={setShare} />
           <FormSide
             ref={form}
             name={saved.name}
@@ -124,16 +120,24 @@ export function EditorFrame(props: EditorFrameProps) {
               editor.select([])
             }}
           />
+          <Drawer
+            shown={shown}
+            dag={published?.name ?? null}
+            status={lastRun !== undefined && <TrialStatus id={lastRun} onClear={trials.clear} />}
+          />
         </div>
       </TrialResultsContext>
       <TrialDialogs starter={starter} />
-      {candidate !== null && <PublishDialog publishing={publishing} candidate={candidate} />}
+      {candidate !== null && (
+        <PublishDialog publishing={publishing} candidate={candidate} onNamed={trials.adopt} />
+      )}
+      {replacing.dialog}
       {isComparing && published?.id != null && (
         <VersionsDialog
           dag={published.id}
           published={published.version}
           text={editor.store.getState().text ?? ''}
-          onOpen={editor.type}
+          onOpen={replacing.replace}
           onClose={() => setComparing(false)}
         />
       )}

@@ -1,48 +1,60 @@
 import { useQuery } from '@tanstack/react-query'
-import { useParams } from '@tanstack/react-router'
-import { useEffect, useState } from 'react'
+import { useNavigate, useParams, useSearch } from '@tanstack/react-router'
+import { useEffect, useState, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
-import { api, requests } from '../../api/client.ts'
+import { api, ApiError, requests } from '../../api/client.ts'
 import { useSession } from '../../api/session.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
-import { useSearchState } from '../../app/search.ts'
-import { readDraft, type KeptDraft } from '../../canvas/drafts.ts'
+import type { Search } from '../../app/search.ts'
+import { createDraftId, draftKey, readDraft, type DraftAddress, type KeptDraft } from '../../canvas/drafts.ts'
 import { Fault } from '../../ui/fault.tsx'
 import { Page } from '../../ui/page.tsx'
 import { OpenEditor } from './open-editor.tsx'
 import { findListedDag, nothingSaved, savedOf } from './saved.ts'
-import { draftKeyOf, type Opening } from './use-publishing.ts'
+import type { Opening } from './use-publishing.ts'
 
 /**
- * `/dags/new` is a document that has no name yet. With its first version it gets an address of its own, and stays open as it
- * is, with its history.
+ * `/dags/new?draft=ID` is a document that was never published. With its first version it gets the DAG's address, and stays
+ * open as it is, with its history.
  */
 export function EditorPage() {
   const { dag: id } = useParams({ from: '/dags/$dag' })
-  const [version] = useSearchState<string>('version', '')
-  const [fresh, setFresh] = useState<{ readonly number: number; readonly id: string | null }>({
-    number: 0,
-    id: null,
-  })
+  const { version = '', draft = '' } = useSearch({ from: '/dags/$dag' })
+  const [fresh, setFresh] = useState<{ readonly draft: string; readonly id: string } | null>(null)
   // The address is still `new` for a moment after the first publication: only going elsewhere ends that document.
-  const address = `${id}\n${version}`
+  const address = [id, version, draft].join('\n')
   const [shown, setShown] = useState(address)
   if (address !== shown) {
     setShown(address)
-    if (id !== fresh.id || version !== '') setFresh({ number: fresh.number + 1, id: null })
+    if (id !== fresh?.id || version + draft !== '') setFresh(null)
   }
-  return id === 'new' || id === fresh.id ? (
-    <WithDraft
-      key={`new ${fresh.number}`}
-      opened={nothingSaved}
-      published={null}
-      isPinned={false}
-      onFirstPublish={(given) => setFresh({ ...fresh, id: given })}
+  if (id !== 'new' && id !== fresh?.id)
+    return <StoredDag key={address} dag={id} version={version} draft={draft} />
+  const own = fresh?.draft ?? draft
+  if (own === '') return <NewDraft />
+  return (
+    <WithUser
+      key={own}
+      {...unpublished}
+      address={{ dag: 'new', draft: own }}
+      onFirstPublish={(given) => setFresh({ draft: own, id: given })}
     />
-  ) : (
-    <StoredDag key={address} id={id} version={version} />
   )
+}
+
+const unpublished = { opened: nothingSaved, published: null, isPinned: false }
+
+function NewDraft() {
+  const navigate = useNavigate()
+  useEffect(() => {
+    void navigate({
+      to: '.',
+      replace: true,
+      search: ((previous: Search) => ({ ...previous, draft: createDraftId() })) as never,
+    })
+  }, [navigate])
+  return null
 }
 
 async function loadVersions(id: string, version: string, signal: AbortSignal) {
@@ -58,40 +70,65 @@ async function loadVersions(id: string, version: string, signal: AbortSignal) {
   }
 }
 
-function StoredDag({ id, version }: { readonly id: string; readonly version: string }) {
+function StoredDag(address: Required<DraftAddress>) {
+  const { dag: id, version } = address
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
+  const [isGone, setGone] = useState(false)
   const { data, error, refetch } = useQuery({
     queryKey: [requests.getDag(id).path, 'editor', version],
     queryFn: ({ signal }) => loadVersions(id, version, signal),
     // The editor keeps the first answer, so that must not come from the cache.
     gcTime: 0,
   })
-  if (data !== undefined) return <WithDraft {...data} isPinned={version !== ''} />
-  if (error === null) return <p role="status">{common('loading')}</p>
-  return (
-    <Page title={t('title')}>
-      <Fault error={error} onRetry={() => void refetch()} />
-    </Page>
-  )
+  if (data !== undefined)
+    return (
+      <WithUser {...data} address={{ ...address, dag: data.opened.id ?? id }} isPinned={version !== ''} />
+    )
+  // A query without data forgets its error while it asks again.
+  if (!isGone && error instanceof ApiError && error.status === 404) setGone(true)
+  const fault =
+    error === null ? (
+      <p role="status">{common('loading')}</p>
+    ) : (
+      <Page title={t('title')}>
+        <Fault error={error} onRetry={() => void refetch()} />
+      </Page>
+    )
+  // The draft of a deleted DAG or version opens as a new document.
+  return isGone ? <WithUser key="gone" {...unpublished} address={address} withoutDraft={fault} /> : fault
 }
 
-/** What this person left here earlier comes first. */
-function WithDraft(props: Omit<Opening, 'user' | 'draft'>) {
+type WithUserProps = Omit<Opening, 'user' | 'draft'> & { readonly withoutDraft?: ReactNode }
+
+/** While the session has ended, the open draft still belongs to the person who was signed in. The next one gets their own. */
+function WithUser(props: WithUserProps) {
   const caller = useSession().data?.caller
+  const signedIn = caller === null || caller === undefined ? null : nameOfCaller(caller)
+  const [user, setUser] = useState(signedIn ?? '')
+  if (signedIn !== null && signedIn !== user) setUser(signedIn)
+  return <WithDraft key={user} {...props} user={user} />
+}
+
+/** Uploads the draft's edited files again, in case retention has deleted them. Validation reports any that stay missing. */
+async function restoreDraft(key: string): Promise<KeptDraft | null> {
+  const draft = await readDraft(key)
+  await Promise.allSettled(Object.values(draft?.bundles ?? {}).map((files) => api.uploadBundle({ files })))
+  return draft
+}
+
+/** This person's stored draft takes precedence. */
+function WithDraft({ withoutDraft, ...props }: WithUserProps & Pick<Opening, 'user'>) {
   const algorithms = useAlgorithms()
   // What others publish later does not replace what is open.
   const [opened] = useState(props.opened)
   const [draft, setDraft] = useState<KeptDraft | null | undefined>(undefined)
-  // While the session has ended, the open draft still belongs to the person who was signed in.
-  const signedIn = caller === null || caller === undefined ? null : nameOfCaller(caller)
-  const [user, setUser] = useState(signedIn ?? '')
-  if (signedIn !== null && signedIn !== user) setUser(signedIn)
-  const key = draftKeyOf(user, opened, props.isPinned)
+  const key = draftKey(props.user, props.address)
   useEffect(() => {
-    void readDraft(key).then(setDraft)
+    void restoreDraft(key).then(setDraft)
   }, [key])
+  if (draft === null && withoutDraft !== undefined) return withoutDraft
   // Ports and forms come from the manifests.
   if (draft === undefined || algorithms.size === 0) return null
-  return <OpenEditor {...props} user={user} opened={opened} draft={draft} />
+  return <OpenEditor {...props} opened={opened} draft={draft} />
 }

@@ -102,6 +102,7 @@ export function PublishState({ publishing: { saved, published }, isUnkept }: Pub
   const state = useEditorState(({ typedText: text }) => {
     if (text === published?.text) return 'published'
     if (text !== saved.text) return isUnkept ? 'unkept' : 'draft'
+    if (saved.version < 0) return 'draft'
     return saved.id === null ? 'none' : 'other'
   })
   return (

@@ -5,9 +5,11 @@ import { useEditorState } from '../../canvas/editor-state.ts'
 import { problemText } from '../../text/server-text.ts'
 import type { TrialStarter } from '../../trial/use-start-trial.ts'
 import { Button } from '../../ui/button.tsx'
+import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
 import styles from './editor.module.css'
+import type { Saved } from './saved.ts'
 import type { Opening, Publishing } from './use-publishing.ts'
 import type { TabLockState } from './use-tab-lock.ts'
 
@@ -34,7 +36,9 @@ export function Notices({
   const { t } = useTranslation('editor')
   const { t: common } = useTranslation()
   const [isRead, setRead] = useState(false)
-  const { saved, published, baseVersion, candidate, warnings } = publishing
+  const [isDiscarding, setDiscarding] = useState(false)
+  const [isSourceRead, setSourceRead] = useState(false)
+  const { saved, published, base, candidate, warnings } = publishing
   const failure = useEditorState((state) => state.failure)
   const isRewritten = useEditorState((state) => state.isRewritten)
   const compare = published !== null && <Button onPress={onCompare}>{t('compare.action')}</Button>
@@ -46,9 +50,18 @@ export function Notices({
           <Button onPress={lock.takeOver}>{t('tab.takeOver')}</Button>
         </Notice>
       )}
+      {opened.archived && <Notice tone="warn">{t('publish.archived')}</Notice>}
+      {opened.source_file !== undefined && !isSourceRead && (
+        <Notice onClose={() => setSourceRead(true)}>
+          <SourceNote dag={opened} />
+        </Notice>
+      )}
       {isPinned && published !== null && published.version !== opened.version && (
         <Notice>
-          {t('draft.pinned', { version: opened.version, published: published.version })}
+          {t(opened.version < 0 ? 'draft.pinnedRun' : 'draft.pinned', {
+            version: opened.version,
+            published: published.version,
+          })}
           {compare}
           <Link to="/dags/$dag" params={{ dag: published.id ?? '' }}>
             {t('draft.openPublished')}
@@ -61,21 +74,30 @@ export function Notices({
             {t('draft.restored')} <When at={draft.at} />
           </span>
           {compare}
-          <Button
-            onPress={() => {
-              publishing.discard()
-              setRead(true)
-            }}
-          >
-            {common('action.discard')}
-          </Button>
+          <Button onPress={() => setDiscarding(true)}>{common('action.discard')}</Button>
         </Notice>
       )}
-      {published !== null && published.version !== baseVersion && candidate === null && (
+      {published !== null && published.version !== base.version && candidate === null && (
         <Notice tone="warn">
           {t('draft.newer', { version: published.version })}
           {compare}
         </Notice>
+      )}
+      {isDiscarding && !isRead && (
+        <Dialog
+          title={t('draft.discard')}
+          onClose={() => setDiscarding(false)}
+          confirm={{
+            children: common('action.discard'),
+            look: 'danger',
+            onPress() {
+              publishing.discard()
+              setRead(true)
+            },
+          }}
+        >
+          <p>{t('draft.discardMore')}</p>
+        </Dialog>
       )}
       {warnings.length > 0 && (
         <Notice tone="warn" onClose={publishing.close}>
@@ -103,6 +125,15 @@ export function Notices({
         </Notice>
       )}
     </>
+  )
+}
+
+export function SourceNote({ dag: { source_file: file, project } }: { readonly dag: Saved }) {
+  const { t } = useTranslation('editor')
+  return (
+    <span>
+      {project === undefined ? t('publish.fromFile', { file }) : t('publish.fromProject', { file, project })}
+    </span>
   )
 }
 

@@ -48,13 +48,14 @@ export function OpenEditor(props: Opening) {
   }, [])
   useEffect(() => {
     let isOver = false
+    let made: Editor | undefined
     const worker = startDocumentWorker()
     const known = draft === null && opened.text.length > largeText ? opened.data : undefined
     const calls =
       known !== undefined && isFullyKnown(opened.text, known) ? deferredCalls(worker, known) : worker
     const make = async (): Promise<void> => {
       try {
-        const made = await createEditor({ content: draft?.content ?? opened.text, calls, host })
+        made = await createEditor({ content: draft?.content ?? opened.text, calls, host })
         await placeForViewing(made)
         const { linked: id } = latest.current
         if (made.store.getState().document.operators.has(id)) made.select([id])
@@ -66,7 +67,8 @@ export function OpenEditor(props: Opening) {
     void make()
     return () => {
       isOver = true
-      worker.close()
+      // The last change must reach the text, or the draft would be stored without it.
+      void Promise.resolve(made?.session.settled()).then(() => worker.close())
     }
   }, [opened, draft, host])
   if (editor === null) return <Fault error={error} />

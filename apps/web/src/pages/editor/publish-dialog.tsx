@@ -2,75 +2,111 @@ import { useMutation, useQuery } from '@tanstack/react-query'
 import { useId, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, ApiError } from '../../api/client.ts'
-import { useEditorState } from '../../canvas/editor-state.ts'
-import { useTitles } from '../../canvas/titles.ts'
-import { Comparison } from '../../compare/comparison.tsx'
-import { Tag } from '../../learn/tag.tsx'
-import { problemText } from '../../text/server-text.ts'
+import { DocumentComparison } from '../../compare/document-comparison.tsx'
+import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
 import { Fault, Note } from '../../ui/fault.tsx'
-import { TextField } from '../../ui/fields.tsx'
-import { When } from '../../ui/format.tsx'
+import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Stack } from '../../ui/page.tsx'
-import styles from './editor.module.css'
-import { listScheduleChanges, loadPublishPlan, type ScheduleChange } from './publish-plan.ts'
+import { Conflicts, NewerVersions } from './merge-review.tsx'
+import { SourceNote } from './notices.tsx'
+import { PublishEffects } from './publish-effects.tsx'
+import { loadPublishPlan, loadPublishTarget } from './publish-plan.ts'
 import { readTopKey, targetNameOf } from './saved.ts'
+import { useMerge } from './use-merge.ts'
 import type { Candidate, Publishing } from './use-publishing.ts'
 
 export interface PublishDialogProps {
   readonly publishing: Publishing
   readonly candidate: Candidate
+  /** Called before a new DAG is published. */
+  readonly onNamed: (name: string) => Promise<void>
 }
 
 const isConflict = (error: unknown): boolean =>
   error instanceof ApiError && error.code === 'CONFLICT_DAG_CHANGED'
 
-/** Shows what a publication changes, in the document and for schedules, and publishes once the user agrees. */
-export function PublishDialog({ publishing, candidate }: PublishDialogProps) {
+const once = { gcTime: 0, staleTime: Infinity }
+const longestComment = 500
+const typingPauseMs = 250
+
+/** Shows what a publication changes, merges it with newer versions, and publishes once the user agrees. */
+export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogProps) {
   const { t } = useTranslation('editor')
   const form = useId()
-  const { saved, baseVersion, close } = publishing
-  const { text, document } = candidate
-  const [knownName] = useState(targetNameOf(document.name, saved))
+  const { saved, published, base, close } = publishing
+  const [knownName] = useState(targetNameOf(candidate.document.name, saved))
   const [typed, setTyped] = useState('')
-  const name = knownName ?? typed.trim()
+  const [comment, setComment] = useState('')
+  /** The version whose changes the user has agreed to undo. */
+  const [undone, setUndone] = useState<number | null>(null)
+  const asked = knownName ?? typed.trim()
+  const target = useQuery({
+    queryKey: ['publish target', asked],
+    async queryFn({ signal }) {
+      if (knownName === null) await new Promise((resolve) => setTimeout(resolve, typingPauseMs))
+      return loadPublishTarget(asked, asked === saved.name ? (published?.id ?? null) : null, signal)
+    },
+    enabled: asked !== '',
+    ...once,
+  })
+  const current = target.data?.current ?? null
+  const name = current?.name ?? asked
+  const version = current?.version ?? 0
+  const differs = current !== null && current.text !== candidate.text
+  const isTaken = differs && current.id !== saved.id
+  const newer = differs && !isTaken && version !== base.version ? current : null
+  const isMerging = newer !== null && undone !== version
+  // The document of a draft run does not say which version it began from, so it cannot be merged.
+  const isOutdated = differs && !isTaken && saved.version < 0 && (saved.at ?? '') < (current.at ?? '')
+  const isOver = isTaken || isOutdated || (newer !== null && !isMerging)
+  const merge = useMerge(base, candidate.text, newer)
+  const text = isMerging ? merge.text : candidate.text
   const plan = useQuery({
-    queryKey: ['publish plan', name],
-    queryFn: ({ signal }) => loadPublishPlan(name, signal),
-    enabled: name !== '',
-    gcTime: 0,
-    staleTime: Infinity,
+    queryKey: ['publish plan', name, version, text],
+    queryFn: ({ signal }) => loadPublishPlan(name, text ?? '', signal),
+    enabled: target.isSuccess && text !== null,
+    ...once,
   })
-  const current = plan.data?.current ?? null
   const publish = useMutation({
-    // The server refuses unless the version that this dialog shows is still the published one.
-    mutationFn: async () =>
-      publishing.finish(
-        await api.registerDag(text, { name, base_version: current?.version ?? 0 }),
-        candidate,
-      ),
-    onError: (error) => isConflict(error) && plan.refetch(),
+    async mutationFn(source: string) {
+      if (current === null) await onNamed(name)
+      // The server refuses unless the version that this dialog shows is still the published one.
+      const query = { name, base_version: version, comment: comment.trim() || undefined }
+      await publishing.finish(await api.registerDag(source, query), source)
+    },
+    onError: (error) => isConflict(error) && target.refetch(),
   })
-  const conflict =
-    current === null || current.text === text
-      ? null
-      : current.id !== saved.id
-        ? 'taken'
-        : current.version === baseVersion
-          ? null
-          : 'newer'
-  // A name that was just typed need not wait for its plan: with version 0, the server replaces nothing.
-  const isReady = name !== '' && (plan.isSuccess || knownName === null) && !publish.isPending
-  const schedule = readTopKey(document.data, 'schedule')
+  const rename = useMutation({
+    mutationFn: () => api.renameDag(saved.id ?? '', { name }),
+    onSuccess: () => target.refetch(),
+  })
+  // Without a schedule, a name that was just typed need not wait for its plan: with version 0, the server replaces nothing.
+  const isHarmless =
+    knownName === null && current === null && readTopKey(candidate.document.data, 'schedule') === undefined
+  const isPlanned = plan.isPending ? isHarmless : plan.data?.outcome != null
+  const isReady = name !== '' && text !== null && isPlanned && !publish.isPending && !rename.isPending
   return (
     <Dialog
       title={knownName === null ? t('publish.title') : t('publish.named', { name })}
       size="large"
       onClose={close}
+      actions={
+        isMerging && (
+          <Button
+            isDisabled={text === null || publish.isPending}
+            onPress={() => text !== null && void publishing.rebase(newer, text)}
+          >
+            {t('merge.edit')}
+          </Button>
+        )
+      }
       confirm={{
-        children: conflict === null ? t('command.publish') : t('publish.over', { version: current?.version }),
-        look: conflict === null ? 'main' : 'danger',
+        children: isOver
+          ? t('publish.over', { version })
+          : t(isMerging ? 'merge.publish' : 'command.publish'),
+        look: isOver ? 'danger' : 'main',
         type: 'submit',
         form,
         isDisabled: !isReady,
@@ -81,84 +117,76 @@ export function PublishDialog({ publishing, candidate }: PublishDialogProps) {
           id={form}
           onSubmit={(event) => {
             event.preventDefault()
-            if (isReady) publish.mutate()
+            if (isReady) publish.mutate(text)
           }}
         >
-          {knownName === null ? (
+          <Stack>
+            {knownName === null && (
+              <TextField
+                label={t('dag.name')}
+                hint={t('publish.nameMore')}
+                value={typed}
+                onChange={setTyped}
+                autoFocus
+              />
+            )}
             <TextField
-              label={t('dag.name')}
-              hint={t('publish.nameMore')}
-              value={typed}
-              onChange={setTyped}
-              autoFocus
+              label={t('publish.comment')}
+              value={comment}
+              onChange={(value) => setComment(value.slice(0, longestComment))}
             />
-          ) : (
-            <p>{t('publish.about')}</p>
-          )}
+          </Stack>
         </form>
-        {conflict !== null && (
-          <Note tone="warn">{t(`publish.${conflict}`, { name, version: current?.version })}</Note>
+        {isConflict(publish.error) ? (
+          <Note tone="warn">{t('publish.overtaken')}</Note>
+        ) : (
+          <Fault error={publish.error} />
         )}
-        {plan.isSuccess && current === null && saved.name !== null && name !== saved.name && (
-          <Note tone="warn">{t('publish.renamed', { name, old: saved.name })}</Note>
+        {isOutdated && <Note tone="warn">{t('publish.outdated', { version })}</Note>}
+        {isTaken && <Note tone="warn">{t('publish.taken', { name, version })}</Note>}
+        {newer !== null && (
+          <>
+            <h3>{t('draft.newer', { version })}</h3>
+            {merge.baseText !== undefined && (
+              <NewerVersions newer={newer} baseVersion={base.version} baseText={merge.baseText} />
+            )}
+            <Checkbox
+              label={t('merge.undo')}
+              isSelected={!isMerging}
+              onChange={(isOn) => setUndone(isOn ? version : null)}
+            />
+            {isMerging && <Conflicts merge={merge} version={version} />}
+          </>
         )}
-        {publish.error === null ? <Errors /> : !isConflict(publish.error) && <Fault error={publish.error} />}
-        {name !== '' && (
-          <Loaded from={plan}>
-            {(loaded) => (
+        {target.isSuccess && current === null && saved.name !== null && name !== saved.name && (
+          <Note tone="warn">
+            {t('publish.renamed', { name, old: saved.name })}{' '}
+            <Button isDisabled={rename.isPending} onPress={() => rename.mutate()}>
+              {t('publish.rename', { old: saved.name })}
+            </Button>
+          </Note>
+        )}
+        <Fault error={rename.error} />
+        {rename.isSuccess && <Note tone="good">{t('publish.wasRenamed', { name, old: saved.name })}</Note>}
+        {current?.source_file !== undefined && (
+          <Note tone="warn">
+            <SourceNote dag={current} />
+          </Note>
+        )}
+        {name !== '' && text !== null && (
+          <Loaded from={target}>
+            {({ schedules }) => (
               <>
-                <h3>{t('publish.schedules')}</h3>
-                <Schedules changes={listScheduleChanges(name, schedule, loaded)} />
-                <h3>
-                  {current === null
-                    ? t('publish.first')
-                    : t('compare.withOpen', { version: current.version })}
-                </h3>
-                <Comparison before={current?.text ?? ''} after={text} />
+                <Loaded from={plan}>
+                  {(loaded) => <PublishEffects plan={loaded} schedules={schedules} />}
+                </Loaded>
+                <h3>{current === null ? t('publish.first') : t('compare.withOpen', { version })}</h3>
+                <DocumentComparison before={current?.text ?? ''} after={text} />
               </>
             )}
           </Loaded>
         )}
       </Stack>
     </Dialog>
-  )
-}
-
-/** The server refuses an invalid document, but not one whose errors show only with data. */
-function Errors() {
-  const { t } = useTranslation('editor')
-  const titles = useTitles()
-  const errors = useEditorState((state) => state.problems).filter(({ severity }) => severity === 'error')
-  const [first] = errors
-  if (first === undefined) return null
-  const place = first.operator_id === undefined ? '' : `${titles.operator(first.operator_id)}: `
-  return (
-    <Note tone="warn">
-      {t('publish.errors', { count: errors.length, first: place + problemText(first) })}
-    </Note>
-  )
-}
-
-const tones = { added: 'good', changed: 'warn', removed: 'bad', follows: 'busy', pinned: 'idle' } as const
-
-function Schedules({ changes }: { readonly changes: readonly ScheduleChange[] }) {
-  const { t } = useTranslation('editor')
-  if (changes.length === 0) return <p className="muted">{t('publish.noSchedules')}</p>
-  return (
-    <ul className={styles['schedules']} aria-label={t('publish.schedules')}>
-      {changes.map(({ name, kind, before, after, version, isPaused, nextDueAt }) => (
-        <li key={name}>
-          <strong>{name}</strong>
-          <Tag tone={tones[kind]}>{t(`publish.schedule.${kind}`, { version })}</Tag>
-          {isPaused && kind !== 'removed' && <Tag>{t('publish.paused')}</Tag>}
-          <code>{[before, after].filter((each) => each !== undefined).join(' → ')}</code>
-          {nextDueAt !== undefined && (
-            <span className="muted">
-              {t('publish.next')} <When at={nextDueAt} />
-            </span>
-          )}
-        </li>
-      ))}
-    </ul>
   )
 }

@@ -1,4 +1,4 @@
-import { PanelLeftClose, PanelLeftOpen, X } from 'lucide-react'
+import { PanelLeftClose, Plus, X } from 'lucide-react'
 import { useState, useSyncExternalStore, type KeyboardEvent, type Ref } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithms } from '../../api/algorithms.ts'
@@ -16,22 +16,23 @@ function onResize(listener: () => void): () => void {
   return () => window.removeEventListener('resize', listener)
 }
 
-/** The palette starts closed where it would leave too little room for the canvas. */
+/** The palette starts open on a wide screen, and for an empty document if there is room. */
 export function PaletteSide({ shown }: { readonly shown: Shown }) {
   const { t } = useTranslation('editor')
   const editor = useEditor()
   const algorithms = useAlgorithms()
   const [wish, setWish] = useState<boolean | null>(null)
+  const [wasEmpty] = useState(() => editor.store.getState().document.operators.size === 0)
   const hasRoom = useSyncExternalStore(
     onResize,
-    () => window.innerWidth >= (shown === 'split' ? 1_600 : 1_200),
+    () => window.innerWidth >= (wasEmpty && shown !== 'split' ? 1_200 : 1_600),
   )
   const isOpen = wish ?? hasRoom
   const whyNot = useEditorState((state) => state.readOnly ?? (state.fault === null ? null : t('why.broken')))
   return (
     <aside className={styles['side']} aria-label={t('palette.add')} data-closed={!isOpen || undefined}>
       <IconButton
-        icon={isOpen ? PanelLeftClose : PanelLeftOpen}
+        icon={isOpen ? PanelLeftClose : Plus}
         label={t('palette.title')}
         isOn={isOpen}
         onPress={() => setWish(!isOpen)}

@@ -1,35 +1,40 @@
 import { useCallback, useEffect, useRef, useState } from 'react'
+import { readDraft, type KeptDraft } from '../../canvas/drafts.ts'
 import type { Editor } from '../../canvas/editor-state.ts'
-import { dropDraft, keepDraft } from '../../canvas/drafts.ts'
-import type { Saved } from './saved.ts'
+import { DraftWriter, type DraftState } from './draft-writer.ts'
+import type { Publishing } from './use-publishing.ts'
 
-export type DraftState = 'saved' | 'draft' | 'unkept'
 const pauseMs = 300
 
+export interface OpenDraft {
+  readonly state: DraftState
+  readonly keep: () => Promise<void>
+  /** Stores the open document as another draft. False if the browser cannot. */
+  readonly keepCopy: () => Promise<boolean>
+  /** Opens what another tab has stored. */
+  readonly reload: () => Promise<void>
+}
+
 /** Keeps what is not saved in this browser, soon after each change and when the page is hidden. */
-export function useDraft(
-  editor: Editor,
-  key: string,
-  saved: Pick<Saved, 'text' | 'version'>,
-): { readonly state: DraftState; readonly keep: () => Promise<void> } {
+export function useDraft(editor: Editor, publishing: Publishing, opened: KeptDraft | null): OpenDraft {
+  const { draftKey, saved, base, setBase } = publishing
   const [state, setState] = useState<DraftState>('saved')
-  const { text: base, version } = saved
-  const turns = useRef(0)
+  const [writer] = useState(() => new DraftWriter(editor, draftKey, opened))
+  const latest = useRef(publishing)
+  useEffect(() => {
+    latest.current = publishing
+  })
   const keep = useCallback(async (): Promise<void> => {
-    const { typedText, readOnly } = editor.store.getState()
-    if (readOnly !== null) return
-    // A save may overtake this call while it waits. The draft must not come back after that.
-    const turn = (turns.current += 1)
-    if (typedText === base) {
-      setState('saved')
-      await dropDraft(key)
-      return
-    }
-    const content = await editor.session.draft()
-    if (turn !== turns.current) return
-    const isKept = await keepDraft(key, { content, baseVersion: version, at: new Date().toISOString() })
-    if (turn === turns.current) setState(isKept ? 'draft' : 'unkept')
-  }, [editor, key, base, version])
+    const next = await writer.keep(latest.current)
+    if (next !== null) setState(next)
+  }, [writer])
+  const reload = useCallback(async (): Promise<void> => {
+    const draft = await readDraft(draftKey)
+    if (draft === null) return
+    await editor.session.restore(draft.content)
+    writer.noteStored(draftKey, draft)
+    setBase({ version: draft.baseVersion, text: draft.baseText })
+  }, [editor, writer, draftKey, setBase])
   useEffect(() => {
     let timer: ReturnType<typeof setTimeout> | undefined
     const now = (): void => void keep()
@@ -38,7 +43,7 @@ export function useDraft(
     }
     const end = editor.store.subscribe(({ typedText: text }, previous) => {
       if (text === previous.typedText) return
-      setState((known) => (text === base ? 'saved' : known === 'saved' ? 'draft' : known))
+      setState((known) => (text === saved.text ? 'saved' : known === 'saved' ? 'draft' : known))
       clearTimeout(timer)
       timer = setTimeout(now, pauseMs)
     })
@@ -51,12 +56,8 @@ export function useDraft(
       document.removeEventListener('visibilitychange', hide)
       window.removeEventListener('pagehide', now)
     }
-  }, [editor, keep, base])
-  const latest = useRef(keep)
-  useEffect(() => {
-    latest.current = keep
-  }, [keep])
-  // Whoever leaves the page within the pause loses nothing.
-  useEffect(() => () => void latest.current(), [])
-  return { state, keep }
+  }, [editor, keep, saved, base])
+  // Leaving the page within the pause loses nothing.
+  useEffect(() => () => void keep(), [keep])
+  return { state, keep, reload, keepCopy: () => writer.keepCopy(publishing) }
 }

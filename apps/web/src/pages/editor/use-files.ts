@@ -7,7 +7,7 @@ export interface Files {
 }
 
 /** Documents as files of the computer. */
-export const useFiles = (editor: Editor, name: string | null): Files =>
+export const useFiles = (editor: Editor, name: string | null, onOpen: (text: string) => void): Files =>
   useMemo(
     () => ({
       open() {
@@ -15,7 +15,7 @@ export const useFiles = (editor: Editor, name: string | null): Files =>
         input.type = 'file'
         input.accept = '.yaml,.yml,.json,text/yaml'
         input.addEventListener('change', () => {
-          void input.files?.[0]?.text().then(editor.type)
+          void input.files?.[0]?.text().then(onOpen)
         })
         input.click()
       },
@@ -29,5 +29,5 @@ export const useFiles = (editor: Editor, name: string | null): Files =>
         URL.revokeObjectURL(address)
       },
     }),
-    [editor, name],
+    [editor, name, onOpen],
   )

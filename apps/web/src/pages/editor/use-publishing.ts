@@ -1,9 +1,10 @@
 import type { ProblemView, RegisteredDagView } from '@celeriac/contracts/http'
 import { useNavigate } from '@tanstack/react-router'
 import { useState } from 'react'
+import { flushSync } from 'react-dom'
 import { refresh } from '../../api/queries.ts'
 import type { Search } from '../../app/search.ts'
-import { draftKey, dropDraft, type KeptDraft } from '../../canvas/drafts.ts'
+import { draftKey, type DraftAddress, type KeptDraft } from '../../canvas/drafts.ts'
 import { useEditor } from '../../canvas/editor-state.ts'
 import type { DagDocument } from '../../document/document.ts'
 import type { Saved } from './saved.ts'
@@ -12,6 +13,7 @@ import type { Saved } from './saved.ts'
 export interface Opening {
   /** Whose draft it is. */
   readonly user: string
+  readonly address: DraftAddress
   readonly opened: Saved
   /** The address names a version. */
   readonly isPinned: boolean
@@ -22,9 +24,13 @@ export interface Opening {
   readonly onFirstPublish?: (id: string) => void
 }
 
-/** Edits of a version that was opened by its number are kept apart, so that they replace no other draft. */
-export const draftKeyOf = (user: string, { id, version }: Saved, isPinned: boolean): string =>
-  draftKey(user, isPinned ? `${id} v${version}` : (id ?? 'new'))
+/** The published version that the draft's changes count from. If another one is published, the two must be merged. */
+export interface Base {
+  /** 0 if there is none. */
+  readonly version: number
+  /** Drafts of consoles up to 0.3 lack it. */
+  readonly text: string | undefined
+}
 
 /** The document as it was when the dialog opened. */
 export interface Candidate {
@@ -35,17 +41,21 @@ export interface Candidate {
 export interface Publishing {
   /** The text that edits count from: the one that was opened, or last published here. */
   readonly saved: Saved
-  /** The published version that the user has seen, or 0. If another one is published, there is a conflict. */
-  readonly baseVersion: number
+  readonly base: Base
+  readonly setBase: (base: Base) => void
   readonly published: Saved | null
   readonly draftKey: string
+  /** All drafts of a DAG share its draft runs. */
+  readonly trialsKey: string
   /** Present while the dialog is open. */
   readonly candidate: Candidate | null
   /** The server's warnings about the last publication. */
   readonly warnings: readonly ProblemView[]
   readonly open: () => void
   readonly close: () => void
-  readonly finish: (answer: RegisteredDagView, sent: Candidate) => Promise<void>
+  readonly finish: (answer: RegisteredDagView, text: string) => Promise<void>
+  /** Goes on editing with a text that includes the changes of a newer version. */
+  readonly rebase: (newer: Saved, text: string) => Promise<void>
   readonly discard: () => void
 }
 
@@ -53,7 +63,7 @@ export interface Publishing {
 export function usePublishing({
   user,
   opened,
-  isPinned,
+  address,
   published,
   draft,
   onFirstPublish,
@@ -61,17 +71,27 @@ export function usePublishing({
   const editor = useEditor()
   const navigate = useNavigate()
   const [saved, setSaved] = useState(opened)
-  const [versionAtOpening] = useState(published?.version ?? 0)
-  const [baseVersion, setBaseVersion] = useState(draft?.baseVersion ?? versionAtOpening)
+  const [baseAtOpening] = useState<Base>(published ?? { version: 0, text: '' })
+  const [base, setBase] = useState<Base>(
+    draft === null || draft.baseVersion === baseAtOpening.version
+      ? baseAtOpening
+      : { version: draft.baseVersion, text: draft.baseText },
+  )
   const [candidate, setCandidate] = useState<Candidate | null>(null)
   const [warnings, setWarnings] = useState<readonly ProblemView[]>([])
-  const key = draftKeyOf(user, isPinned ? opened : saved, isPinned)
+  const key = draftKey(user, address.dag === 'new' && saved.id !== null ? { dag: saved.id } : address)
+  // A new base starts a new history. Undoing past it would silently take back the changes of others.
+  const startFrom = async (text: string): Promise<void> => {
+    if (text !== editor.store.getState().typedText) await editor.session.open(text)
+  }
   return {
     saved,
-    baseVersion,
+    base,
+    setBase,
     // The page of a new document reads nothing from the server.
     published: saved.id === opened.id ? published : saved,
     draftKey: key,
+    trialsKey: saved.id === null ? key : draftKey(user, { dag: saved.id }),
     candidate,
     warnings,
     open() {
@@ -81,24 +101,35 @@ export function usePublishing({
       setCandidate(null)
       setWarnings([])
     },
-    async finish({ id, name, version, warnings: found }, { text, document }) {
-      await Promise.all([dropDraft(key), refresh('dags', 'schedules')])
-      onFirstPublish?.(id)
-      setSaved({ id, name, version, text, data: document.data })
-      setBaseVersion(version)
-      setWarnings(found)
-      if (id !== saved.id || isPinned)
+    async finish({ id, name, version, warnings: found }, text) {
+      await refresh('dags', 'schedules')
+      await startFrom(text)
+      // The stored draft is deleted once it equals the saved text. That must happen before the address changes.
+      flushSync(() => {
+        onFirstPublish?.(id)
+        setSaved({ id, name, version, text, data: editor.store.getState().document.data })
+        setBase({ version, text })
+        setWarnings(found)
+      })
+      if (id !== saved.id || key !== draftKey(user, { dag: id }))
         await navigate({
           to: '/dags/$dag',
           params: { dag: id },
-          search: ((previous: Search) => ({ ...previous, version: undefined })) as never,
+          search: ((previous: Search) => ({ ...previous, version: undefined, draft: undefined })) as never,
           replace: true,
         })
       setCandidate(null)
     },
+    async rebase(newer, text) {
+      await refresh('dags')
+      await startFrom(text)
+      setSaved(newer)
+      setBase(newer)
+      setCandidate(null)
+    },
     discard() {
-      editor.type(saved.text)
-      if (saved === opened) setBaseVersion(versionAtOpening)
+      void startFrom(saved.text)
+      if (saved === opened) setBase(baseAtOpening)
     },
   }
 }

@@ -1,7 +1,6 @@
 import { useEffect, useRef, useState } from 'react'
-import type { Editor } from '../../canvas/editor-state.ts'
-import { readDraft } from '../../canvas/drafts.ts'
 import { lockTab, type TabLock } from './tab-lock.ts'
+import type { OpenDraft } from './use-draft.ts'
 
 export interface TabLockState {
   readonly isOurs: boolean
@@ -9,7 +8,7 @@ export interface TabLockState {
 }
 
 /** Whether this tab may write the draft. Taking over brings in what the other tab had. */
-export function useTabLock(editor: Editor, key: string, keep: () => Promise<void>): TabLockState {
+export function useTabLock(key: string, { keep, reload }: OpenDraft): TabLockState {
   const [isOurs, setOurs] = useState(true)
   const lock = useRef<TabLock | null>(null)
   useEffect(() => {
@@ -17,15 +16,11 @@ export function useTabLock(editor: Editor, key: string, keep: () => Promise<void
       key,
       onGive: keep,
       onChange(isNowOurs) {
-        setOurs(isNowOurs)
-        if (!isNowOurs) return
-        void readDraft(key).then((draft) => {
-          editor.set({ readOnly: null })
-          if (draft !== null) void editor.session.restore(draft.content)
-        })
+        if (isNowOurs) void reload().then(() => setOurs(true))
+        else setOurs(false)
       },
     })
     return () => lock.current?.end()
-  }, [editor, key, keep])
+  }, [key, keep, reload])
   return { isOurs, takeOver: () => lock.current?.takeOver() }
 }

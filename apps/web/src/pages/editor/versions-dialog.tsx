@@ -8,7 +8,8 @@ import { Dialog } from '../../ui/dialog.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
-import { Comparison } from '../../compare/comparison.tsx'
+import { DocumentComparison } from '../../compare/document-comparison.tsx'
+import { Publications } from '../../compare/publications.tsx'
 import styles from './editor.module.css'
 
 export interface VersionsDialogProps {
@@ -69,7 +70,7 @@ function Version({
   const read = useRead(requests.getDagVersion(dag, version))
   return (
     <Loaded from={read}>
-      {({ source }) => (
+      {({ source, ...summary }) => (
         <div className={styles['version']}>
           <div className={styles['bar']}>
             <p>{t('compare.withOpen', { version })}</p>
@@ -77,7 +78,8 @@ function Version({
               {t('compare.open', { version })}
             </Button>
           </div>
-          <Comparison before={source} after={text} />
+          <Publications of={summary} />
+          <DocumentComparison before={source} after={text} />
         </div>
       )}
     </Loaded>
