@@ -18,6 +18,12 @@ export default defineConfig({
     target: 'es2022',
     assetsInlineLimit: 0, // data: addresses are not allowed for scripts and fonts
     chunkSizeWarningLimit: 700,
+    // The scripts of the first load compress better as one file than as twenty.
+    rolldownOptions: {
+      output: {
+        codeSplitting: { groups: [{ name: 'shell', test: /\.([cm]?js|tsx?)$/, tags: ['$initial'] }] },
+      },
+    },
   },
   worker: { format: 'es' },
   server: {

@@ -13,3 +13,6 @@ export const chineseName = (manifest: AlgorithmManifest): string =>
 
 /** The name to write into documents. */
 export const plainName = (manifest: AlgorithmManifest): string => manifest.plain_name ?? manifest.algo_name
+
+/** An `algo_name` without its executor, which a local algorithm and its Spark twin have in common. */
+export const shortName = (algoName: string): string => algoName.replace(/^algo_(?:local|dc)_/, '')

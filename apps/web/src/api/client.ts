@@ -9,9 +9,18 @@ export const whenSignedOut = (listener: () => void): void => {
   onSignedOut = listener
 }
 
+let actingTeam: string | undefined
+/** Limits all later writes to this team. */
+export const actForTeam = (team: string | undefined): void => {
+  actingTeam = team
+}
+
 export const api = createClient({
   server: basePath,
   session: true,
+  get team() {
+    return actingTeam
+  },
   timeoutMs: null,
   idleTimeoutMs: null,
   async fetch(url, init) {

@@ -84,6 +84,7 @@ export type Resource =
   | 'runs'
   | 'schedules'
   | 'task-calls'
+  | 'task-changes'
   | 'task-stats'
   | 'tasks'
   | 'tokens'

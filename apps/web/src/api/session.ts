@@ -19,3 +19,19 @@ export function useWhyNot(role: Role): string | null {
   const { t } = useTranslation()
   return useMay(role) ? null : t('needsRole', { role })
 }
+
+/** As `useWhyNot`, for a role in each team. If the team is not known, the role in any team will do. */
+export function useWhyNotByTeam(role: Role): (team: string | undefined) => string | null {
+  const { t } = useTranslation()
+  const whyNot = useWhyNot(role)
+  const teams = useSession().data?.caller?.teams
+  return (team) => {
+    if (teams === undefined) return whyNot
+    if (teams.some((each) => each.team === (team ?? each.team) && ranks[each.role] >= ranks[role]))
+      return null
+    return team === undefined ? t('needsRole', { role }) : t('team.needsRole', { role, team })
+  }
+}
+
+export const useWhyNotInTeam = (role: Role, team: string | undefined): string | null =>
+  useWhyNotByTeam(role)(team)

@@ -13,6 +13,11 @@ export interface Preferences {
   readonly timeZone: string | null
   /** Single letters act on the canvas. */
   readonly letterKeys: boolean
+  /** Whether the navigation is a rail. The editor and the run page remember their own choice. */
+  readonly isNavFolded?: boolean
+  readonly isNavFoldedOnCanvas?: boolean
+  /** The choice in the team menu. Read it with `useTeam`. */
+  readonly team?: string
 }
 
 const browserLanguage = (): Language => (navigator.language.toLowerCase().startsWith('zh') ? 'zh' : 'en')

@@ -5,6 +5,7 @@ import { SignIn } from '../pages/sign-in/sign-in.tsx'
 import { Fault } from '../ui/fault.tsx'
 import { ReloadOffer } from './load-failure.tsx'
 import { Navigation } from './navigation.tsx'
+import { SectionTabs } from './section-tabs.tsx'
 import styles from './shell.module.css'
 import { useOnce } from './use-once.ts'
 
@@ -33,9 +34,12 @@ export function Shell() {
           </a>
           <div className={styles['shell']} inert={caller === null}>
             <Navigation caller={caller} />
-            <main id="content" className={styles['main']} tabIndex={-1}>
-              <Outlet />
-            </main>
+            <div className={styles['column']}>
+              <SectionTabs />
+              <main id="content" className={styles['main']} tabIndex={-1}>
+                <Outlet />
+              </main>
+            </div>
           </div>
           <ReloadOffer />
         </>

@@ -8,6 +8,7 @@ import { BulkDialog } from './bulk-dialog.tsx'
 
 export interface BulkActionsProps {
   readonly runs: readonly Pick<RunView, 'id' | 'state'>[]
+  readonly only?: BulkWish['action']
   /** Called when the dialog closes after a change. */
   readonly onDone?: () => void
 }
@@ -19,7 +20,7 @@ export interface BulkWish {
 }
 
 /** The buttons that rerun or cancel the selected runs. */
-export function BulkActions({ runs, onDone }: BulkActionsProps) {
+export function BulkActions({ runs, only, onDone }: BulkActionsProps) {
   const { t } = useTranslation('dags')
   const whyNot = useWhyNot('editor')
   const [wish, setWish] = useState<BulkWish | null>(null)
@@ -31,16 +32,18 @@ export function BulkActions({ runs, onDone }: BulkActionsProps) {
   ] as const
   return (
     <>
-      {choices.map(({ action, icon, ids }) => (
-        <Button
-          key={action}
-          icon={icon}
-          whyNot={whyNot ?? (ids.length === 0 ? t(`bulk.${action}.none`) : null)}
-          onPress={() => setWish({ action, ids })}
-        >
-          {t(`bulk.${action}.button`, { count: ids.length })}
-        </Button>
-      ))}
+      {choices
+        .filter(({ action }) => action === (only ?? action))
+        .map(({ action, icon, ids }) => (
+          <Button
+            key={action}
+            icon={icon}
+            whyNot={whyNot ?? (ids.length === 0 ? t(`bulk.${action}.none`) : null)}
+            onPress={() => setWish({ action, ids })}
+          >
+            {t(`bulk.${action}.button`, { count: ids.length })}
+          </Button>
+        ))}
       {wish !== null && (
         <BulkDialog
           {...wish}

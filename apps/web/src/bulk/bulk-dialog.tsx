@@ -7,6 +7,7 @@ import { api } from '../api/client.ts'
 import { refresh } from '../api/queries.ts'
 import { Progress } from '../learn/progress.tsx'
 import { Tag } from '../learn/tag.tsx'
+import { RunImpact } from '../run/again/run-impact.tsx'
 import { valuesText } from '../run/parameters.ts'
 import { errorText } from '../text/server-text.ts'
 import { Button } from '../ui/button.tsx'
@@ -25,9 +26,6 @@ export interface BulkDialogProps {
   readonly onClose: (hasChanged: boolean) => void
 }
 
-/** Small requests keep the progress bar moving. */
-const runsPerRequest = 10
-
 const isChanged = ({ outcome }: ChangedRunView): boolean => outcome !== 'skipped' && outcome !== 'refused'
 
 /** Shows what will happen to each run, does it in the order of that plan, and shows what happened. */
@@ -37,7 +35,8 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   const [done, setDone] = useState<ReadonlyMap<string, ChangedRunView>>(new Map())
   const plan = useQuery({
     queryKey: ['run-changes', action, ids, options],
-    queryFn: () => api.changeRuns({ action, runs: ids, ...options, dry_run: true }),
+    queryFn: () =>
+      api.changeRuns({ action, runs: ids, ...options, dry_run: true, details: true }, { timeoutMs: null }),
     placeholderData: (previous) => previous,
     staleTime: Infinity,
     gcTime: 0,
@@ -48,17 +47,16 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   const isWorking = useRef(false)
   const work = useMutation({
     async mutationFn() {
-      // After a lost connection, only the runs without an outcome are sent again.
-      const left = wanted.map(({ run_id: id }) => id).filter((id) => !done.has(id))
-      for (let at = 0; at < left.length; at += runsPerRequest) {
-        const { items } = await api.changeRuns({
-          action,
-          runs: left.slice(at, at + runsPerRequest),
-          ...options,
-        })
-        setDone((before) => new Map([...before, ...items.map((item) => [item.run_id, item] as const)]))
-      }
+      // The server finishes this one request even if the page is closed.
+      const runs = wanted.map(({ run_id: id }) => id)
+      const { items } = await api.changeRuns(
+        { action, runs, ...options, complete: true },
+        { timeoutMs: null },
+      )
+      setDone(new Map(items.map((item) => [item.run_id, item])))
     },
+    // The answer may have been lost after some runs were changed.
+    onError: () => void plan.refetch(),
     onSettled() {
       isWorking.current = false
       void refresh('runs', 'dags', 'schedules')
@@ -74,7 +72,7 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
   const outdated = planned.filter((item) => item.is_outdated).length
   const hasSuperseded = options.superseded || planned.some(({ reason }) => reason === 'superseded')
   const confirm = {
-    children: t(`bulk.${action}.confirm`, { count: wanted.length - done.size }),
+    children: t(`bulk.${action}.confirm`, { count: wanted.length }),
     look: action === 'cancel' ? ('danger' as const) : ('main' as const),
     isDisabled: work.isPending || plan.isPlaceholderData || wanted.length === 0,
     onPress: (): void => {
@@ -118,18 +116,14 @@ export function BulkDialog({ action, ids, onClose }: BulkDialogProps) {
             onChange={(superseded) => setOptions({ ...options, superseded })}
           />
         )}
-        {work.isPending && (
-          <Progress
-            label={t('bulk.progress', { done: done.size, total: wanted.length })}
-            share={done.size / wanted.length}
-          />
-        )}
+        {work.isPending && <Progress label={t('bulk.progress', { total: wanted.length })} share={null} />}
         {work.isSuccess && (
           <Note tone={changed === planned.length ? 'good' : 'warn'}>
             {t(`bulk.${action}.result`, { count: changed })}{' '}
             {changed < planned.length && t('bulk.unchanged', { count: planned.length - changed })}
           </Note>
         )}
+        {work.isIdle && <RunImpact plans={wanted} />}
         <Fault error={work.error} />
         <Loaded from={plan}>{() => <Outcomes planned={planned} done={done} />}</Loaded>
       </Stack>

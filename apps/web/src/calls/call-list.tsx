@@ -9,6 +9,7 @@ import { Row, Stack } from '../ui/page.tsx'
 import { resolveFilter, type CallFilter } from './call-filter.ts'
 import { retryableStates, unfinishedStates } from './call-state.tsx'
 import { CallTable } from './call-table.tsx'
+import { RecentChanges } from './recent-changes.tsx'
 import styles from './calls.module.css'
 import { ChangeCallsDialog } from './change-calls-dialog.tsx'
 import type { CallChange } from './change-calls.ts'
@@ -49,6 +50,7 @@ function LiveList({ label, filter, empty }: CallListProps) {
   return (
     <Stack>
       {fault}
+      <RecentChanges />
       <div className={styles['toolbar']} ref={setToolbar}>
         <IconButton
           icon={isPaused ? Play : Pause}

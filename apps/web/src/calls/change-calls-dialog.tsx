@@ -1,6 +1,6 @@
 import type { TaskCallOutcomeView } from '@celeriac/contracts/http'
 import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query'
-import { useEffect, useRef, useState } from 'react'
+import { useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { refresh } from '../api/queries.ts'
 import { Progress } from '../learn/progress.tsx'
@@ -10,8 +10,15 @@ import { Fault, Note } from '../ui/fault.tsx'
 import { Checkbox } from '../ui/fields.tsx'
 import { useFormats } from '../ui/format.tsx'
 import { Stack } from '../ui/page.tsx'
-import { isChanged, previewChange, sendChange, type CallChange, type ChangeOptions } from './change-calls.ts'
-import { OutcomeGroups, RetryWarnings, RevokeWarning } from './outcome-groups.tsx'
+import { isChanged, previewChange, startChange, type CallChange, type ChangeOptions } from './change-calls.ts'
+import {
+  countHandled,
+  groupOutcomes,
+  OutcomeGroups,
+  RetryWarnings,
+  RevokeWarning,
+} from './outcome-groups.tsx'
+import { StopChange, useCallChanges } from './recent-changes.tsx'
 import { QueueField } from './suggest-field.tsx'
 
 export interface ChangeCallsProps {
@@ -28,9 +35,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
   const { number } = useFormats()
   const { action } = change
   const [options, setOptions] = useState(noOptions)
-  const [done, setDone] = useState<readonly TaskCallOutcomeView[]>([])
-  const isStopped = useRef(false)
-  useEffect(() => () => void (isStopped.current = true), [])
+  const changes = useCallChanges()
 
   // The queue and `terminate` hardly affect the count, so typing does not repeat the dry run.
   const checked = { ...options, terminate: false, queue: options.queue.trim() && 'any' }
@@ -46,48 +51,55 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
   const isPartlyChecked = matched > items.length
   const count = isPartlyChecked ? matched : items.filter(isChanged).length
 
+  // The mutation's state may arrive too late for the second half of a double click.
+  const isSent = useRef(false)
   const work = useMutation({
-    async mutationFn() {
-      isStopped.current = false
-      setDone([])
+    mutationFn() {
       // Calls that change after the count are left out, because the user has not agreed to them.
       const until = preview.data?.until ?? undefined
       const agreed = 'filter' in change ? { action, filter: { ...change.filter, until } } : change
-      for await (const answer of sendChange(agreed, options, false)) {
-        setDone((earlier) => [...earlier, ...answer.items])
-        if (isStopped.current) return 'stopped'
-      }
-      return 'finished'
+      return startChange(agreed, options)
     },
-    onSettled: () => refresh('task-calls', 'tasks'),
+    onSettled: () => refresh('task-calls', 'task-changes', 'tasks'),
   })
 
   const title = t(`${action}.title`)
   if (!work.isIdle) {
     const leave = (): void => {
       // The second click of a double click on the confirm button lands here.
-      if (Date.now() - work.submittedAt < doubleClickMs) return
-      if (work.isPending) isStopped.current = true
-      else onClose(true)
+      if (work.isPending || Date.now() - work.submittedAt < doubleClickMs) return
+      onClose(true)
     }
-    const isCutShort = work.isError || (work.data === 'stopped' && done.length < matched)
+    const firstPages = work.data?.pages.flatMap((page) => page.items) ?? []
+    const continuedId = work.data?.pages.find((page) => page.next_cursor !== null)?.change_id
+    const continued = changes.data?.items.find(({ id }) => id === continuedId)
+    const groups = continued?.groups ?? groupOutcomes(firstPages)
+    const done = countHandled(groups)
+    const state = continued?.state ?? (work.isPending || continuedId !== undefined ? 'running' : 'finished')
+    const isCutShort = work.data?.error !== undefined || state === 'stopped' || state === 'interrupted'
     return (
       <Dialog
         title={title}
         onClose={leave}
-        actions={<Button onPress={leave}>{t(work.isPending ? 'change.stop' : 'change.done')}</Button>}
+        actions={
+          <>
+            {continued && <StopChange change={continued} />}
+            <Button onPress={leave}>{t(state === 'running' ? 'change.leave' : 'change.done')}</Button>
+          </>
+        }
       >
         <Stack>
-          {work.isPending && <Progress label={title} share={Math.min(1, done.length / matched)} />}
+          {state === 'running' && <Progress label={title} share={Math.min(1, done / matched)} />}
           <Note tone={isCutShort ? 'warn' : 'idle'}>
             {t(isCutShort ? 'change.cutShort' : 'change.handled', {
-              done: number(done.length),
+              done: number(done),
               total: number(matched),
-            })}
+            })}{' '}
+            {continued?.error}
           </Note>
-          <OutcomeGroups items={done} isPreview={false} />
-          <RevokeWarning items={done} />
-          <Fault error={work.error} />
+          <OutcomeGroups groups={groups} isPreview={false} />
+          <RevokeWarning items={firstPages} />
+          <Fault error={work.data?.error ?? changes.error} />
         </Stack>
       </Dialog>
     )
@@ -100,7 +112,10 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
         children: t(`${action}.${isPartlyChecked ? 'upTo' : 'confirm'}`, { count, number: number(count) }),
         look: action === 'revoke' ? 'danger' : 'main',
         isDisabled: count === 0 || preview.isFetching,
-        onPress: () => work.mutate(),
+        onPress() {
+          if (!isSent.current) work.mutate()
+          isSent.current = true
+        },
       }}
     >
       <Stack>
@@ -112,7 +127,7 @@ export function ChangeCallsDialog({ change, onClose }: ChangeCallsProps) {
           </p>
         )}
         <p>{t(`${action}.meaning`)}</p>
-        <OutcomeGroups items={items} isPreview />
+        <OutcomeGroups groups={groupOutcomes(items)} isPreview />
         <RetryWarnings items={items} />
         <RevokeWarning items={items} />
         {action === 'retry' ? (

@@ -1,4 +1,4 @@
-import type { TaskCallOutcomeView } from '@celeriac/contracts/http'
+import type { TaskCallOutcomeView, TaskChangeView } from '@celeriac/contracts/http'
 import { Link } from '@tanstack/react-router'
 import { useTranslation } from 'react-i18next'
 import { Tag } from '../learn/tag.tsx'
@@ -38,45 +38,49 @@ export function RevokeWarning({ items }: { readonly items: readonly TaskCallOutc
   return count > 0 && <Note tone="warn">{t('revoke.operators', { count, number: number(count) })}</Note>
 }
 
+type Groups = TaskChangeView['groups']
+
+export function groupOutcomes(items: readonly TaskCallOutcomeView[]): Groups {
+  return [...new Set(items.map(({ reason }) => reason ?? ''))].toSorted().map((reason) => {
+    const calls = items.filter((item) => (item.reason ?? '') === reason)
+    return { count: calls.length, calls }
+  })
+}
+
+export const countHandled = (groups: Groups): number => groups.reduce((sum, { count }) => sum + count, 0)
+
 export interface OutcomeGroupsProps {
-  readonly items: readonly TaskCallOutcomeView[]
+  readonly groups: Groups
   readonly isPreview: boolean
 }
 
 /** One line for each outcome and reason, which opens to show its first calls. */
-export function OutcomeGroups({ items, isPreview }: OutcomeGroupsProps) {
+export function OutcomeGroups({ groups, isPreview }: OutcomeGroupsProps) {
   const { t } = useTranslation('tasks')
   const { number } = useFormats()
   const reasonText = useReasonText('refusal')
-  const groups = new Map<string, { first: TaskCallOutcomeView; calls: TaskCallOutcomeView[] }>()
-  for (const item of items) {
-    const group = groups.get(item.reason ?? '') ?? { first: item, calls: [] }
-    groups.set(item.reason ?? '', group)
-    group.calls.push(item)
-  }
-  return [...groups]
-    .toSorted(([a], [b]) => a.localeCompare(b))
-    .map(([reason, { first, calls }]) => (
-      <details key={reason} className={styles['outcome']}>
-        <summary>
-          <Tag tone={tones[first.outcome]}>
-            {t(`${isPreview ? 'preview' : 'outcome'}.${first.outcome}`, { number: number(calls.length) })}
-          </Tag>{' '}
-          {reason !== '' && reasonText(reason, first.message)}
-        </summary>
-        <ul>
-          {calls.slice(0, namedCalls).map(({ id, name, retried_as: newId }) => (
-            <li key={id}>
-              {name}{' '}
-              <Link to="/tasks/$task" params={{ task: newId ?? id }}>
-                {newId ?? id}
-              </Link>
-            </li>
-          ))}
-          {calls.length > namedCalls && (
-            <li>{t('outcome.more', { number: number(calls.length - namedCalls) })}</li>
-          )}
-        </ul>
-      </details>
-    ))
+  return groups.map(
+    ({ count, calls, calls: [first] }) =>
+      first && (
+        <details key={first.reason ?? ''} className={styles['outcome']}>
+          <summary>
+            <Tag tone={tones[first.outcome]}>
+              {t(`${isPreview ? 'preview' : 'outcome'}.${first.outcome}`, { number: number(count) })}
+            </Tag>{' '}
+            {first.reason !== null && reasonText(first.reason, first.message)}
+          </summary>
+          <ul>
+            {calls.slice(0, namedCalls).map(({ id, name, retried_as: newId }) => (
+              <li key={id}>
+                {name}{' '}
+                <Link to="/tasks/$task" params={{ task: newId ?? id }}>
+                  {newId ?? id}
+                </Link>
+              </li>
+            ))}
+            {count > namedCalls && <li>{t('outcome.more', { number: number(count - namedCalls) })}</li>}
+          </ul>
+        </details>
+      ),
+  )
 }

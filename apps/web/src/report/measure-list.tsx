@@ -1,12 +1,20 @@
+import { measuredLabel } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../ui/format.tsx'
 import styles from './report.module.css'
 import { isKnownMeasure, measuresOf } from './measures.ts'
+import { PositiveLabel } from './positive-label.tsx'
 
 /** Of those that say how good it is. The rest is folded. */
 const most = 8
 
-export function Measures({ metrics }: { readonly metrics: Readonly<Record<string, unknown>> }) {
+interface MeasuresProps {
+  readonly metrics: Readonly<Record<string, unknown>>
+  /** The positive label, if the metrics have one. */
+  readonly positive: unknown
+}
+
+export function Measures({ metrics, positive }: MeasuresProps) {
   const { t } = useTranslation('models')
   const { number } = useFormats()
   const all = measuresOf(metrics)
@@ -19,7 +27,10 @@ export function Measures({ metrics }: { readonly metrics: Readonly<Record<string
           title={`${name} = ${value}${isKnownMeasure(name) ? `\n${t(`meaning.${name}`)}` : ''}`}
         >
           <dt className="ellipsis">{isKnownMeasure(name) ? t(`measure.${name}`) : name}</dt>
-          <dd>{number(value)}</dd>
+          <dd>
+            {number(value)}
+            <PositiveLabel label={measuredLabel(name, positive)} />
+          </dd>
         </div>
       ))}
     </dl>

@@ -25,12 +25,15 @@ export const isKnownMeasure = (name: string): name is KnownMeasure =>
 
 export type Measure = readonly [name: string, value: number]
 
-export function measuresOf(metrics: Readonly<Record<string, unknown>>): readonly Measure[] {
-  const placeOf = (name: string): number => (isKnownMeasure(name) ? known.indexOf(name) : known.length)
-  return Object.entries(metrics)
+const placeOf = (name: string): number => (isKnownMeasure(name) ? known.indexOf(name) : known.length)
+
+export const compareMeasures = (a: string, b: string): number =>
+  placeOf(a) - placeOf(b) || metricRank(a) - metricRank(b) || a.localeCompare(b)
+
+export const measuresOf = (metrics: Readonly<Record<string, unknown>>): readonly Measure[] =>
+  Object.entries(metrics)
     .filter((entry): entry is [string, number] => typeof entry[1] === 'number')
-    .toSorted(([a], [b]) => placeOf(a) - placeOf(b) || metricRank(a) - metricRank(b) || a.localeCompare(b))
-}
+    .toSorted(([a], [b]) => compareMeasures(a, b))
 
 /** The few metrics that a list of versions has room for. Times and counts appear only if there is no score. */
 export function chooseLeadingMeasures(metrics: Readonly<Record<string, unknown>>): readonly string[] {

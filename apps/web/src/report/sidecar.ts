@@ -51,6 +51,7 @@ export interface Sidecar {
   readonly files?: readonly string[]
   readonly columns?: readonly ColumnProfile[]
   readonly metrics?: Readonly<Record<string, number>>
+  readonly positive?: unknown
   readonly charts?: readonly ReportChart[]
   readonly algorithm?: string
   readonly library?: string

@@ -3,6 +3,7 @@ import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
+import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
@@ -14,6 +15,7 @@ import {
   type DagDocument,
   type Operator,
 } from '../document/document.ts'
+import { readNotes, type CanvasNote } from '../document/notes.ts'
 import { graphOperator, operatorSize, type GraphData, type GraphOperator } from '../graph/graph-data.ts'
 import { LayoutClient, type Places } from '../workers/layout-client.ts'
 
@@ -21,6 +23,7 @@ import { LayoutClient, type Places } from '../workers/layout-client.ts'
 export interface RunGraph extends GraphData {
   /** Documents without coordinates are laid out first. */
   readonly isPlaced: boolean
+  readonly notes: readonly CanvasNote[]
   readonly byId: ReadonlyMap<string, GraphOperator>
   readonly documentOf: (id: string) => Operator | undefined
   readonly manifestOf: (id: string) => AlgorithmManifest | undefined
@@ -32,6 +35,7 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
   const read = useRead(requests.getDagVersion(dag, version))
   const algorithms = useAlgorithms()
   const nameOf = useAlgorithmName()
+  const isChinese = useTranslation().i18n.language === 'zh'
   const view = read.data
   const content = useMemo(
     () =>
@@ -49,6 +53,7 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
       graphOperator(operator, manifestOf(algorithms, operator), {
         at: places?.get(operator.id) ?? { x: 0, y: 0 },
         nameOf,
+        isChinese,
       }),
     )
     const named = tellApart(drawn)
@@ -56,13 +61,14 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
     return {
       operators: named,
       edges,
+      notes: readNotes(content),
       isPlaced: places !== undefined,
       byId,
       documentOf: (id) => operators.get(id),
       manifestOf: (id) => manifestOf(algorithms, operators.get(id)),
       titleOf: (id) => byId.get(id)?.title ?? id,
     }
-  }, [content, places, algorithms, nameOf])
+  }, [content, places, algorithms, nameOf, isChinese])
   return { data: graph, error: read.error, refetch: read.refetch }
 }
 

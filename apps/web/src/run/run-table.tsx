@@ -9,14 +9,17 @@ import { Fault } from '../ui/fault.tsx'
 import { Took, useFormats, When } from '../ui/format.tsx'
 import { State } from '../ui/state.tsx'
 import { Table, type Column, type Selection } from '../ui/table.tsx'
+import { useRunAgainDialog } from './again/run-again-button.tsx'
 import { TagLinks } from './annotations/tag-links.tsx'
 import { isFinalRun } from './run-changes.ts'
-import { useCancelRun, useRerun } from './run-commands.ts'
+import { useCancelRun } from './run-commands.ts'
 import { RunMarks } from './run-marks.tsx'
 import { runKeyOf } from './run-selection.ts'
 import styles from './run-table.module.css'
 import { StartedBy } from './started-by.tsx'
 import { StateCounts } from './state-counts.tsx'
+import { teamColumn } from '../app/teams.tsx'
+import { labelVersion } from './version-label.ts'
 
 export interface RunTableProps {
   readonly label: string
@@ -33,16 +36,18 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
   const { t } = useTranslation(['runs', 'common'])
   const { instant } = useFormats()
   const whyNot = useWhyNot('editor')
-  const [cancel, rerun] = [useCancelRun(), useRerun()]
+  const [cancel, again] = [useCancelRun(), useRunAgainDialog()]
   const wide = (column: Column<RunSummaryView>, isShown = true): Column<RunSummaryView>[] =>
     isShown && !isShort ? [{ ...column, isOptional: true }] : []
   const nameOf = (run: RunSummaryView): string => `${run.dag_name}, ${instant(run.due_at ?? run.created_at)}`
   return (
     <div className={styles['runs']}>
-      <Fault error={cancel.error ?? rerun.error} />
+      <Fault error={cancel.error} />
+      {again.dialog}
       <Table<RunSummaryView>
         label={label}
         rows={runs}
+        isSteady
         keyOf={runKeyOf}
         empty={empty}
         {...(selection && { selection: { ...selection, nameOf } })}
@@ -62,6 +67,7 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
             width: '150px',
             cell: ({ operator_counts: counts }) => counts !== undefined && <StateCounts counts={counts} />,
           }),
+          ...teamColumn(isShort ? [] : runs),
           ...wide({ title: t('common:column.by'), cell: (run) => <Origin run={run} /> }),
           {
             title: t('common:column.created'),
@@ -82,15 +88,14 @@ export function RunTable({ label, runs, empty, selection, isShort = false }: Run
             title: <span className="unseen">{t('column.actions')}</span>,
             width: '48px',
             isOptional: true,
-            cell: ({ id, state, dag_name: name, dag_version: version }) =>
+            cell: ({ id, state, dag_name: name }) =>
               isFinalRun(state)
                 ? state !== 'succeeded' && (
                     <IconButton
                       icon={RotateCw}
-                      label={t('list.rerun', { name, version })}
                       whyNot={whyNot}
-                      isDisabled={rerun.isPending}
-                      onPress={() => rerun.mutate({ id, from: 'failed' })}
+                      onPress={() => again.open({ runId: id })}
+                      label={t('again.title', { name })}
                     />
                   )
                 : state !== 'cancelling' && (
@@ -121,8 +126,10 @@ function RunName({ run, isInList }: { readonly run: RunSummaryView; readonly isI
         <TagLinks tags={run.tags} {...(!isInList && { to: '/experiments' })} />
       </div>
       <span className={styles['sub']} title={run.id}>
-        {t('list.version', { version: run.dag_version })} ·{' '}
-        <span className={styles['id']}>{run.id.slice(0, 13)}</span>
+        {run.dag_version < 0
+          ? labelVersion(run.dag_version)
+          : t('list.version', { version: run.dag_version })}{' '}
+        · <span className={styles['id']}>{run.id.slice(0, 13)}</span>
         <span className={styles['time']}>
           <When at={run.due_at ?? run.created_at} />
         </span>

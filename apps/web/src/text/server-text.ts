@@ -12,9 +12,10 @@ interface Said {
 
 function translated(
   group: string,
-  { code, message }: Said,
+  { code, message: said }: Said,
   values: Readonly<Record<string, string | number | undefined>> = {},
 ): string {
+  const message = withoutCodeName(said)
   const sentence: unknown = i18next.isInitialized
     ? i18next.getResource(i18next.language, 'server', `${group}.${code}`)
     : undefined
@@ -24,9 +25,29 @@ function translated(
   return sentence.replaceAll(/\{\{(\w+)\}\}/g, (_, name: string) => String(known[name] ?? message))
 }
 
+/** Workers name inline code `<code>` as if it were a file, which reads like stray markup. */
+export const withoutCodeName = (message: string): string => message.replace(/(^|: )<code>, line /, '$1Line ')
+
 export const errorText = (error: Said): string => translated('error', error)
 
-export const warningText = (warning: Said): string => translated('warning', warning)
+/** Recognizes the serving check's advice to set `row_wise`. A stored warning has only a code and a message. */
+export function readRowWiseAdvice(
+  message: string,
+): { readonly operator: string; readonly finding: string } | null {
+  const [, operator, finding] =
+    /^operator "(.+?)" \(algo_local_python\) (.+)\. Set row_wise: true, or write it as fit and transform$/.exec(
+      message,
+    ) ?? []
+  return operator === undefined || finding === undefined ? null : { operator, finding }
+}
+
+export function warningText(warning: Said, titleOf = (id: string): string => id): string {
+  const advice = readRowWiseAdvice(warning.message)
+  if (advice === null) return translated('warning', warning)
+  const columns = /^makes (.+), and a served model/.exec(advice.finding)?.[1]
+  const finding = columns === undefined ? advice.finding : i18next.t('canvas:rowWise.makes', { columns })
+  return i18next.t('canvas:rowWise.advice', { name: titleOf(advice.operator), finding })
+}
 
 export const problemText = (problem: Said & Pick<ProblemView, 'parameter' | 'port'>): string =>
   translated('problem', problem, { parameter: problem.parameter, port: problem.port?.index })

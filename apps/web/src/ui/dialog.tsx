@@ -14,7 +14,7 @@ export interface DialogProps {
   readonly actions?: ReactNode
   /** The button that answers the question. It comes last, and a Cancel button comes first. */
   readonly confirm?: ButtonProps
-  readonly size?: 'small' | 'large'
+  readonly size?: 'small' | 'large' | 'full'
 }
 
 export function Dialog(props: DialogProps) {

@@ -11,18 +11,22 @@ export interface FaultProps {
   readonly onRetry?: () => void
 }
 
+/** How Vite and the browsers report a file of the console that did not load. */
+const missingFile = /Unable to preload CSS|dynamically imported module|Importing a module script failed/
+
 /** What went wrong, with every problem that the server named. */
 export function Fault({ error, onRetry }: FaultProps) {
   const { t } = useTranslation()
   if (error === null || error === undefined) return null
   const known = error instanceof ApiError ? error : null
+  const explain = ({ message }: Error): string => (missingFile.test(message) ? t('error.outdated') : message)
   return (
     <div className={styles['fault']} role="alert">
       <TriangleAlert size={18} aria-hidden />
       <div>
         <strong>{known?.status === 0 ? t('error.network') : t('error.title')}</strong>
         {known?.status !== 0 && (
-          <p>{known !== null ? errorText(known) : error instanceof Error ? error.message : t('unknown')}</p>
+          <p>{known !== null ? errorText(known) : error instanceof Error ? explain(error) : t('unknown')}</p>
         )}
         {known !== null && known.problems.length > 0 && (
           <ul>

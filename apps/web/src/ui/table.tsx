@@ -1,6 +1,7 @@
 import { ArrowDown, ArrowUp, ChevronsUpDown } from 'lucide-react'
 import type { ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
+import { usePointedRow, useSteadyRows } from './steady-rows.ts'
 import styles from './table.module.css'
 
 export interface Column<Row> {
@@ -44,6 +45,8 @@ export interface TableProps<Row> {
   readonly onSort?: (sort: Sort) => void
   /** Adds a checkbox to each row, and one for all rows shown. */
   readonly selection?: Selection<Row>
+  /** For a live list with one-click actions: rows keep their places while the pointer is over them. Needs `keyOf`. */
+  readonly isSteady?: boolean
 }
 
 /** Rows as they come: the server sorts and pages. */
@@ -51,7 +54,9 @@ export function Table<Row>(props: TableProps<Row>) {
   const { label, columns, rows, keyOf, empty, isSelected, sort, onSort, selection } = props
   const { t } = useTranslation()
   const keyAt = (row: Row, place: number): string => keyOf?.(row) ?? String(place)
-  if (rows.length === 0 && empty !== undefined) return <div className={styles['empty']}>{empty}</div>
+  const [pointed, handlers] = usePointedRow()
+  const placed = useSteadyRows(rows, keyAt, pointed)
+  if (placed.length === 0 && empty !== undefined) return <div className={styles['empty']}>{empty}</div>
   return (
     <div className={styles['frame']} tabIndex={0} role="region" aria-label={label}>
       <table className={styles['table']}>
@@ -67,17 +72,18 @@ export function Table<Row>(props: TableProps<Row>) {
             ))}
           </tr>
         </thead>
-        <tbody>
-          {rows.map((row, place) => (
+        <tbody {...(props.isSteady ? handlers : {})}>
+          {placed.map(({ key, row, isGone }, place) => (
             <tr
-              key={keyAt(row, place)}
-              data-selected={isSelected?.(row) || selection?.keys.has(keyAt(row, place)) || undefined}
+              key={key}
+              aria-disabled={isGone || undefined}
+              data-selected={isSelected?.(row) || selection?.keys.has(key) || undefined}
             >
               {selection !== undefined && (
                 <td data-select>
                   <SelectBox
                     label={t('table.select', { name: selection.nameOf(row) })}
-                    keys={[keyAt(row, place)]}
+                    keys={[key]}
                     selection={selection}
                   />
                 </td>
@@ -93,7 +99,7 @@ export function Table<Row>(props: TableProps<Row>) {
                     data-optional={isOptional || undefined}
                     title={whole}
                   >
-                    {content}
+                    {isGone ? <div inert>{content}</div> : content}
                   </td>
                 )
               })}

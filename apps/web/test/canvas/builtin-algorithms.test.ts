@@ -2,7 +2,13 @@
 import { algorithmCategories } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
+import { shortName } from '../../src/api/algorithm-names.ts'
 import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { findAdvice } from '../../src/canvas/palette-words.ts'
+import { listIn } from '../../src/document/json.ts'
+import { withHints } from '../../src/forms/builtin-hints.ts'
+import { texts } from '../../src/text/en/index.ts'
+import { chooseOperatorIcon } from '../../src/ui/operator-icon.tsx'
 
 const algorithms = new Map(catalog.all().map((manifest) => [manifest.algo_name, manifest]))
 const found = (search: string): string[] => findEntries(algorithms, { search }).map(idOfEntry)
@@ -24,4 +30,69 @@ test.each([
   ['evaluate binary', 'model_2c_eval'],
   ['woe', 'binning'],
   ['sql', 'sql'],
+  ['excel', 'read_file'],
+  ['CSV', 'read_file'],
+  ['export excel', 'write_file'],
+  ['pivot', 'pivot'],
+  ['duplicate', 'deduplicate'],
+  ['remove duplicates', 'deduplicate'],
+  ['sort', 'sort'],
+  ['order by', 'sort'],
+  ['chart', 'describe'],
+  ['vlookup', 'join'],
+  ['merge', 'join'],
+  ['union', 'append'],
+  ['where', 'filter'],
+  ['sum', 'group_by'],
+  ['formula', 'derive'],
+  ['rename', 'select_columns'],
+  ['null', 'fill_missing'],
+  ['postgres', 'read_sql'],
+  ['pandas', 'python'],
+  ['webhook', 'http'],
+  ['bash', 'command'],
+  ['evaluate', 'model_eval'],
+  ['auc', 'model_eval'],
+  ['tune', 'param_search'],
+  ['排序', 'sort'],
+  ['去重', 'deduplicate'],
+  ['删除重复行', 'deduplicate'],
+  ['透视表', 'pivot'],
+  ['筛选', 'filter'],
+  ['导出', 'write_file'],
+  ['关联', 'join'],
+  ['调参', 'param_search'],
+  ['预测', 'model_predict'],
 ])('the first hit for "%s" is %s', (search, name) => expect(found(search)[0]).toBe(`algo_local_${name}`))
+
+test('only twins share an icon, and none has the icon of custom algorithms', () => {
+  const names = new Set([...algorithms.keys(), ...found('')].filter((id) => id !== 'task').map(shortName))
+  const icons = [
+    ...[...names].map((algoName) => chooseOperatorIcon({ algoName, category: 'train' })),
+    ...algorithmCategories.map((category) => chooseOperatorIcon({ algoName: 'algo_local_mine', category })),
+  ]
+  expect(new Set(icons).size).toBe(icons.length)
+})
+
+test('no help text names an algorithm by its id', () => {
+  const texts = JSON.stringify(catalog.all()).match(
+    /"[\w-]*(?:description|title|reason)":"(?:[^"\\]|\\.)*"/g,
+  )!
+  expect(texts.filter((text) => /algo_(local|dc)_/.test(text))).toEqual([])
+})
+
+test.each([
+  ['email', 'notify'],
+  ['发邮件', 'notify'],
+  ['bar chart', 'chart'],
+  ['if', 'branch'],
+  ['classify', undefined],
+  ['e', undefined],
+])('the advice for "%s" is %s', (search, topic) => expect(findAdvice(search)).toBe(topic))
+
+test('every choice that is coded as a number has words', () => {
+  const specs = catalog.all().flatMap((manifest) => Object.values(withHints(manifest).params.properties))
+  for (const spec of specs)
+    for (const code of listIn(spec['enum']).filter((each) => typeof each === 'number'))
+      expect(texts.forms.choices).toHaveProperty([spec['x-choices'] as string, code])
+})

@@ -55,8 +55,9 @@ describe('the palette', () => {
       expect(found(search)[0]).toBe('algo_local_model_gbdt')
     expect(found('读文件')).toEqual(['algo_local_read_file'])
   })
-  it('offers what takes a type, and a table where a model is: it stands for its table', () => {
-    expect(found('', { takes: 'Model' })).toContain('algo_local_x')
+  it('offers only what takes the very type of a port', () => {
+    expect(found('', { takes: 'Table' })).toContain('algo_local_x')
+    expect(found('', { takes: 'Model' })).not.toContain('algo_local_x')
     expect(found('', { takes: 'Report' })).toEqual([])
     expect(found('', { gives: ['Model'] })).toEqual(['algo_local_model_gbdt'])
   })

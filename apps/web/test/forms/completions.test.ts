@@ -37,7 +37,13 @@ test.each<[CodeLanguage, string, string[]]>([
   ['bound', 'SELECT * FROM shop WHERE n < :|', ['limit']],
   ['python', 'x = params["|"]', ['limit']],
   ['python', 'x = table["|"]', ['age', 'pay 0', 'order', '年龄', 'a\\"b', 'city']],
-  ['python', 'ctx.|', ['value', 'values', 'connection', 'skip', 'not_yet']],
+  [
+    'python',
+    'ctx.|',
+    'value values metric figure file link checkpoint metrics curves files links connection skip not_yet'.split(
+      ' ',
+    ),
+  ],
   ['python', 'x = inputs[|]', ['0', '1', '2']],
   ['python', '# ctx.|', []],
 ])('%s offers at %s: %j', (language, text, expected) => expect(offered(language, text)).toEqual(expected))

@@ -2,7 +2,7 @@ import type { DatasetView } from '@celeriac/contracts/http'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import { expect, it } from 'vitest'
 import { findRoundedParams } from '../../src/learn/params.ts'
-import { trainBody, usualTarget, type TrainingChoice } from '../../src/learn/training.ts'
+import { trainBody, type TrainingChoice } from '../../src/learn/training.ts'
 
 const column = (name: string, type: DatasetView['columns'][number]['type'], nulls = 0) => ({
   name,
@@ -28,7 +28,7 @@ const trees = manifest({
 })
 const choice: TrainingChoice = {
   algorithm: 'trees',
-  target: usualTarget(dataset.columns),
+  target: 'left',
   features: null,
   prepare: {},
   test: '20',

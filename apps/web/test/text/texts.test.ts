@@ -40,3 +40,9 @@ test("the server's messages are shown in the language of the page, and lose no p
   await loadTexts('en')
   expect(problemText(missing)).toBe(missing.message)
 })
+
+test('an error in inline code begins with its line', () => {
+  expect(errorText({ code: 'ANY', message: '<code>, line 2: KeyError: <code>' })).toBe(
+    'Line 2: KeyError: <code>',
+  )
+})

@@ -1,21 +1,14 @@
-/** What the editor concludes from its trials, and what it warns about before one. */
+/** The editor's conclusions from its draft runs. */
 import type { JsonObject } from '@celeriac/core'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { emptyDocumentWith, ManifestIndex, readDocument } from '../../src/document/document.ts'
-import { listEffects } from '../../src/trial/effects.ts'
 import { findFailedField } from '../../src/trial/failed-field.ts'
 import { collectResults, findSourceRun } from '../../src/trial/trial-results.ts'
 import { opened } from '../document/documents.ts'
 import { anOperator, aRun } from '../run/an-operator.ts'
 
-const own = {
-  ...catalog.get('describe')!,
-  algo_name: 'post_report',
-  plain_name: 'post_report',
-  effects: undefined,
-}
-const empty = emptyDocumentWith(new ManifestIndex([...catalog.all(), own]))
+const empty = emptyDocumentWith(new ManifestIndex(catalog.all()))
 const documentOf = (text: string) => readDocument(opened(text).data, empty)
 
 const source = `parameters: { least: 1 }
@@ -103,45 +96,6 @@ test('an operator takes its inputs from the newest trial that has them', () => {
   const without = aRun([leftOut('query')], { id: 'without' })
   expect(findSourceRun([failed, without, part, whole], document, 'stats')?.id).toBe('part')
   expect(findSourceRun([whole], document, 'read')).toBeUndefined()
-})
-
-test.each([
-  [
-    '{ algo_name: write_sql, params: { connection: shop, table: scores, mode: replace } }',
-    'table',
-    'shop · scores · replace',
-  ],
-  ['{ algo_name: write_file, params: { path: /out/a.csv } }', 'file', '/out/a.csv'],
-  ['{ algo_name: algo_local_write_dataset, params: { id: 7 } }', 'dataset', '7'],
-  ['{ algo_name: deploy, params: { name: credit } }', 'model', 'credit'],
-  ['{ command: { connection: dbt } }', 'command', 'dbt'],
-  ['{ http: { connection: crm, method: POST, path: /sync } }', 'http', 'crm · POST · /sync'],
-  ['{ run: nightly }', 'dag', 'nightly'],
-  ['{ task: mail.send }', 'task', 'mail.send'],
-  ['{ algo_name: python, params: { code: pass, outputs: [] } }', 'code', ''],
-  ['{ algo_name: post_report }', 'other', ''],
-])('a trial asks before it runs %s', (operator, kind, target) => {
-  const effects = listEffects(documentOf(`dag: { operator_details: { it: ${operator} } }`), ['it'])
-  expect(effects).toMatchObject([{ kind, target }])
-})
-
-test('of the built-in algorithms, a trial asks about exactly those that write or call out', () => {
-  const names = catalog.all().map(({ algo_name: name }) => name)
-  const details = Object.fromEntries(names.map((name) => [name, { algo_name: name }]))
-  const effects = listEffects(readDocument({ dag: { operator_details: details } }, empty), names)
-  expect(effects.map(({ operator }) => operator.id.replace('algo_', '')).toSorted()).toEqual([
-    'dc_model_deploy',
-    'dc_python',
-    'dc_write',
-    'local_command',
-    'local_execute_sql',
-    'local_http',
-    'local_model_deploy',
-    'local_model_import',
-    'local_write_dataset',
-    'local_write_file',
-    'local_write_sql',
-  ])
 })
 
 test.each<[string, JsonObject, string, JsonObject, string | null]>([

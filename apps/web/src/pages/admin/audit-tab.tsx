@@ -6,6 +6,7 @@ import { When } from '../../ui/format.tsx'
 import { More } from '../../ui/loaded.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { teamColumn } from '../../app/teams.tsx'
 
 export function AuditTab() {
   const { t } = useTranslation('admin')
@@ -27,6 +28,7 @@ export function AuditTab() {
             cell: ({ action, outcome }) => (outcome === 'ok' ? action : `${action} (${t('audit.failed')})`),
           },
           { title: t('audit.target'), cell: ({ target }) => target ?? '–' },
+          ...teamColumn(entries.items),
           { title: t('audit.from'), cell: ({ address }) => address ?? '–' },
           {
             title: t('audit.details'),

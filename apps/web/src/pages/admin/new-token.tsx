@@ -11,6 +11,7 @@ import { Fault, Note } from '../../ui/fault.tsx'
 import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
 import { Stack } from '../../ui/page.tsx'
 import { roles } from './user-actions.tsx'
+import { useTeam } from '../../app/teams.tsx'
 
 const scopes = ['read', 'run', 'admin'] as const
 
@@ -19,7 +20,8 @@ export function NewToken({ onClose }: { readonly onClose: () => void }) {
   const { t } = useTranslation('admin')
   const { t: common } = useTranslation()
   const [name, setName] = useState('')
-  const ownRole = useSession().data?.caller?.role ?? 'viewer'
+  const [caller, team] = [useSession().data?.caller, useTeam()]
+  const ownRole = (caller?.teams?.find((each) => each.team === team) ?? caller)?.role ?? 'viewer'
   const [role, setRole] = useState(ownRole)
   const [wanted, setWanted] = useState<readonly string[]>(['read', 'run'])
   const [isForModels, setForModels] = useState(false)

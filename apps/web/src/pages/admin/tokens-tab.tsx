@@ -11,6 +11,7 @@ import { More } from '../../ui/loaded.tsx'
 import { Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { NewToken } from './new-token.tsx'
+import { teamColumn } from '../../app/teams.tsx'
 
 /** API tokens: those of whoever looks, or of everybody. */
 export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
@@ -33,6 +34,7 @@ export function TokensTab({ isOfAll = false }: { readonly isOfAll?: boolean }) {
         empty={tokens.isError ? common('unknown') : tokens.isPending ? common('loading') : t('tokens.none')}
         columns={[
           { title: common('column.name'), cell: ({ name }) => name },
+          ...teamColumn(tokens.items),
           { title: t('tokens.begins'), cell: ({ prefix }) => <code>{prefix}…</code> },
           {
             title: t('tokens.may'),

@@ -13,6 +13,7 @@ import {
 } from '../../run/compare/align.ts'
 import { mostCompared } from '../../run/compare/compare-button.tsx'
 import { curvesOver, type ComparedCurves } from '../../run/compare/curves.ts'
+import { TrainingCurves } from '../../run/compare/training-curves.tsx'
 import { useComparedRuns, type ComparedRun } from '../../run/compare/use-compared-runs.ts'
 import { curveOption } from '../../report/chart-option.ts'
 import { useChartWords } from '../../report/chart-words.ts'
@@ -67,6 +68,7 @@ function Comparison({ compared, leaveOut }: ComparisonProps) {
   return (
     <>
       <Measures steps={steps} heads={heads} />
+      <TrainingCurves compared={compared} steps={steps} />
       {curves.length > 0 && (
         <Card title={t('compare.curves')}>
           <div className={styles['curves']}>
@@ -100,7 +102,7 @@ function Measures({
   readonly steps: readonly Step[]
   readonly heads: readonly ReactNode[]
 }) {
-  const { t } = useTranslation('runs')
+  const { t } = useTranslation(['runs', 'models'])
   const { number } = useFormats()
   const [showsAll, setShowsAll] = useState(false)
   const metrics = metricRows(steps)
@@ -122,9 +124,9 @@ function Measures({
         label={t('compare.metrics')}
         heads={heads}
         empty={t('compare.noMetrics')}
-        rows={shown.map(({ step, name, values, isBest }) => ({
+        rows={shown.map(({ step, name, label, values, isBest }) => ({
           step,
-          name,
+          name: label === undefined ? name : `${name} ${t('models:positive.of', { label })}`,
           cells: values.map((value) => (value === undefined ? '–' : number(value))),
           isBest,
         }))}

@@ -16,6 +16,7 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './connections.module.css'
+import { Owner } from '../../app/teams.tsx'
 
 const example = 'CELERIAC_CONNECTION_SHOP=postgresql://analyst:PASSWORD@db.example.org/shop celeriac worker'
 const timeouts = ['10', '30', '60']
@@ -77,14 +78,16 @@ export function ConnectionsPage() {
             <Table
               label={t('common:nav.connections')}
               rows={items}
-              keyOf={({ name, kind }) => `${name} ${kind}`}
+              keyOf={({ name, workers }) => `${name} ${workers[0]}`}
               empty={t('connections.none')}
               columns={[
                 {
                   title: t('common:column.name'),
-                  cell: ({ name, kind }) => (
+                  cell: ({ name, kind, teams, dags }) => (
                     <>
                       <strong>{name}</strong> <Tag>{kind}</Tag>
+                      <Owner team={teams?.join(', ')} />
+                      {dags && <p className="hint">{t('common:team.onlyDags', { dags: dags.join(', ') })}</p>}
                       {items.some((other) => other.name === name && other.kind !== kind) && (
                         <Tag tone="warn">{t('connections.differs')}</Tag>
                       )}

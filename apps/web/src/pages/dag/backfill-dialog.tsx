@@ -7,6 +7,7 @@ import { useChange, useRead } from '../../api/queries.ts'
 import { usePreferences } from '../../app/preferences.ts'
 import { Progress } from '../../learn/progress.tsx'
 import { Tag } from '../../learn/tag.tsx'
+import { RunImpact } from '../../run/again/run-impact.tsx'
 import { dagRequest } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Button } from '../../ui/button.tsx'
@@ -159,7 +160,8 @@ function Plan({ view, ownZone }: PlanProps) {
       {overlapping > 0 && <Note tone="warn">{t('backfill.overlaps', { count: overlapping })}</Note>}
       {covered > 0 && <Note>{t('backfill.covered', { count: covered })}</Note>}
       {view.is_ordered === true && <Note>{t('backfill.ordered')}</Note>}
-      {view.holds_aliases === true && <Note>{t('backfill.holdsAliases')}</Note>}
+      {run > 1 && (view.effects ?? []).length > 0 && <p className="hint">{t('backfill.firstRun')}</p>}
+      <RunImpact plans={[view]} />
       <div className={styles['plan']}>
         <Table
           label={t('backfill.plan')}

@@ -3,7 +3,7 @@ import { Link, useParams, useSearch } from '@tanstack/react-router'
 import { FlaskConical, History, Pencil, Play, SlidersHorizontal } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useWhyNot } from '../../api/session.ts'
+import { useWhyNotInTeam } from '../../api/session.ts'
 import { useSearchState, type Search } from '../../app/search.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
@@ -15,12 +15,15 @@ import { Page } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { BackfillDialog } from './backfill-dialog.tsx'
 import { BackfillProgress } from './backfill-progress.tsx'
+import { DagLabels } from './dag-labels.tsx'
 import { isPaused, PauseButton, ScheduleSummary } from './dag-schedules.tsx'
 import styles from './dag.module.css'
 import { startOfDay } from './day-field.tsx'
+import { LifeCycleMenu } from './life-cycle-menu.tsx'
 import { RunsTab } from './runs-tab.tsx'
 import { useGrid } from './use-grid.ts'
 import { VersionsTab } from './versions-tab.tsx'
+import { DagOwner, useDagTeam } from '../../app/teams.tsx'
 
 export function DagPage() {
   const { dag } = useParams({ from: '/dags/$dag/runs' })
@@ -31,7 +34,7 @@ export function DagPage() {
 function DagHistory({ idOrName }: { readonly idOrName: string }) {
   const { t } = useTranslation(['dags', 'common'])
   const { zone, short } = useFormats()
-  const whyNot = useWhyNot('editor')
+  const [notes, setNotes] = useState<readonly string[]>([])
   const { state, from = '', to = '', trials } = useSearch({ strict: false }) as Search
   const [tab, setTab] = useSearchState<'runs' | 'versions'>('tab', 'runs')
   const [isBackfilling, setBackfilling] = useState(false)
@@ -44,6 +47,7 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
   })
   const pages = grid.data?.pages ?? []
   const [first] = pages
+  const whyNotEdit = useWhyNotInTeam('editor', useDagTeam(first?.dag))
   const fault = <Fault error={grid.error ?? run.error} onRetry={() => void grid.refetch()} />
   if (first === undefined)
     return (
@@ -53,6 +57,7 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
       </Page>
     )
   const { dag, schedules, backfill } = first
+  const whyNot = whyNotEdit ?? (dag.archived ? t('life.restoreFirst') : null)
   return (
     <Page
       isFull
@@ -60,7 +65,12 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
       beside={
         <>
           <Tag>v{dag.version}</Tag>
-          {isPaused(schedules) && <Tag tone="warn">{t('paused')}</Tag>}
+          <DagOwner dag={dag.id} version={dag.version} />
+          {dag.archived ? (
+            <Tag tone="warn">{t('life.archived')}</Tag>
+          ) : (
+            isPaused(schedules) && <Tag tone="warn">{t('paused')}</Tag>
+          )}
         </>
       }
       actions={
@@ -68,7 +78,7 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
           <LinkButton to="/experiments" search={{ dag: dag.name }} icon={FlaskConical}>
             {t('metrics')}
           </LinkButton>
-          <PauseButton name={dag.name} schedules={schedules} />
+          {!dag.archived && <PauseButton name={dag.name} schedules={schedules} />}
           <Button icon={History} whyNot={whyNot} onPress={() => setBackfilling(true)}>
             {t('backfill.button')}
           </Button>
@@ -91,11 +101,20 @@ function DagHistory({ idOrName }: { readonly idOrName: string }) {
             isDisabled={run.isPending}
             onPress={() => run.start({ dag: dag.id, version: null, asksOptions: true })}
           />
+          <LifeCycleMenu dag={dag} isDisabled={whyNotEdit !== null} onChanged={setNotes} />
         </>
       }
     >
       <div className={styles['page']}>
-        <ScheduleSummary name={dag.name} schedules={schedules} />
+        <DagLabels dag={dag} />
+        {dag.archived ? (
+          <Note tone="warn">
+            {t('life.archivedBy', { by: dag.archived.by, time: short(dag.archived.at) })}
+          </Note>
+        ) : (
+          <ScheduleSummary name={dag.name} schedules={schedules} />
+        )}
+        {notes.length > 0 && <Note>{t('life.notes', { notes: notes.join('; ') })}</Note>}
         {fault}
         {grid.error !== null && <Note tone="warn">{t('stale', { time: short(first.read_at) })}</Note>}
         {backfill !== null && <BackfillProgress dag={dag.id} backfill={backfill} />}

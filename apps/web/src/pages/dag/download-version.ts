@@ -1,5 +1,6 @@
 import type { BundleFiles, DagView } from '@celeriac/contracts/http'
-import { api } from '../../api/client.ts'
+import { readBundle, readLeniently } from '../../compare/code-files.ts'
+import { bundleOf } from '../../document/operator-bundle.ts'
 import { saveText } from '../../ui/copy-text.ts'
 
 const bytesOf = (content: BundleFiles[string]): Uint8Array<ArrayBuffer> =>
@@ -8,15 +9,20 @@ const bytesOf = (content: BundleFiles[string]): Uint8Array<ArrayBuffer> =>
     : Uint8Array.from(atob(content.base64), (character) => character.codePointAt(0) ?? 0)
 
 /** Saves the document. If its Python steps have files, saves an archive with a folder for each of these steps. */
-export async function downloadVersion({ name, version, source, operators }: DagView): Promise<void> {
+export async function downloadDocument(
+  name: string,
+  source: string,
+  kept: Readonly<Record<string, BundleFiles>> = {},
+): Promise<void> {
   const extension = source.trimStart().startsWith('{') ? 'json' : 'yaml'
-  const steps = operators.flatMap(({ id, params: { bundle } }) =>
-    typeof bundle === 'string' ? [{ id, bundle }] : [],
-  )
-  if (steps.length === 0) return saveText(`${name}-v${version}.${extension}`, source)
+  const steps = [...readLeniently(source).operators.values()].flatMap((operator) => {
+    const bundle = bundleOf(operator)
+    return bundle === null ? [] : [{ id: operator.id, bundle }]
+  })
+  if (steps.length === 0) return saveText(`${name}.${extension}`, source)
   const files = new Map([[`dag.${extension}`, bytesOf(source)]])
   for (const { id, bundle } of steps)
-    for (const [path, content] of Object.entries((await api.getBundle(bundle)).files))
+    for (const [path, content] of Object.entries(kept[bundle] ?? (await readBundle(bundle))))
       files.set(`steps/${id.replaceAll(/[^\p{L}\p{N}_-]/gu, '_')}/${path}`, bytesOf(content))
   const { packTar } = await import('modern-tar')
   const archive = await packTar(
@@ -24,7 +30,10 @@ export async function downloadVersion({ name, version, source, operators }: DagV
   )
   const link = document.createElement('a')
   link.href = URL.createObjectURL(new Blob([archive], { type: 'application/x-tar' }))
-  link.download = `${name}-v${version}.tar`
+  link.download = `${name}.tar`
   link.click()
   setTimeout(() => URL.revokeObjectURL(link.href), 10_000)
 }
+
+export const downloadVersion = ({ name, version, source }: DagView): Promise<void> =>
+  downloadDocument(`${name}-v${version}`, source)

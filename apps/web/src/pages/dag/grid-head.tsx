@@ -6,6 +6,7 @@ import { joinBands, labelTimes, type Band } from './grid-model.ts'
 import { cellAt, type GridPartProps } from './grid-row.tsx'
 import styles from './grid.module.css'
 import { StateSquare } from './state-square.tsx'
+import { labelVersion } from '../../run/version-label.ts'
 
 /** The rows of the head come before the first operator, which is row 0. */
 export const headRow = -2
@@ -32,7 +33,7 @@ export function GridHead({
   const { zone, duration } = useFormats()
   const { runs } = grid
   const times = useMemo(() => labelTimes(runs, i18n.language, zone), [runs, i18n.language, zone])
-  const versions = useMemo(() => joinBands(runs.map((run) => `v${run.dag_version}`)), [runs])
+  const versions = useMemo(() => joinBands(runs.map((run) => labelVersion(run.dag_version))), [runs])
   const longestMs = Math.max(1, ...runs.map((run) => run.duration_ms ?? 0))
   const shown = columns.flatMap((column) =>
     runs[column] === undefined ? [] : [[column, runs[column]] as const],

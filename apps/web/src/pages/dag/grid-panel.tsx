@@ -1,14 +1,14 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
-import { ExternalLink, RotateCw, X } from 'lucide-react'
+import { ExternalLink, X } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
-import { api, requests } from '../../api/client.ts'
+import { requests } from '../../api/client.ts'
 import { readQuery } from '../../api/queries.ts'
 import { BulkActions } from '../../bulk/bulk-actions.tsx'
-import { ActButton } from '../../learn/act-button.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { LogView } from '../../run/log/log-view.tsx'
 import { valuesText } from '../../run/parameters.ts'
@@ -25,6 +25,7 @@ import styles from './dag.module.css'
 import type { GridModel, GridRun } from './grid-model.ts'
 import { useGridWords } from './grid-words.ts'
 import type { GridPlace } from './run-grid.tsx'
+import { labelVersion } from '../../run/version-label.ts'
 
 interface GridPanelProps {
   readonly grid: GridModel
@@ -48,7 +49,9 @@ export function GridPanel({ grid, place, onOpen }: GridPanelProps) {
       <header>
         <div className="fill">
           <h2 className="ellipsis">{operator || t('grid.run')}</h2>
-          {run !== undefined && <span className="hint">{`${timeOf(run)} · v${run.dag_version}`}</span>}
+          {run !== undefined && (
+            <span className="hint">{`${timeOf(run)} · ${labelVersion(run.dag_version)}`}</span>
+          )}
         </div>
         {state !== undefined && <State state={state} />}
         <IconButton icon={X} label={t('common:action.close')} onPress={close} />
@@ -62,17 +65,10 @@ export function GridPanel({ grid, place, onOpen }: GridPanelProps) {
         >
           {t('panel.openRun')}
         </LinkButton>
-        {run !== undefined && operator === '' && <BulkActions runs={[run]} />}
-        {run !== undefined && operator !== '' && state !== undefined && (
-          <ActButton
-            icon={RotateCw}
-            label={t('panel.rerunFrom')}
-            title={t('panel.rerunFromName', { operator })}
-            meaning={t('panel.rerunFromMeaning', { operator, time: timeOf(run), version: run.dag_version })}
-            whyNot={isFinalRun(run.state) ? null : t('bulk.reason.open')}
-            act={() => api.rerunRun(run.id, { from: operator })}
-            changes="dags"
-          />
+        {run !== undefined && operator === '' && !isFinalRun(run.state) ? (
+          <BulkActions runs={[run]} only="cancel" />
+        ) : (
+          state !== undefined && <RunAgainButton runId={place.run} operator={operator || undefined} />
         )}
         {run !== undefined && marksOf(run).map((mark) => <Tag key={mark}>{mark}</Tag>)}
       </Row>

@@ -4,6 +4,7 @@ import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useFormats } from '../../ui/format.tsx'
 import type { GridCell } from './grid-model.ts'
+import { labelVersion } from '../../run/version-label.ts'
 
 /** Says in words all that a run or a cell shows by colour and sign, for tooltips and screen readers. */
 export function useGridWords() {
@@ -30,7 +31,7 @@ export function useGridWords() {
           timeOf(run),
           t(`common:state.${run.state}`),
           run.duration_ms !== null && duration(run.duration_ms),
-          `v${run.dag_version}`,
+          labelVersion(run.dag_version),
           t(`trigger.${run.trigger}`),
           ...marksOf(run),
         ),

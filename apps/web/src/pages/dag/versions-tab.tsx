@@ -7,7 +7,8 @@ import { api, requests } from '../../api/client.ts'
 import { readQuery, useChange, usePages } from '../../api/queries.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { useSearchChange, type Search } from '../../app/search.ts'
-import { Comparison } from '../../compare/comparison.tsx'
+import { DocumentComparison } from '../../compare/document-comparison.tsx'
+import { Publications } from '../../compare/publications.tsx'
 import { CodeBlock } from '../../learn/code-block.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { Tag } from '../../learn/tag.tsx'
@@ -15,10 +16,10 @@ import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
-import { When } from '../../ui/format.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
 import { Facts, Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { Authorship } from './dag-labels.tsx'
 import styles from './dag.module.css'
 import { downloadVersion } from './download-version.ts'
 
@@ -69,7 +70,17 @@ export function VersionsTab({ dag }: { readonly dag: DagGridView['dag'] }) {
                     </>
                   ),
                 },
-                { title: t('saved'), cell: ({ created_at: at }) => <When at={at} /> },
+                {
+                  title: t('saved'),
+                  cell: (version) => (
+                    <>
+                      <Publications of={version} />
+                      <Authorship
+                        of={version.publications?.length === 0 ? version : { origin: version.origin }}
+                      />
+                    </>
+                  ),
+                },
               ]}
             />
           )}
@@ -144,7 +155,7 @@ function Difference({ before, after }: { readonly before: DagView; readonly afte
       <Facts
         facts={changes.filter(([, ids]) => ids.length > 0).map(([name, ids]) => [name, ids.join(', ')])}
       />
-      <Comparison before={before.source} after={after.source} />
+      <DocumentComparison before={before.source} after={after.source} />
     </>
   )
 }

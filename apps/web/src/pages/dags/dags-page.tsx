@@ -1,3 +1,4 @@
+import { useMutation } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 import { FolderOpen, Pencil, Play, Plus } from 'lucide-react'
 import { useRef } from 'react'
@@ -5,11 +6,11 @@ import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { usePages } from '../../api/queries.ts'
 import { nameOfCaller } from '../../app/account-menu.tsx'
-import { useSession, useWhyNot } from '../../api/session.ts'
+import { useSession, useWhyNot, useWhyNotByTeam } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Button, IconButton } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
-import { TextField } from '../../ui/fields.tsx'
+import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { When } from '../../ui/format.tsx'
 import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
@@ -17,10 +18,13 @@ import { openAsNew } from '../../canvas/drafts.ts'
 import { useStartRun } from '../../run/start/use-start-run.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
 import { Tag } from '../../learn/tag.tsx'
+import { DagLabels } from '../dag/dag-labels.tsx'
 import { isPaused } from '../dag/dag-schedules.tsx'
 import { NextDue, ScheduleWhen } from '../schedules/schedule-events.tsx'
 import styles from './dags.module.css'
+import { DraftList } from './draft-list.tsx'
 import { RecentRuns } from './recent-runs.tsx'
+import { teamColumn, useTeam } from '../../app/teams.tsx'
 
 /** All DAGs by their newest version. */
 export function DagsPage() {
@@ -30,13 +34,32 @@ export function DagsPage() {
   const whyNot = useWhyNot('editor')
   const caller = useSession().data?.caller
   const [search, setSearch] = useSearchState<string>('search', '')
-  const dags = usePages(requests.listDags({ search: search.trim(), recent: 10 }), { everyMs: 5_000 })
+  const [tag, setTag] = useSearchState<string>('tag', '')
+  const [owner, setOwner] = useSearchState<string>('owner', '')
+  const [archived, setArchived] = useSearchState<string>('archived', '')
+  const isArchive = archived === 'true'
+  const dags = usePages(
+    requests.listDags({
+      team: useTeam(),
+      search: search.trim(),
+      tag: tag.trim(),
+      owner: owner.trim(),
+      archived: isArchive || undefined,
+      recent: 10,
+    }),
+    { everyMs: 5_000 },
+  )
+  const whyNotIn = useWhyNotByTeam('editor')
   const run = useStartRun()
   const file = useRef<HTMLInputElement>(null)
-  const openFile = async (given: File): Promise<void> => {
-    await openAsNew(caller === null || caller === undefined ? '' : nameOfCaller(caller), await given.text())
-    await navigate({ to: '/dags/$dag', params: { dag: 'new' } })
-  }
+  const user = caller === null || caller === undefined ? '' : nameOfCaller(caller)
+  const openFile = useMutation({
+    async mutationFn(given: File) {
+      const draft = await openAsNew(user, await given.text())
+      if (draft === null) throw new Error(t('drafts.noStorage'))
+      await navigate({ to: '/dags/$dag', params: { dag: 'new' }, search: { draft } })
+    },
+  })
   return (
     <Page
       title={common('nav.dags')}
@@ -50,7 +73,7 @@ export function DagsPage() {
             aria-label={t('openFile')}
             onChange={({ target }) => {
               const [given] = target.files ?? []
-              if (given !== undefined) void openFile(given)
+              if (given !== undefined) openFile.mutate(given)
             }}
           />
           <Button icon={FolderOpen} whyNot={whyNot} onPress={() => file.current?.click()}>
@@ -67,8 +90,17 @@ export function DagsPage() {
         </>
       }
     >
+      <Fault error={openFile.error} />
+      <DraftList user={user} dags={dags.items} />
       <div className={styles['search']}>
         <TextField label={t('search')} type="search" value={search} onChange={setSearch} />
+        <TextField label={t('labels.tag')} value={tag} onChange={setTag} />
+        <TextField label={t('labels.owner')} value={owner} onChange={setOwner} />
+        <Checkbox
+          label={t('life.showArchived')}
+          isSelected={isArchive}
+          onChange={(isOn) => setArchived(isOn ? 'true' : '')}
+        />
       </div>
       <Fault error={run.error} />
       <Loaded from={dags}>
@@ -76,21 +108,28 @@ export function DagsPage() {
           <Table
             label={common('nav.dags')}
             rows={dags.items}
+            isSteady
             keyOf={({ id }) => id}
-            empty={search === '' ? t('empty') : t('nothing')}
+            empty={search + tag + owner + archived === '' ? t('empty') : t('nothing')}
             columns={[
               {
                 title: common('column.name'),
-                cell: ({ id, name, version, schedules = [] }) => (
+                cell: (dag) => (
                   <>
-                    <Link to="/dags/$dag/runs" params={{ dag: id }} className={styles['name'] ?? ''}>
-                      {name}
+                    <Link to="/dags/$dag/runs" params={{ dag: dag.id }} className={styles['name'] ?? ''}>
+                      {dag.name}
                     </Link>
-                    <span className="hint">v{version}</span>{' '}
-                    {isPaused(schedules) && <Tag tone="warn">{t('paused')}</Tag>}
+                    <span className="hint">v{dag.version}</span>{' '}
+                    {dag.archived ? (
+                      <Tag tone="warn">{t('life.archived')}</Tag>
+                    ) : (
+                      isPaused(dag.schedules ?? []) && <Tag tone="warn">{t('paused')}</Tag>
+                    )}
+                    <DagLabels dag={dag} isBrief />
                   </>
                 ),
               },
+              ...teamColumn(dags.items),
               { title: t('recent'), cell: ({ recent_runs: runs = [] }) => <RecentRuns runs={runs} /> },
               {
                 title: t('lastRun'),
@@ -124,7 +163,7 @@ export function DagsPage() {
               },
               {
                 title: <span className="unseen">{common('column.actions')}</span>,
-                cell: ({ id, name, version }) => (
+                cell: ({ id, name, version, team }) => (
                   <span className={styles['actions']}>
                     <Link
                       to="/dags/$dag"
@@ -138,7 +177,7 @@ export function DagsPage() {
                     <IconButton
                       icon={Play}
                       label={t('runOne', { name })}
-                      whyNot={whyNot}
+                      whyNot={isArchive ? t('life.restoreFirst') : whyNotIn(team)}
                       isDisabled={run.isPending}
                       onPress={() => run.start({ dag: id, version })}
                     />

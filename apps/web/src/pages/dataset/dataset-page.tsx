@@ -3,26 +3,25 @@ import { useNavigate, useParams } from '@tanstack/react-router'
 import { FileUp, GraduationCap } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useWhyNot } from '../../api/session.ts'
-import { useSearchState } from '../../app/search.ts'
+import { requests } from '../../api/client.ts'
+import { useRead } from '../../api/queries.ts'
+import { useWhyNotInTeam } from '../../api/session.ts'
 import { profileOf, useDatasetPreview } from '../../learn/dataset-preview.ts'
+import { DatasetReaders } from '../../learn/dataset-readers.tsx'
 import { useDataset } from '../../learn/dataset-select.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { RemoveDataset } from '../../learn/remove-dataset.tsx'
-import { RowsTable } from '../../learn/rows-table.tsx'
 import { Small } from '../../learn/tag.tsx'
 import { UploadDialog, type Opened } from '../../learn/upload-dialog.tsx'
+import { createDatasetSource } from '../../table/table-source.ts'
+import { TableViewer } from '../../table/table-viewer.tsx'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Card, Facts, Page } from '../../ui/page.tsx'
-import { Tabs } from '../../ui/tabs.tsx'
 import { ColumnsTable } from './columns-table.tsx'
 import { Explore } from './explore.tsx'
 import { ReadingCard } from './reading-card.tsx'
-
-/** The preview has more, for the scatter. */
-const mostRows = 100
 
 export function DatasetPage() {
   const { dataset: id } = useParams({ from: '/datasets/$dataset' })
@@ -35,9 +34,9 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
   const { t: common } = useTranslation()
   const { number, bytes } = useFormats()
   const navigate = useNavigate()
-  const whyNot = useWhyNot('editor')
+  const whyNot = useWhyNotInTeam('editor', dataset.team)
+  const readers = useRead(requests.getDatasetReaders(dataset.id))
   const [replacing, setReplacing] = useState<Opened | null>(null)
-  const [tab, setTab] = useSearchState<'columns' | 'explore' | 'rows'>('tab', 'columns')
   const preview = useDatasetPreview(dataset.id)
   return (
     <Page
@@ -73,6 +72,7 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
             ],
           ]}
         />
+        <Loaded from={readers}>{(loaded) => <DatasetReaders readers={loaded} />}</Loaded>
       </Card>
       {dataset.reading && (
         <ReadingCard
@@ -81,11 +81,10 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
           onReadAgain={(options) => setReplacing({ file: null, replaces: dataset, options })}
         />
       )}
-      <Tabs
-        label={t('page.tabs')}
-        value={tab}
-        onChange={setTab}
-        tabs={[
+      <TableViewer
+        source={createDatasetSource(dataset, preview.isError ? [] : preview.data?.rows)}
+        tabKey="tab"
+        moreTabs={[
           {
             id: 'columns',
             title: t('columns'),
@@ -103,21 +102,6 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
             content: () => (
               <Loaded from={preview}>
                 {(loaded) => <Explore total={dataset.rows ?? loaded.sampled_rows} preview={loaded} />}
-              </Loaded>
-            ),
-          },
-          {
-            id: 'rows',
-            title: t('page.rowsTab'),
-            content: () => (
-              <Loaded from={preview}>
-                {({ columns, rows }) => (
-                  <RowsTable
-                    label={t('page.rowsTab')}
-                    columns={columns.map(({ name }) => name)}
-                    rows={rows.slice(0, mostRows)}
-                  />
-                )}
               </Loaded>
             ),
           },

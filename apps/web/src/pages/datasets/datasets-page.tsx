@@ -17,6 +17,7 @@ import { More } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import styles from './datasets.module.css'
+import { teamColumn, useTeam } from '../../app/teams.tsx'
 
 export function DatasetsPage() {
   const { t } = useTranslation('data')
@@ -24,7 +25,7 @@ export function DatasetsPage() {
   const { bytes, number } = useFormats()
   const mayUpload = useMay('editor')
   const [upload, setUpload] = useState<Opened | null>(null)
-  const datasets = usePages(requests.listDatasets())
+  const datasets = usePages(requests.listDatasets({ team: useTeam() }))
   const { items, data, error, refetch } = datasets
   const whyNot = mayUpload ? null : common('needsRole', { role: 'editor' })
   return (
@@ -59,6 +60,7 @@ export function DatasetsPage() {
                   </Link>
                 ),
               },
+              ...teamColumn(items),
               { title: common('column.id'), cell: ({ id }) => id, align: 'end', width: '70px' },
               {
                 title: t('rows'),

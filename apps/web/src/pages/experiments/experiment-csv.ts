@@ -1,7 +1,7 @@
 import type { ExperimentView } from '@celeriac/contracts/http'
 import { isChangedBySpreadsheets } from '@celeriac/tabular/browser'
 import { csvOf } from '../../run/output/csv.ts'
-import { durationOf, readCell, type Cell, type ValueColumn } from './experiment-rows.ts'
+import { durationOf, readCell, readLabel, type Cell, type ValueColumn } from './experiment-rows.ts'
 
 const protect = (cell: Cell): Cell =>
   typeof cell === 'string' && isChangedBySpreadsheets(cell) ? `'${cell}` : cell
@@ -24,11 +24,14 @@ const fixedColumns: Readonly<Record<string, (run: ExperimentView) => Cell>> = {
 
 /** Starts with a byte order mark, without which Excel does not read UTF-8. */
 export function writeExperimentCsv(runs: readonly ExperimentView[], columns: readonly ValueColumn[]): string {
+  const labelled = columns.filter((column) => runs.some((run) => readLabel(run, column) !== undefined))
+  const names = [...columns.map(({ id }) => id), ...labelled.map(({ key }) => `positive_labels.${key}`)]
   const rows = runs.map((run) =>
     [
       ...Object.values(fixedColumns).map((read) => read(run)),
       ...columns.map((column) => readCell(run, column)),
+      ...labelled.map((column) => readLabel(run, column)),
     ].map(protect),
   )
-  return `\uFEFF${csvOf([...Object.keys(fixedColumns), ...columns.map(({ id }) => id)], rows)}`
+  return `\uFEFF${csvOf([...Object.keys(fixedColumns), ...names], rows)}`
 }

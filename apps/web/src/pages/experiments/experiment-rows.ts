@@ -1,6 +1,6 @@
 /** Columns, search and order of the table of experiments. They work on the runs that the page has loaded. */
 import type { ExperimentPageView, ExperimentView } from '@celeriac/contracts/http'
-import { metricRank } from '@celeriac/core'
+import { groupByLabel, hasMixedLabels, measuredLabel, metricRank } from '@celeriac/core'
 import type { Sort } from '../../ui/table.tsx'
 
 export type Cell = string | number | boolean | null | undefined
@@ -34,6 +34,9 @@ export const listColumns = ({ metrics, parameters }: ExperimentPageView): ValueC
 
 export const readCell = (run: ExperimentView, { kind, key }: ValueColumn): Cell =>
   Object.hasOwn(run[kind], key) ? run[kind][key] : undefined
+
+export const readLabel = (run: ExperimentView, column: ValueColumn | undefined): string | undefined =>
+  column?.kind === 'metrics' ? measuredLabel(column.name, run.positive_labels?.[column.key]) : undefined
 
 /** The scores that most runs have, and the parameters that vary most among the runs of one DAG. */
 export function chooseUsualColumns(columns: readonly ValueColumn[], runs: readonly ExperimentView[]) {
@@ -141,21 +144,30 @@ const fixedCells = new Map<string, (run: ExperimentView) => Cell>([
   ['model', ({ models: [first] }) => first && `${first.name} ${first.version}`],
 ])
 
-/** Runs without a value come last in both directions. */
+/** Runs without a value come last in both directions. Each positive label is ranked by itself. */
 export function sortRuns(runs: readonly ExperimentView[], columns: readonly ValueColumn[], sort: Sort) {
   const column = columns.find(({ id }) => id === sort.key)
   const read =
     column === undefined ? fixedCells.get(sort.key) : (run: ExperimentView) => readCell(run, column)
-  return runs.toSorted((one, other) => {
+  const sorted = runs.toSorted((one, other) => {
     const [a, b] = [read?.(one), read?.(other)]
     if (a === undefined || b === undefined) return Number(a === undefined) - Number(b === undefined)
     return compareCells(a, b) * (sort.isDescending ? -1 : 1)
   })
+  return groupByLabel(sorted, (run) => readLabel(run, column)).flat()
 }
 
-/** Returns undefined if the column does not measure quality, or all runs have the same value. */
-export function findBest(runs: readonly ExperimentView[], column: ValueColumn): number | undefined {
-  const values = runs.map((run) => readCell(run, column)).filter((cell) => typeof cell === 'number')
+/** The best value among the runs with this positive label. Undefined if the column does not measure quality, or all are equal. */
+export function findBest(
+  runs: readonly ExperimentView[],
+  column: ValueColumn,
+  label?: string,
+): number | undefined {
+  const isMixed = hasMixedLabels(runs.map((run) => readLabel(run, column)))
+  const values = runs
+    .filter((run) => !isMixed || readLabel(run, column) === label)
+    .map((run) => readCell(run, column))
+    .filter((cell) => typeof cell === 'number')
   if (column.better === null || new Set(values).size < 2) return undefined
-  return column.better === 'higher' ? Math.max(...values) : Math.min(...values)
+  return values.reduce((a, b) => (column.better === 'higher' ? Math.max(a, b) : Math.min(a, b)))
 }

@@ -8,17 +8,21 @@ import { AnnotationsDialog } from '../../run/annotations/annotations-dialog.tsx'
 import { TagLinks } from '../../run/annotations/tag-links.tsx'
 import { RunMarks } from '../../run/run-marks.tsx'
 import { runKeyOf } from '../../run/run-selection.ts'
+import { PositiveLabel } from '../../report/positive-label.tsx'
 import { IconButton } from '../../ui/button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { State } from '../../ui/state.tsx'
 import { Table, type Column, type Selection, type Sort } from '../../ui/table.tsx'
-import { findBest, hasFourDecimals, readCell, type ValueColumn } from './experiment-rows.ts'
+import { findBest, hasFourDecimals, readCell, readLabel, type ValueColumn } from './experiment-rows.ts'
 import styles from './experiments.module.css'
+import { labelVersion } from '../../run/version-label.ts'
 
 export interface ExperimentTableProps {
-  /** All that match. The best values are found among them, although only the first `most` are drawn. */
+  /** All that match. The best values are found among them, although only some are drawn. */
   readonly runs: readonly ExperimentView[]
-  readonly most: number
+  readonly drawn: readonly ExperimentView[]
+  /** No value is marked as best while runs are missing. */
+  readonly isComplete: boolean
   readonly columns: readonly ValueColumn[]
   readonly empty: string
   readonly sort: Sort
@@ -26,14 +30,22 @@ export interface ExperimentTableProps {
   readonly selection: Omit<Selection<ExperimentView>, 'nameOf'>
 }
 
-export function ExperimentTable({ runs, most, columns, selection, ...rest }: ExperimentTableProps) {
+export function ExperimentTable({
+  runs,
+  drawn,
+  isComplete,
+  columns,
+  selection,
+  ...rest
+}: ExperimentTableProps) {
   const { t } = useTranslation(['experiments', 'runs', 'common'])
   const { instant, number } = useFormats()
   const whyNot = useWhyNot('editor')
   const [edited, setEdited] = useState<string | null>(null)
   const nameOf = (run: ExperimentView): string => `${run.dag_name}, ${instant(run.created_at)}`
   const valueColumn = (column: ValueColumn): Column<ExperimentView> => {
-    const best = findBest(runs, column)
+    const labels = new Set(isComplete ? drawn.map((run) => readLabel(run, column)) : [])
+    const bests = new Map([...labels].map((label) => [label, findBest(runs, column, label)]))
     const formatMetric = (value: number): string =>
       hasFourDecimals(column, value) ? value.toFixed(4) : number(value)
     return {
@@ -47,11 +59,14 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
       cell(run) {
         const cell = readCell(run, column)
         if (cell === undefined) return <span className="muted">–</span>
+        const label = readLabel(run, column)
+        const best = bests.get(label)
         const isMetric = column.kind === 'metrics' && typeof cell === 'number'
         return (
           <span className={styles[column.kind]} data-best={cell === best || undefined} title={String(cell)}>
             {cell === best && <Star size={12} role="img" aria-label={t('best')} />}
             {isMetric ? formatMetric(cell) : String(cell)}
+            <PositiveLabel label={label} />
           </span>
         )
       },
@@ -75,7 +90,7 @@ export function ExperimentTable({ runs, most, columns, selection, ...rest }: Exp
       <Table<ExperimentView>
         {...rest}
         label={t('title')}
-        rows={runs.slice(0, most)}
+        rows={drawn}
         keyOf={runKeyOf}
         selection={{ ...selection, nameOf }}
         columns={[
@@ -117,7 +132,7 @@ function RunCell({ run, editButton }: RunCellProps) {
         <Link to="/runs/$run" params={{ run: run.id }} title={`${run.dag_name}\n${run.id}`}>
           {run.dag_name}
         </Link>
-        <small>v{run.dag_version}</small>
+        <small>{labelVersion(run.dag_version)}</small>
         <RunMarks run={run} />
         {editButton}
       </div>

@@ -1,11 +1,10 @@
 import type { QueryOf } from '@celeriac/client'
 import type { ExperimentPageView } from '@celeriac/contracts/http'
-import { Link, useSearch } from '@tanstack/react-router'
+import { groupByLabel } from '@celeriac/core'
+import { useSearch } from '@tanstack/react-router'
 import { Download } from 'lucide-react'
 import { useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { requests } from '../../api/client.ts'
-import { useRead } from '../../api/queries.ts'
 import { useSearchChange, type Search } from '../../app/search.ts'
 import { CompareButton } from '../../run/compare/compare-button.tsx'
 import { useRunSelection } from '../../run/run-selection.ts'
@@ -13,7 +12,6 @@ import { Button } from '../../ui/button.tsx'
 import { saveText } from '../../ui/copy-text.ts'
 import { Note } from '../../ui/fault.tsx'
 import { Checkbox } from '../../ui/fields.tsx'
-import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import type { Sort } from '../../ui/table.tsx'
@@ -21,18 +19,17 @@ import { FilterText } from '../runs/filter-text.tsx'
 import { RunFilters, useRunFilters } from '../runs/run-filters.tsx'
 import { ColumnPicker } from './column-picker.tsx'
 import { writeExperimentCsv } from './experiment-csv.ts'
-import { chooseUsualColumns, listColumns, searchRuns, sortRuns } from './experiment-rows.ts'
+import { chooseUsualColumns, listColumns, readLabel, searchRuns, sortRuns } from './experiment-rows.ts'
 import { ExperimentTable } from './experiment-table.tsx'
 import styles from './experiments.module.css'
+import { useExperiments } from './use-experiments.ts'
 
 const rowsAtOnce = 100
 
 export function ExperimentsPage() {
   const { t } = useTranslation('experiments')
   const filters = useRunFilters()
-  const { cursor } = useSearch({ strict: false }) as Search
-  const query = { ...filters.query, cursor } as QueryOf<'listExperiments'>
-  const page = useRead(requests.listExperiments(query), { everyMs: 30_000 })
+  const page = useExperiments(filters.query as QueryOf<'listExperiments'>)
   const selection = useRunSelection(page.data?.items ?? [])
   return (
     <Page title={t('title')} actions={<CompareButton runs={selection.runs} />}>
@@ -43,6 +40,7 @@ export function ExperimentsPage() {
             page={loaded}
             selection={selection}
             isFiltered={!filters.isEmpty}
+            loadRest={page.loadRest}
             isStale={page.isPlaceholderData}
           />
         )}
@@ -57,12 +55,13 @@ interface ExperimentsProps {
   readonly isFiltered: boolean
   /** The page belongs to the previous filters. */
   readonly isStale: boolean
+  readonly loadRest: (() => void) | null
 }
 
 /** A column's name may contain a comma, which separates the columns in the address. */
 const escapeId = (id: string): string => id.replaceAll(',', '%2C')
 
-function Experiments({ page, selection, isFiltered, isStale }: ExperimentsProps) {
+function Experiments({ page, selection, isFiltered, isStale, loadRest }: ExperimentsProps) {
   const { t } = useTranslation(['experiments', 'common'])
   const address = useSearch({ strict: false }) as Search
   const { q: search = '', sort: order = '-created', trials } = address
@@ -78,6 +77,8 @@ function Experiments({ page, selection, isFiltered, isStale }: ExperimentsProps)
   const candidates = page.items.filter((run) => trials !== 'hide' || run.is_draft !== true)
   const { found, unknown } = searchRuns(candidates, columns, search)
   const runs = sortRuns(found, columns, sort)
+  const sortedBy = columns.find(({ id }) => id === sort.key)
+  const drawn = groupByLabel(runs, (run) => readLabel(run, sortedBy)).flatMap((group) => group.slice(0, most))
   const onSort = ({ key, isDescending }: Sort): void => {
     const isLowestBest = key !== sort.key && columns.find(({ id }) => id === key)?.better === 'lower'
     change({ sort: isDescending && !isLowestBest ? `-${key}` : key })
@@ -115,22 +116,23 @@ function Experiments({ page, selection, isFiltered, isStale }: ExperimentsProps)
         />
         <Button
           icon={Download}
-          isDisabled={runs.length === 0 || isStale}
+          isDisabled={runs.length === 0 || isStale || page.next_cursor !== null}
           onPress={() => saveText('experiments.csv', writeExperimentCsv(runs, columns))}
         >
           {t('export')}
         </Button>
       </div>
       {unknown.length > 0 && <Note tone="warn">{t('search.unknown', { names: unknown.join(', ') })}</Note>}
-      <Bounds page={page} isOlder={address['cursor'] !== undefined} />
+      <Bounds page={page} loadRest={loadRest} />
       <ExperimentTable
-        {...{ runs, most, sort, onSort, selection }}
+        {...{ runs, drawn, sort, onSort, selection }}
         columns={shown}
+        isComplete={page.next_cursor === null}
         empty={t(isFiltered || page.items.length > 0 ? 'noneSuch' : 'none')}
       />
-      {runs.length > most && (
+      {runs.length > drawn.length && (
         <Button onPress={() => setMost(most + rowsAtOnce)}>
-          {t('more', { shown: most, all: runs.length })}
+          {t('more', { shown: drawn.length, all: runs.length })}
         </Button>
       )}
     </>
@@ -138,29 +140,17 @@ function Experiments({ page, selection, isFiltered, isStale }: ExperimentsProps)
 }
 
 /** Says which runs and operators the table leaves out. */
-function Bounds({ page, isOlder }: { readonly page: ExperimentPageView; readonly isOlder: boolean }) {
-  const { t } = useTranslation('experiments')
-  const { instant } = useFormats()
-  const { items, next_cursor: next } = page
-  const [newest, oldest] = [items[0]?.created_at, items.at(-1)?.created_at]
-  const at = (cursor: string | undefined) => ((kept: Search) => ({ ...kept, cursor })) as never
+function Bounds({
+  page: { items, next_cursor: next },
+  loadRest,
+}: Pick<ExperimentsProps, 'page' | 'loadRest'>) {
+  const { t } = useTranslation(['experiments', 'common'])
   return (
     <>
-      {(next !== null || isOlder) && (
+      {next !== null && (
         <Note>
-          {newest !== undefined &&
-            oldest !== undefined &&
-            t('bounds.runs', { count: items.length, from: instant(oldest), to: instant(newest) })}{' '}
-          {isOlder && (
-            <Link to="." search={at(undefined)}>
-              {t('bounds.newest')}
-            </Link>
-          )}{' '}
-          {next !== null && (
-            <Link to="." search={at(next)}>
-              {t('bounds.older')}
-            </Link>
-          )}
+          {t('bounds.runs', { count: items.length })}{' '}
+          {loadRest === null ? t('common:loading') : <Button onPress={loadRest}>{t('bounds.rest')}</Button>}
         </Note>
       )}
       {items.some((run) => run.operators_left_out !== undefined) && <Note>{t('bounds.operators')}</Note>}

@@ -10,6 +10,7 @@ import { Loaded, type LoadedProps } from '../../ui/loaded.tsx'
 import { Card } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
 import styles from './home.module.css'
+import { useTeam } from '../../app/teams.tsx'
 
 const maxRows = 6
 
@@ -39,7 +40,9 @@ function Runs({ part, states }: RunsProps) {
   const { t } = useTranslation('home')
   const { short } = useFormats()
   const isOpen = part === 'open'
-  const runs = useRead(requests.listRuns({ state: states, limit: maxRows }), { everyMs: 5_000 })
+  const runs = useRead(requests.listRuns({ team: useTeam(), state: states, limit: maxRows }), {
+    everyMs: 5_000,
+  })
   const all = (
     <Link to="/runs" search={(isOpen ? { state: 'running.queued' } : {}) as never}>
       {t(`${part}.all`)}

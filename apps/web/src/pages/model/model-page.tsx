@@ -18,6 +18,7 @@ import { RollBack } from './roll-back.tsx'
 import { Traffic } from './traffic.tsx'
 import { VersionDetails } from './version-details.tsx'
 import { VersionsTable } from './versions-table.tsx'
+import { Owner } from '../../app/teams.tsx'
 
 export function ModelPage() {
   const { t } = useTranslation('models')
@@ -36,7 +37,12 @@ export function ModelPage() {
   return (
     <Page
       title={name}
-      beside={serving !== undefined && <Tag tone="good">{t('serves', { version: serving })}</Tag>}
+      beside={
+        <>
+          <Owner team={versions.items[0]?.team} />
+          {serving !== undefined && <Tag tone="good">{t('serves', { version: serving })}</Tag>}
+        </>
+      }
       actions={
         <>
           {route.data !== undefined && <RollBack route={route.data} />}

@@ -43,7 +43,7 @@ function Quality({ model }: { readonly model: ModelView }) {
   return (
     <Stack>
       {!Object.keys(model.metrics).some(isKnownMeasure) && <Note>{t('notEvaluated')}</Note>}
-      <Measures metrics={model.metrics} />
+      <Measures positive={model.deployment['positive_label']} metrics={model.metrics} />
       <ReportCharts charts={charts} />
     </Stack>
   )

@@ -1,5 +1,11 @@
 import type { ModelView } from '@celeriac/contracts/http'
-import { compareSignatures, isMoreBetter, type SignatureChange } from '@celeriac/core'
+import {
+  compareSignatures,
+  hasMixedLabels,
+  isMoreBetter,
+  measuredLabel,
+  type SignatureChange,
+} from '@celeriac/core'
 import { useQuery } from '@tanstack/react-query'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
@@ -7,6 +13,7 @@ import { readQuery } from '../../api/queries.ts'
 import { deployedText } from '../../learn/model-lines.ts'
 import { Tag } from '../../learn/tag.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
+import { PositiveLabel } from '../../report/positive-label.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -94,6 +101,9 @@ function SignatureDiff({ before, after }: Pair) {
   )
 }
 
+const labelOf = (name: string, { deployment }: Pair['before']) =>
+  measuredLabel(name, deployment['positive_label'])
+
 function MetricsDiff({ before, after }: Pair) {
   const { t } = useTranslation('models')
   const { number } = useFormats()
@@ -102,9 +112,16 @@ function MetricsDiff({ before, after }: Pair) {
   const known = all.filter(isKnownMeasure)
   const names = known.length > 0 ? known : all
   const show = (value: number | undefined): string => (value === undefined ? '–' : number(value))
+  const score = (name: string, model: Pair['before'], value: number | undefined) => (
+    <>
+      {show(value)}
+      {value !== undefined && <PositiveLabel label={labelOf(name, model)} />}
+    </>
+  )
   const change = (name: string) => {
     const difference = (next.get(name) ?? Number.NaN) - (old.get(name) ?? Number.NaN)
     if (Number.isNaN(difference)) return '–'
+    if (hasMixedLabels([labelOf(name, before), labelOf(name, after)])) return t('positive.differs')
     if (difference === 0) return t('diff.equal')
     const amount = `${difference > 0 ? '+' : ''}${number(difference, 2)}`
     if (isMoreBetter(name) === null) return amount
@@ -127,8 +144,8 @@ function MetricsDiff({ before, after }: Pair) {
         empty={t('diff.noMetrics')}
         columns={[
           { title: t('diff.metric'), cell: (name) => (isKnownMeasure(name) ? t(`measure.${name}`) : name) },
-          { title: t('version', before), cell: (name) => show(old.get(name)), align: 'end' },
-          { title: t('version', after), cell: (name) => show(next.get(name)), align: 'end' },
+          { title: t('version', before), cell: (name) => score(name, before, old.get(name)), align: 'end' },
+          { title: t('version', after), cell: (name) => score(name, after, next.get(name)), align: 'end' },
           { title: t('diff.change'), cell: change, align: 'end' },
         ]}
       />

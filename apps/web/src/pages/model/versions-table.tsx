@@ -1,8 +1,10 @@
 import type { ModelView } from '@celeriac/contracts/http'
+import { measuredLabel } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { isFromTrial } from '../../learn/model-lines.ts'
 import { chooseLeadingMeasures } from '../../report/measures.ts'
 import { Tag } from '../../learn/tag.tsx'
+import { PositiveLabel } from '../../report/positive-label.tsx'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
@@ -53,7 +55,15 @@ export function VersionsTable({ versions, chosen, onChoose }: VersionsTableProps
         },
         ...measures.map((name): Column<ModelView> => ({
           title: t(`measure.${name}` as 'measure.auc', { defaultValue: name }),
-          cell: ({ metrics }) => (typeof metrics[name] === 'number' ? number(metrics[name]) : '–'),
+          cell: ({ metrics, deployment }) =>
+            typeof metrics[name] === 'number' ? (
+              <>
+                {number(metrics[name])}
+                <PositiveLabel label={measuredLabel(name, deployment['positive_label'])} />
+              </>
+            ) : (
+              '–'
+            ),
           align: 'end',
         })),
         { title: t('deployed'), cell: (model) => <When at={model.created_at} />, width: '190px' },

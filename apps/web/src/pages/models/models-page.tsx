@@ -1,4 +1,5 @@
 import type { ModelView } from '@celeriac/contracts/http'
+import { measuredLabel } from '@celeriac/core'
 import { Link } from '@tanstack/react-router'
 import { GraduationCap, Sparkles, Upload } from 'lucide-react'
 import { useState } from 'react'
@@ -11,6 +12,7 @@ import { LinkButton } from '../../learn/link-button.tsx'
 import { isKnownMeasure, measuresOf } from '../../report/measures.ts'
 import { deployedText, modelLines, type ModelLine } from '../../learn/model-lines.ts'
 import { Small, Tag } from '../../learn/tag.tsx'
+import { PositiveLabel } from '../../report/positive-label.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -18,6 +20,7 @@ import { More } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { RegisterDialog } from './register-dialog.tsx'
+import { teamColumn, useTeam } from '../../app/teams.tsx'
 
 export function ModelsPage() {
   const { t } = useTranslation('models')
@@ -27,19 +30,20 @@ export function ModelsPage() {
   const nameOf = useAlgorithmName()
   const whyNot = useWhyNot('editor')
   const [isRegistering, setRegistering] = useState(false)
-  const pages = usePages(requests.listModels({ limit: 200 }), { everyMs: 10_000 })
+  const pages = usePages(requests.listModels({ team: useTeam(), limit: 200 }), { everyMs: 10_000 })
   const algorithmOf = (model: ModelView): string => {
     const name = deployedText(model, 'algorithm')
     const manifest = algorithms.get(name)
     return manifest === undefined ? name : nameOf(manifest)
   }
-  const quality = ({ metrics }: ModelView) =>
+  const quality = ({ metrics, deployment }: ModelView) =>
     measuresOf(metrics)
       .filter(([name]) => isKnownMeasure(name))
       .slice(0, 2)
       .map(([name, value]) => (
         <span key={name} style={{ marginInlineEnd: 14, whiteSpace: 'nowrap' }}>
           <Small>{isKnownMeasure(name) ? t(`measure.${name}`) : name}</Small> {number(value)}
+          <PositiveLabel label={measuredLabel(name, deployment['positive_label'])} />{' '}
         </span>
       ))
   const shown = ({ serving, newest }: ModelLine): ModelView => serving ?? newest
@@ -74,6 +78,7 @@ export function ModelsPage() {
                 </Link>
               ),
             },
+            ...teamColumn(pages.items),
             {
               title: t('answers'),
               cell: ({ serving, newest, versions }) => (

@@ -16,6 +16,7 @@ import { Page } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
 import { ImportDialog, isCount, PoolDialog } from './pool-dialogs.tsx'
 import styles from './pools.module.css'
+import { teamColumn } from '../../app/teams.tsx'
 
 const total = ({ executors }: PoolView, field: 'running' | 'waiting'): number =>
   executors.reduce((sum, executor) => sum + executor[field], 0)
@@ -80,7 +81,12 @@ export function PoolsPage() {
         {({ items, in_use: isInUse }) => (
           <>
             {!isInUse && <Note>{t('pools.notInUse')}</Note>}
-            <Table label={t('common:nav.pools')} rows={items} keyOf={({ name }) => name} columns={columns} />
+            <Table
+              label={t('common:nav.pools')}
+              rows={items}
+              keyOf={({ name }) => name}
+              columns={columns.toSpliced(1, 0, ...teamColumn(items))}
+            />
           </>
         )}
       </Loaded>

@@ -1,4 +1,4 @@
-import type { BodyOf, QueryOf } from '@celeriac/client'
+import type { BodyOf } from '@celeriac/client'
 import type { TaskView } from '@celeriac/contracts/http'
 import { Sparkles } from 'lucide-react'
 import { useState } from 'react'
@@ -10,11 +10,11 @@ import { useSearchState } from '../../app/search.ts'
 import { ColumnChoice } from '../../learn/column-choice.tsx'
 import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
 import { fieldFaults } from '../../learn/field-faults.ts'
-import { DownloadLink } from '../../learn/link-button.tsx'
-import { RowsTable } from '../../learn/rows-table.tsx'
 import { TaskProgress } from '../../learn/task-progress.tsx'
 import { useTask } from '../../learn/use-task.ts'
 import { useRunKey } from '../../run/start/run-key.ts'
+import { createOutputSource } from '../../table/table-source.ts'
+import { TableViewer } from '../../table/table-viewer.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
 import { Checkbox } from '../../ui/fields.tsx'
@@ -110,23 +110,13 @@ function Scored({ task: { run_id: run, result } }: { readonly task: TaskView }) 
   const { t } = useTranslation('models')
   const table = result?.outputs.find(({ type }) => type === 'Table')
   const place = [run ?? '', table?.operator_id ?? '', table?.port ?? 0] as const
-  const urlOf = (format: QueryOf<'downloadOutput'>['format']): string =>
-    api.urlOf(requests.downloadOutput(...place, { format }))
   const output = useRead(requests.getOutput(...place), { isOff: table === undefined })
   return (
     <Card title={t('predict.result')}>
-      <Row>
-        <DownloadLink href={urlOf('spreadsheet')}>{t('predict.spreadsheet')}</DownloadLink>
-        <DownloadLink href={urlOf('csv')}>CSV</DownloadLink>
-        <DownloadLink href={urlOf('parquet')}>Parquet</DownloadLink>
-      </Row>
-      <p className={styles['hint']}>{t('predict.formats')}</p>
       <Loaded from={output}>
-        {({ preview }) =>
-          preview !== null && (
-            <RowsTable label={t('predict.result')} columns={preview.columns} rows={preview.rows} isEndFirst />
-          )
-        }
+        {(loaded) => (
+          <TableViewer source={createOutputSource(place[0], loaded)} leading={/^(predict_|cluster$)/} />
+        )}
       </Loaded>
     </Card>
   )

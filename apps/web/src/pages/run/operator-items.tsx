@@ -1,17 +1,15 @@
 import type { ItemCountsView, OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { itemId } from '@celeriac/core'
-import { ChevronFirst, ChevronLeft, ChevronRight, RotateCw } from 'lucide-react'
+import { ChevronFirst, ChevronLeft, ChevronRight } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
-import { useWhyNot } from '../../api/session.ts'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { useRunPart } from '../../run/live-run.ts'
 import { valueText } from '../../run/parameters.ts'
 import { countFinal, isFinalRun, type OperatorState } from '../../run/run-changes.ts'
-import { useRerun } from '../../run/run-commands.ts'
 import { StateCounts, statesByUrgency } from '../../run/state-counts.tsx'
 import { IconButton } from '../../ui/button.tsx'
-import { Fault } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
@@ -41,7 +39,7 @@ const limit = 50
 
 /** The items of a `for_each`. Only one page is read and drawn, however long the list is. */
 export function OperatorItems({ run, operatorId, items, page, onPage, choose }: OperatorItemsProps) {
-  const { t } = useTranslation(['runs', 'common'])
+  const { t } = useTranslation(['runs', 'common', 'table'])
   const { number } = useFormats()
   const { state, cursors } = page
   const { total, counts, max_active: maxActive } = items
@@ -79,19 +77,19 @@ export function OperatorItems({ run, operatorId, items, page, onPage, choose }: 
         {total > limit && <GoToItem total={total} onChoose={(index) => choose(itemId(operatorId, index))} />}
         <IconButton
           icon={ChevronFirst}
-          label={t('output.page.first')}
+          label={t('table:page.first')}
           isDisabled={cursors.length === 0}
           onPress={turn([])}
         />
         <IconButton
           icon={ChevronLeft}
-          label={t('output.page.previous')}
+          label={t('table:page.previous')}
           isDisabled={cursors.length === 0}
           onPress={turn(cursors.slice(0, -1))}
         />
         <IconButton
           icon={ChevronRight}
-          label={t('output.page.next')}
+          label={t('table:page.next')}
           isDisabled={next === null}
           onPress={turn(next === null ? cursors : [...cursors, next])}
         />
@@ -132,11 +130,9 @@ interface ItemTableProps extends Pick<OperatorItemsProps, 'run' | 'choose'> {
 
 function ItemTable({ run, rows, choose }: ItemTableProps) {
   const { t } = useTranslation('runs')
-  const rerun = useRerun()
-  const whyNot = useWhyNot('editor') ?? (isFinalRun(run.state) ? null : t('items.runIsOpen'))
+  const whyNot = isFinalRun(run.state) ? null : t('items.runIsOpen')
   return (
     <div>
-      <Fault error={rerun.error} />
       <Table
         label={t('panel.items')}
         rows={rows}
@@ -147,7 +143,7 @@ function ItemTable({ run, rows, choose }: ItemTableProps) {
             title: t('items.item'),
             cell: ({ id, item }) => (
               <>
-                <button type="button" className={styles['link']} onClick={() => choose(id)}>
+                <button type="button" className={styles['itemName']} onClick={() => choose(id)}>
                   {id}
                 </button>
                 <span className={styles['sub']}>{valueText(item?.value).slice(0, 120)}</span>
@@ -168,12 +164,12 @@ function ItemTable({ run, rows, choose }: ItemTableProps) {
             title: <span className="unseen">{t('act.again')}</span>,
             width: '44px',
             cell: ({ id }) => (
-              <IconButton
-                icon={RotateCw}
+              <RunAgainButton
+                look="icon"
+                runId={run.id}
+                operator={id}
                 label={t('items.rerun', { id })}
                 whyNot={whyNot}
-                isDisabled={rerun.isPending}
-                onPress={() => rerun.mutate({ id: run.id, from: id })}
               />
             ),
           },

@@ -9,8 +9,10 @@ import { ActButton } from '../../learn/act-button.tsx'
 import { Failure } from '../../run/failure.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { endOf, isFinalOperator, needsWorker } from '../../run/run-changes.ts'
+import { OperatorTracking } from '../../run/tracking/operator-tracking.tsx'
 import { Warnings } from '../../run/warnings.tsx'
 import { WhyOperator } from '../../run/why.tsx'
+import { withoutCodeName } from '../../text/server-text.ts'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { Facts, Row } from '../../ui/page.tsx'
@@ -94,7 +96,10 @@ export function OperatorOverview({ run, operator, showLog, children }: OperatorO
           [t('overview.after'), operator.upstream.length === 0 ? '–' : operator.upstream.join(', ')],
         ]}
       />
-      {Object.keys(metrics).length > 0 && <Measures metrics={metrics} />}
+      {Object.keys(metrics).length > 0 && (
+        <Measures positive={operator.values?.['positive_label']} metrics={metrics} />
+      )}
+      <OperatorTracking key={`${run.id}/${operator.id}`} run={run.id} operator={operator} />
       <OperatorValues run={run} operator={operator} />
       {returned !== null && (
         <section>
@@ -160,7 +165,8 @@ function Attempts({ operator: { attempts }, showLog }: Omit<OperatorOverviewProp
           },
           {
             title: t('column.says'),
-            cell: ({ error }) => (error === null ? '–' : `${error.exc_type ?? error.code}: ${error.message}`),
+            cell: ({ error }) =>
+              error === null ? '–' : `${error.exc_type ?? error.code}: ${withoutCodeName(error.message)}`,
           },
           {
             title: t('panel.log'),

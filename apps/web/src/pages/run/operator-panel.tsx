@@ -1,24 +1,18 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import { isPythonStep } from '@celeriac/dag'
-import { ArrowLeft, Maximize2, Minimize2, RotateCw, X } from 'lucide-react'
+import { ArrowLeft, Maximize2, Minimize2, X } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useMay } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { LogView } from '../../run/log/log-view.tsx'
 import { isFinalRun, needsWorker } from '../../run/run-changes.ts'
-import { useRerun } from '../../run/run-commands.ts'
 import type { RunGraph } from '../../run/run-graph.ts'
 import { findFailedLine } from '../../steps/step-files.ts'
 import { IconButton } from '../../ui/button.tsx'
-import { Fault } from '../../ui/fault.tsx'
-import { MenuButton } from '../../ui/menu.tsx'
 import { State } from '../../ui/state.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { OperatorOutputs } from '../../run/output/operator-outputs.tsx'
-import { NewRunDialog } from './new-run-dialog.tsx'
-import { runParts, type RunPart } from './new-run-plan.ts'
-import { useNewerVersion } from './newer-version.ts'
 import { OperatorCode } from './operator-code.tsx'
 import { OperatorItems, type OperatorItemsProps } from './operator-items.tsx'
 import { OperatorOverview } from './operator-overview.tsx'
@@ -39,13 +33,6 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
   const first = items?.total != null && items.total > 0 ? 'items' : 'overview'
   const [view, setView] = useSearchState<View>('view', first)
   const [isWide, setWide] = useState(false)
-  const rerun = useRerun()
-  const [part, setPart] = useState<RunPart | null>(null)
-  const mayRun = useMay('editor')
-  const newer = useNewerVersion(run)
-  const inPlace = (action: string): string =>
-    typeof newer === 'number' ? t('act.ofVersion', { action, version: run.dag_version }) : action
-  const canRun = mayRun && isFinalRun(run.state)
   const onClose = (): void => choose('')
   const written = item?.of ?? id
   const title = graph.titleOf(written)
@@ -96,29 +83,11 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
           </code>
         </div>
         <State state={operator.state} />
-        <MenuButton
-          icon={RotateCw}
-          label={t('act.again')}
-          items={[
-            {
-              id: 'from',
-              label: inPlace(t('act.fromHere')),
-              isDisabled: !canRun,
-              act: () => rerun.mutate({ id: run.id, from: id }),
-            },
-            {
-              id: 'only',
-              label: inPlace(t('act.onlyThis')),
-              isDisabled: !canRun,
-              act: () => rerun.mutate({ id: run.id, from: id, only: true }),
-            },
-            ...(item === undefined ? runParts : []).map((each) => ({
-              id: `new-${each}`,
-              label: t(`part.${each}`),
-              isDisabled: !mayRun,
-              act: () => setPart(each),
-            })),
-          ]}
+        <RunAgainButton
+          look="icon"
+          runId={run.id}
+          operator={id}
+          whyNot={item === undefined || isFinalRun(run.state) ? null : t('items.runIsOpen')}
         />
         <span className={styles['widen']}>
           <IconButton
@@ -129,14 +98,6 @@ export function OperatorPanel({ run, operator, graph, choose, ...paging }: Opera
         </span>
         <IconButton icon={X} label={t('common:action.close')} onPress={onClose} />
       </header>
-      <Fault error={rerun.error} />
-      {part !== null && newer !== undefined && (
-        <NewRunDialog
-          {...{ run, newer }}
-          scope={{ kind: part, operators: [id] }}
-          onClose={() => setPart(null)}
-        />
-      )}
       <div className={styles['panelBody']}>
         <Tabs<View>
           label={t('panel.parts')}

@@ -1,21 +1,15 @@
 import type { RunView } from '@celeriac/contracts/http'
-import { Ban, Ellipsis, Play, RotateCw, SlidersHorizontal, StepForward, Wrench } from 'lucide-react'
-import { useState } from 'react'
+import { Ban, Wrench } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { findFirstFailure, isFinalOperator, isFinalRun } from '../../run/run-changes.ts'
-import { useCancelRun, useRerun } from '../../run/run-commands.ts'
-import { spellValues } from '../../run/start/run-values.ts'
-import { useStartRun } from '../../run/start/use-start-run.tsx'
+import { useCancelRun } from '../../run/run-commands.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
-import { MenuButton } from '../../ui/menu.tsx'
-import { NewRunDialog } from './new-run-dialog.tsx'
-import type { Scope } from './new-run-plan.ts'
-import { useNewerVersion } from './newer-version.ts'
 
 export function RunActions({ run }: { readonly run: RunView }) {
   const { t } = useTranslation(['runs', 'common'])
@@ -52,71 +46,11 @@ export function RunActions({ run }: { readonly run: RunView }) {
         </Button>
       </>
     )
-  return <EndedRunActions run={run} />
-}
-
-function EndedRunActions({ run }: { readonly run: RunView }) {
-  const { t } = useTranslation('runs')
-  const whyNot = useWhyNot('editor')
-  const [rerun, anew] = [useRerun(), useStartRun()]
-  const newer = useNewerVersion(run)
-  const [scope, setScope] = useState<Scope | null>(null)
-  // Until the newest version is known, a button could rerun an old one without saying so.
-  if (newer === undefined) return null
-  const ofVersion = (action: string): string =>
-    newer === null ? action : t('act.ofVersion', { action, version: run.dag_version })
-  const same = {
-    dag: run.dag_id,
-    version: run.dag_version,
-    values: run.context && spellValues(run.context),
-    isDraft: run.is_draft,
-    isDryRun: run.is_dry_run,
-  }
-  const continuing = { label: t('part.rest'), icon: StepForward, act: () => setScope({ kind: 'rest' }) }
-  const retrying = {
-    label: ofVersion(t('act.fromFailed')),
-    icon: RotateCw,
-    act: () => rerun.mutate({ id: run.id, from: 'failed' }),
-  }
-  const restarts = [
-    { label: t('part.all'), icon: SlidersHorizontal, act: () => setScope({ kind: 'all' }) },
-    { label: ofVersion(t('act.anew')), icon: Play, act: () => anew.start(same) },
-  ]
   const hasFailed = run.state !== 'succeeded'
-  const refreshing = { label: t('act.currentData'), icon: Play, act: () => setScope({ kind: 'all' }) }
-  const main = run.replaced_datasets !== undefined ? refreshing : newer === null ? retrying : continuing
-  const buttons = !hasFailed ? restarts : [main]
-  const others = !hasFailed ? [] : [...(main === retrying ? [] : [retrying]), ...restarts]
-  const isBusy = rerun.isPending || anew.isPending
   return (
     <>
-      <Fault error={rerun.error ?? anew.error} />
-      {anew.dialog}
-      {scope !== null && <NewRunDialog {...{ run, scope, newer }} onClose={() => setScope(null)} />}
-      {buttons.map(({ label, icon, act }) => (
-        <Button
-          key={label}
-          {...{ icon, whyNot }}
-          look={hasFailed ? 'main' : 'plain'}
-          isDisabled={isBusy}
-          onPress={act}
-        >
-          {label}
-        </Button>
-      ))}
+      <RunAgainButton runId={run.id} look={hasFailed ? 'main' : 'plain'} />
       {hasFailed && <FixLink run={run} />}
-      {others.length > 0 && (
-        <MenuButton
-          icon={Ellipsis}
-          label={whyNot === null ? t('act.more') : `${t('act.more')}: ${whyNot}`}
-          items={others.map(({ label, act }) => ({
-            id: label,
-            label,
-            act,
-            isDisabled: whyNot !== null || isBusy,
-          }))}
-        />
-      )}
     </>
   )
 }

@@ -11,13 +11,14 @@ import {
   XCircle,
 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { valueText } from '../../run/parameters.ts'
 import { countStates, findFirstFailure, isFinalRun } from '../../run/run-changes.ts'
 import { spellValues } from '../../run/start/run-values.ts'
 import { StartedBy } from '../../run/started-by.tsx'
 import { StateCounts } from '../../run/state-counts.tsx'
 import { WhyRun } from '../../run/why.tsx'
-import { warningText } from '../../text/server-text.ts'
+import { warningText, withoutCodeName } from '../../text/server-text.ts'
 import { CopyButton } from '../../ui/copy-button.tsx'
 import { Took, useFormats, When } from '../../ui/format.tsx'
 import { RunAnnotations } from './run-annotations.tsx'
@@ -91,6 +92,9 @@ export function RunFacts({ run, choose }: RunFactsProps) {
       {run.replaced_datasets?.map(({ id, name }) => (
         <strong key={id}>{t('origin.olderData', { name })}</strong>
       ))}
+      {run.replaced_datasets !== undefined && isFinalRun(run.state) && (
+        <RunAgainButton runId={run.id} label={t('again.currentData')} wantsCurrentData />
+      )}
       {run.held_versions?.map(({ model, version, reason }) => (
         <span key={`${model}/${version}`}>
           {t('origin.held', { model, version, reason: t(`origin.reasons.${reason}`) })}
@@ -193,7 +197,7 @@ function FirstFailure({ run, choose }: RunFactsProps) {
   const { t } = useTranslation('runs')
   const first = findFirstFailure(run)
   if (first === undefined) return null
-  const message = first.error?.message.split('\n')[0] ?? ''
+  const message = withoutCodeName(first.error?.message.split('\n')[0] ?? '')
   return (
     <button type="button" className={styles['failure']} title={message} onClick={() => choose(first.id)}>
       <XCircle size={14} aria-hidden />

@@ -4,12 +4,13 @@ import { useMemo, type KeyboardEvent, useEffect, useRef, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useSearchState } from '../../app/search.ts'
 import { DagGraph } from '../../graph/dag-graph.tsx'
-import { noMarks, OperatorMarksContext } from '../../graph/operator-marks.ts'
+import { markProblems, noMarks, OperatorMarksContext, type ShownProblem } from '../../graph/operator-marks.ts'
 import { OperatorStatesContext } from '../../graph/operator-states.ts'
 import { Gantt } from '../../run/gantt/gantt.tsx'
 import { useLiveRun, useOperatorStates } from '../../run/live-run.ts'
 import { useRunGraph, type RunGraph } from '../../run/run-graph.ts'
 import { RunMarks } from '../../run/run-marks.tsx'
+import { warningText } from '../../text/server-text.ts'
 import { Loaded } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { State } from '../../ui/state.tsx'
@@ -21,6 +22,7 @@ import { type ChooseProps, ListTab } from './list-tab.tsx'
 import { RunActions } from './run-actions.tsx'
 import { RunFacts } from './run-facts.tsx'
 import styles from './run.module.css'
+import { DagOwner } from '../../app/teams.tsx'
 
 export function RunPage() {
   const { run: id } = useParams({ from: '/runs/$run' })
@@ -55,6 +57,7 @@ function RunView({ run }: { readonly run: RunView }) {
       beside={
         <>
           <State state={run.state} />
+          <DagOwner dag={run.dag_id} version={run.dag_version} />
           <RunMarks
             run={{
               ...run,
@@ -67,7 +70,7 @@ function RunView({ run }: { readonly run: RunView }) {
             search={{ version: String(run.dag_version) }}
             className={styles['version'] ?? ''}
           >
-            {t('openDag', { version: run.dag_version })}
+            {t(run.dag_version < 0 ? 'openDraft' : 'openDag', { version: run.dag_version })}
           </Link>
           <Link to="/dags/$dag/runs" params={{ dag: run.dag_name }} className={styles['version'] ?? ''}>
             {t('allRuns')}
@@ -77,9 +80,9 @@ function RunView({ run }: { readonly run: RunView }) {
       actions={<RunActions run={run} />}
       isFull
     >
-      <RunFacts run={run} choose={choose} />
       <Announcer run={run} />
-      <div className={styles['split']}>
+      <div className={styles['split']} data-tab={tab}>
+        <RunFacts run={run} choose={choose} />
         <Loaded from={graph}>
           {(loaded) => (
             <Tabs label={t('tab.label')} value={tab} onChange={setTab} tabs={views(loaded)} isFull />
@@ -108,7 +111,24 @@ function LiveGraph({
 }: ChooseProps & { readonly run: RunView; readonly graph: RunGraph }) {
   const { t } = useTranslation(['runs', 'common'])
   const states = useOperatorStates(run)
-  const marks = useMemo(() => ({ ...noMarks, describe: graph.titleOf }), [graph])
+  // As a text, the warnings stay the same while only states change, and so no other operator is drawn again.
+  const warnings = JSON.stringify(
+    run.operators.flatMap(({ id, warnings: own = [] }) =>
+      own.map((each): ShownProblem => ({
+        operator_id: id,
+        severity: 'warning',
+        text: warningText(each, graph.titleOf),
+      })),
+    ),
+  )
+  const marks = useMemo(
+    () => ({
+      ...noMarks,
+      describe: graph.titleOf,
+      problems: markProblems(JSON.parse(warnings) as ShownProblem[]),
+    }),
+    [graph, warnings],
+  )
   /** Operators can be reached by Tab; these keys open the one that has the focus. */
   const onKey = (event: KeyboardEvent): void => {
     const node = (event.target as HTMLElement).closest<HTMLElement>('.react-flow__node')
@@ -130,6 +150,7 @@ function LiveGraph({
             label={run.dag_name}
             operators={graph.operators}
             edges={graph.edges}
+            notes={graph.notes}
             selected={chosen === '' ? nothing : new Set([chosen])}
             onSelect={(ids) => choose([...ids].find((id) => id !== chosen) ?? '')}
           />

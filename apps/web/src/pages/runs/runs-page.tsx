@@ -9,12 +9,15 @@ import { RunTable } from '../../run/run-table.tsx'
 import { Loaded, More } from '../../ui/loaded.tsx'
 import { Page } from '../../ui/page.tsx'
 import { RunFilters, useRunFilters } from './run-filters.tsx'
+import { useTeam } from '../../app/teams.tsx'
 
 export function RunsPage() {
   const { t } = useTranslation('runs')
   const filters = useRunFilters()
   const query = { ...filters.query, parent: filters.parent, counts: true }
-  const runs = usePages(requests.listRuns(query as QueryOf<'listRuns'>), { everyMs: 5_000 })
+  const runs = usePages(requests.listRuns({ ...query, team: useTeam() } as QueryOf<'listRuns'>), {
+    everyMs: 5_000,
+  })
   const selection = useRunSelection(runs.items)
   return (
     <Page

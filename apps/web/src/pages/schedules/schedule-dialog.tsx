@@ -7,10 +7,10 @@ import { useChange, useRead } from '../../api/queries.ts'
 import { dagRequest } from '../../run/start/run-values.ts'
 import { ValueFields } from '../../run/start/value-fields.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
-import { Checkbox, Select, TextField } from '../../ui/fields.tsx'
+import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Stack } from '../../ui/page.tsx'
-import { bindText, TargetFields, WhenFields } from './schedule-fields.tsx'
+import { bindText, PolicyFields, TargetFields, WhenFields } from './schedule-fields.tsx'
 import { argumentFaultOf, bodyOf, formOf, newForm, numberOrNull } from './schedule-form.ts'
 import styles from './schedules.module.css'
 
@@ -21,9 +21,6 @@ export interface ScheduleDialogProps {
   readonly dag?: string
   readonly onClose: () => void
 }
-
-const overlaps = ['allow', 'skip', 'queue', 'cancel_previous'] as const
-const catchUps = ['none', 'last', 'all', 'since_success'] as const
 
 export function ScheduleDialog({ schedule, dag, onClose }: ScheduleDialogProps) {
   const { t } = useTranslation('schedules')
@@ -72,20 +69,7 @@ export function ScheduleDialog({ schedule, dag, onClose }: ScheduleDialogProps) 
         </Stack>
         <Stack>
           <WhenFields form={form} set={set} stored={schedule} />
-          <Select
-            label={t('overlap')}
-            value={form.overlap}
-            choices={overlaps.map((value) => ({ value, label: t(`overlaps.${value}`) }))}
-            onChange={(overlap) => set({ overlap })}
-          />
-          {form.kind !== 'after' && (
-            <Select
-              label={t('catchUp')}
-              value={form.catchUp}
-              choices={catchUps.map((value) => ({ value, label: t(`catchUps.${value}`) }))}
-              onChange={(catchUp) => set({ catchUp })}
-            />
-          )}
+          <PolicyFields form={form} set={set} />
           {form.kind !== 'after' && form.catchUp === 'all' && (
             <TextField type="number" label={t('catchUpLimit')} {...text('catchUpLimit')} />
           )}

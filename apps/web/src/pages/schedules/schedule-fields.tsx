@@ -91,7 +91,6 @@ const solarEvents = [
 
 export function WhenFields({ form, set, stored }: FieldsProps & { readonly stored: ScheduleView | null }) {
   const { t } = useTranslation(['schedules', 'common'])
-  const text = bindText({ form, set })
   const when = useDeferredValue(whenOf(form))
   const isComplete = sourcesOf(when) === null && !('solar' in when && (!form.latitude || !form.longitude))
   const isStored =
@@ -109,6 +108,28 @@ export function WhenFields({ form, set, stored }: FieldsProps & { readonly store
         ]}
         onChange={(kind) => set({ kind })}
       />
+      <TimeFields form={form} set={set} />
+      {form.kind === 'after' && (
+        <SourceList sources={form.sources} onChange={(sources) => set({ sources })} />
+      )}
+      {form.kind !== 'after' && isComplete && <DueTimes when={when} stored={isStored ? stored : undefined} />}
+      {form.kind !== 'after' && form.starts === 'dag' && (
+        <Checkbox
+          label={t('followsPrevious')}
+          isSelected={form.followsPrevious}
+          onChange={(followsPrevious) => set({ followsPrevious })}
+        />
+      )}
+    </>
+  )
+}
+
+/** The fields of the chosen kind of times. The editor has them too. */
+export function TimeFields({ form, set }: FieldsProps) {
+  const { t } = useTranslation(['schedules', 'common'])
+  const text = bindText({ form, set })
+  return (
+    <>
       {form.kind === 'cron' && (
         <div className={styles['two']}>
           <TextField isMono label={t('cronLabel')} hint={t('cronHint')} {...text('cron')} />
@@ -135,15 +156,29 @@ export function WhenFields({ form, set, stored }: FieldsProps & { readonly store
           </div>
         </>
       )}
-      {form.kind === 'after' && (
-        <SourceList sources={form.sources} onChange={(sources) => set({ sources })} />
-      )}
-      {form.kind !== 'after' && isComplete && <DueTimes when={when} stored={isStored ? stored : undefined} />}
-      {form.kind !== 'after' && form.starts === 'dag' && (
-        <Checkbox
-          label={t('followsPrevious')}
-          isSelected={form.followsPrevious}
-          onChange={(followsPrevious) => set({ followsPrevious })}
+    </>
+  )
+}
+
+const overlaps = ['allow', 'skip', 'queue', 'cancel_previous'] as const
+const catchUps = ['none', 'last', 'all', 'since_success'] as const
+
+export function PolicyFields({ form, set }: FieldsProps) {
+  const { t } = useTranslation('schedules')
+  return (
+    <>
+      <Select
+        label={t('overlap')}
+        value={form.overlap}
+        choices={overlaps.map((value) => ({ value, label: t(`overlaps.${value}`) }))}
+        onChange={(overlap) => set({ overlap })}
+      />
+      {form.kind !== 'after' && (
+        <Select
+          label={t('catchUp')}
+          value={form.catchUp}
+          choices={catchUps.map((value) => ({ value, label: t(`catchUps.${value}`) }))}
+          onChange={(catchUp) => set({ catchUp })}
         />
       )}
     </>

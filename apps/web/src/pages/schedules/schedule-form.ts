@@ -67,7 +67,7 @@ export const formOf = (schedule: ScheduleView, timezone: string): ScheduleForm =
   ...targetFieldsOf(schedule),
 })
 
-function whenFieldsOf(when: ScheduleView['when']): Partial<ScheduleForm> {
+export function whenFieldsOf(when: ScheduleView['when']): Partial<ScheduleForm> {
   const sources = sourcesOf(when)
   if (sources !== null) return { kind: 'after', sources }
   if ('every' in when) return { kind: 'every', every: textOf(when['every']) }

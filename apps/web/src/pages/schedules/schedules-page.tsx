@@ -5,7 +5,7 @@ import { useEffect, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { useChange, usePages, useRead } from '../../api/queries.ts'
-import { useWhyNot } from '../../api/session.ts'
+import { useWhyNot, useWhyNotInTeam } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { ActButton } from '../../learn/act-button.tsx'
 import { Button, IconButton } from '../../ui/button.tsx'
@@ -21,12 +21,13 @@ import { ScheduleDialog } from './schedule-dialog.tsx'
 import { NextDue, ScheduleWhen } from './schedule-events.tsx'
 import { targetText } from './schedule-times.ts'
 import styles from './schedules.module.css'
+import { teamColumn, useTeam } from '../../app/teams.tsx'
 
 export function SchedulesPage() {
   const { t } = useTranslation(['schedules', 'common'])
   const { zone } = useFormats()
   const whyNot = useWhyNot('editor')
-  const schedules = usePages(requests.listSchedules({ limit: 200 }), { everyMs: 10_000 })
+  const schedules = usePages(requests.listSchedules({ team: useTeam(), limit: 200 }), { everyMs: 10_000 })
   const [chosen, choose] = useSearchState<string>('schedule', '')
   const [search, setSearch] = useSearchState<string>('search', '')
   // The page of a DAG links here to give it a schedule.
@@ -59,6 +60,7 @@ export function SchedulesPage() {
         </>
       ),
     },
+    ...teamColumn(items),
     { title: t('starts'), isOptional: true, cell: (schedule) => <ScheduleTarget schedule={schedule} /> },
     { title: t('when'), isOptional: true, cell: ({ when }) => <ScheduleWhen when={when} /> },
     { title: t('nextDue'), cell: (schedule) => <NextDue schedule={schedule} /> },
@@ -86,6 +88,7 @@ export function SchedulesPage() {
       <Loaded from={schedules}>
         {() => (
           <Table
+            isSteady
             label={t('title')}
             rows={items.filter((each) => `${each.name}\n${targetText(each)}`.toLowerCase().includes(wanted))}
             keyOf={({ name }) => name}
@@ -129,7 +132,7 @@ interface ActionsProps {
 
 function Actions({ schedule, onEdit, onSwitch }: ActionsProps) {
   const { t } = useTranslation(['schedules', 'common'])
-  const whyNot = useWhyNot('editor')
+  const whyNot = useWhyNotInTeam('editor', schedule.team)
   const { name, enabled, origin } = schedule
   const isOwned = origin === 'document' ? t('ofDocument') : null
   return (
@@ -140,6 +143,7 @@ function Actions({ schedule, onEdit, onSwitch }: ActionsProps) {
         label={t('fire')}
         title={t('fireName', { name })}
         meaning={t('fireMeaning', { target: targetText(schedule) })}
+        whyNot={whyNot}
         act={() => api.triggerSchedule(name)}
         changes="schedules"
       />
@@ -163,7 +167,7 @@ function Actions({ schedule, onEdit, onSwitch }: ActionsProps) {
         label={t('common:action.delete')}
         title={t('remove', { name })}
         meaning={t('removeMeaning')}
-        whyNot={isOwned}
+        whyNot={whyNot ?? isOwned}
         act={() => api.deleteSchedule(name)}
         changes="schedules"
       />

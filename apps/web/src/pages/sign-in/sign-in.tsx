@@ -48,8 +48,14 @@ export function SignIn({ session }: { readonly session: SessionView }) {
     await queryClient.invalidateQueries()
   }
   useEffect(() => {
-    const link = takeLink()
-    if (link !== null) open({ link }).catch(() => setLinkUsed(true))
+    const followLink = (): void => {
+      const link = takeLink()
+      if (link !== null) open({ link }).catch(() => setLinkUsed(true))
+    }
+    followLink()
+    // A link that is pasted into this tab changes only the fragment, which does not reload the page.
+    window.addEventListener('hashchange', followLink)
+    return () => window.removeEventListener('hashchange', followLink)
   }, [])
   if (session.caller !== null) return null
 
@@ -84,6 +90,7 @@ export function SignIn({ session }: { readonly session: SessionView }) {
           <TextField
             key="token"
             label={t('tokenLabel')}
+            hint={t('tokenHint')}
             type="password"
             isMono
             autoFocus
@@ -130,6 +137,11 @@ export function SignIn({ session }: { readonly session: SessionView }) {
             </Button>
           )}
         </div>
+        {!hasSso && !wasSignedIn && !isLinkUsed && way !== 'register' && (
+          <p className="hint">
+            {t('first')} <code>celeriac console</code>
+          </p>
+        )}
       </form>
     </div>
   )

@@ -31,6 +31,7 @@ export function TargetCard({ choice, change, faults, dataset: { columns }, manif
           label={t('train.target')}
           hint={t('train.targetHint')}
           value={target}
+          placeholder={t('train.chooseTarget')}
           fault={faults.at('target')}
           choices={columns.map(({ name, type }) => ({
             value: name,

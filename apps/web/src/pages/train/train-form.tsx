@@ -12,7 +12,7 @@ import { DatasetSelect, useDataset } from '../../learn/dataset-select.tsx'
 import { fieldFaults } from '../../learn/field-faults.ts'
 import { LinkButton } from '../../learn/link-button.tsx'
 import { findRoundedParams, paramsOf } from '../../learn/params.ts'
-import { trainBody, usualTarget, type TrainingChoice } from '../../learn/training.ts'
+import { isSupervised, trainBody, type TrainingChoice } from '../../learn/training.ts'
 import { useRunKey } from '../../run/start/run-key.ts'
 import { Button } from '../../ui/button.tsx'
 import { Fault } from '../../ui/fault.tsx'
@@ -75,9 +75,13 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
     // What the server said was about the request before.
     if (train.isError) train.reset()
   }
-  const chosen = dataset === undefined ? choice : withDefaults(choice, dataset)
+  const chosen = dataset === undefined ? choice : withoutStaleTarget(choice, dataset)
+  const lacksTarget = manifest !== undefined && isSupervised(manifest) && chosen.target === null
   const isReady =
-    dataset !== undefined && manifest !== undefined && findRoundedParams(manifest, choice.params).size === 0
+    !lacksTarget &&
+    dataset !== undefined &&
+    manifest !== undefined &&
+    findRoundedParams(manifest, choice.params).size === 0
   const submit = (event: FormEvent): void => {
     event.preventDefault()
     if (!isReady || whyNot !== null) return
@@ -126,6 +130,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
           {t('train.submit')}
         </Button>
         {dataset === undefined && <span className="muted">{t('train.chooseFirst')}</span>}
+        {dataset !== undefined && lacksTarget && <span className="muted">{t('train.chooseTarget')}</span>}
       </div>
       <Fault error={faults.rest} />
     </form>
@@ -133,7 +138,7 @@ export function TrainForm({ dataset: id, onDataset, onStarted }: TrainFormProps)
 }
 
 /** A target that the data set does not have belongs to the one before. */
-function withDefaults(choice: TrainingChoice, dataset: DatasetView): TrainingChoice {
+function withoutStaleTarget(choice: TrainingChoice, dataset: DatasetView): TrainingChoice {
   const has = dataset.columns.some(({ name }) => name === choice.target)
-  return { ...choice, target: has ? choice.target : usualTarget(dataset.columns) }
+  return { ...choice, target: has ? choice.target : null }
 }

@@ -17,7 +17,7 @@ export function Trained({ task: { run_id: run, result } }: { readonly task: Task
     <>
       <Card title={t('measures')}>
         <Warnings warnings={result?.warnings} />
-        <Measures metrics={result?.metrics ?? {}} />
+        <Measures positive={result?.positive_label} metrics={result?.metrics ?? {}} />
         {model !== null && (
           <Row>
             <LinkButton

@@ -1,7 +1,8 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
-import { isMoreBetter, metricRank } from '@celeriac/core'
+import { groupByLabel, isMoreBetter, measuredLabel } from '@celeriac/core'
+import { compareMeasures } from '../../report/measures.ts'
 
-export interface ComparedOperator extends Pick<OperatorTaskView, 'id' | 'algo_name' | 'metrics'> {
+export interface ComparedOperator extends Pick<OperatorTaskView, 'id' | 'algo_name' | 'metrics' | 'values'> {
   /** As run, defaults included. */
   readonly params: Readonly<Record<string, unknown>>
 }
@@ -53,18 +54,28 @@ export interface Row<Value> {
 }
 export interface MetricRow extends Row<number> {
   readonly isBest: readonly boolean[]
+  readonly label: string | undefined
 }
 
-/** Measures side by side: those that tell how good a run is come first. */
+/** Measures side by side: those that tell how good a run is come first. Each positive label has its own row. */
 export function metricRows(steps: readonly Step[]): readonly MetricRow[] {
   const rows = steps.flatMap(({ key, operators }) => {
     const names = new Set(operators.flatMap((operator) => Object.keys(operator?.metrics ?? {})))
-    return [...names].map((name) => {
-      const values = operators.map((operator) => operator?.metrics[name])
-      return { step: key, name, values, isBest: bestOf(name, values) }
+    return [...names].flatMap((name) => {
+      const labelOf = (operator: ComparedOperator | null) =>
+        measuredLabel(name, operator?.values?.['positive_label'])
+      const measured = operators.filter((operator) => operator?.metrics[name] !== undefined)
+      return groupByLabel(measured, labelOf).map((group) => {
+        const labels = group.map(labelOf)
+        const label = labels.includes(undefined) ? undefined : labels[0]
+        const values = operators.map((operator) =>
+          group.includes(operator) ? operator?.metrics[name] : undefined,
+        )
+        return { step: key, name, label, values, isBest: bestOf(name, values) }
+      })
     })
   })
-  return rows.toSorted((a, b) => metricRank(a.name) - metricRank(b.name))
+  return rows.toSorted((a, b) => compareMeasures(a.name, b.name))
 }
 
 /** None is best where all are the same, or where only one run has the measure. */

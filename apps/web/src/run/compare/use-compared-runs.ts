@@ -4,6 +4,7 @@ import { readQuery } from '../../api/queries.ts'
 import { ApiError, requests } from '../../api/client.ts'
 import type { ReportChart, Sidecar } from '../../report/sidecar.ts'
 import type { ComparedOperator } from './align.ts'
+import { labelVersion } from '../version-label.ts'
 
 export interface ComparedRun {
   readonly run: RunView
@@ -33,7 +34,7 @@ export function useComparedRuns(ids: readonly string[]) {
     const params = new Map(dag?.operators.map((operator) => [operator.id, operator.params]))
     return {
       run,
-      label: `${String.fromCodePoint(65 + index)} · v${run.dag_version}`,
+      label: `${String.fromCodePoint(65 + index)} · ${labelVersion(run.dag_version)}`,
       operators: run.operators.map((operator) => ({ ...operator, params: params.get(operator.id) ?? {} })),
       charts: outputs.flatMap(({ data }, place) =>
         reports[place]?.run === run.id ? ((data?.sidecar as Sidecar | undefined)?.charts ?? []) : [],

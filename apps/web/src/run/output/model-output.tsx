@@ -29,7 +29,7 @@ export function ModelOutput({ sidecar }: { readonly sidecar: Sidecar }) {
           [t('output.size'), sidecar.bytes === undefined ? '–' : bytes(sidecar.bytes)],
         ]}
       />
-      {sidecar.metrics !== undefined && <Measures metrics={sidecar.metrics} />}
+      {sidecar.metrics !== undefined && <Measures positive={sidecar.positive} metrics={sidecar.metrics} />}
       <ReportCharts charts={sidecar.charts ?? []} />
       <h3>{t('model.signature', { count: features.length })}</h3>
       <Table

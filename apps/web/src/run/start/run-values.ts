@@ -1,5 +1,5 @@
-import { requests, type ApiRequest } from '@celeriac/client'
-import type { DagView } from '@celeriac/contracts/http'
+import { requests, type ApiRequest, type BodyOf } from '@celeriac/client'
+import type { DagView, RunView } from '@celeriac/contracts/http'
 import { spellParameters, type JsonObject, type ValueForm } from '@celeriac/core'
 
 export type Declaration = NonNullable<DagView['parameters']>[number]
@@ -29,3 +29,16 @@ export const spellValues = (
 
 export const spellDefault = ({ default: value, default_form: form }: Declaration): unknown =>
   spellValues({ parameters: { value }, form: { each: form } })['value']
+
+/** An emptied field gets its default explicitly. If it were left out, it would inherit the old value. */
+export function editedValues(run: RunView, declared: readonly Declaration[], edits: RunValues) {
+  const times: RunValues = run.context ?? {}
+  const entries = declared
+    .filter(({ name }) => Object.hasOwn(edits, name))
+    .map((declaration) => {
+      const { name, type, default_from: time } = declaration
+      const fallback = time === undefined ? (type === 'string' ? '' : spellDefault(declaration)) : times[time]
+      return [name, edits[name] === '' ? (fallback ?? '') : edits[name]]
+    })
+  return Object.fromEntries(entries) as NonNullable<BodyOf<'runDag'>['parameters']>
+}

@@ -28,7 +28,7 @@ export function ValuesDialog(props: ValuesDialogProps) {
     <Dialog
       title={title}
       onClose={onClose}
-      confirm={{ children: t('part.start'), type: 'submit', form, isDisabled }}
+      confirm={{ children: t('act.start'), type: 'submit', form, isDisabled }}
     >
       <form
         id={form}

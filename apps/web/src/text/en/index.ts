@@ -1,4 +1,5 @@
 import admin from './admin.json'
+import canvas from './canvas.json'
 import common from './common.json'
 import dags from './dags.json'
 import data from './data.json'
@@ -14,10 +15,12 @@ import preview from './preview.json'
 import runs from './runs.json'
 import schedules from './schedules.json'
 import signIn from './sign-in.json'
+import table from './table.json'
 import tasks from './tasks.json'
 
 export const texts = {
   admin,
+  canvas,
   common,
   dags,
   data,
@@ -33,5 +36,6 @@ export const texts = {
   runs,
   schedules,
   signIn,
+  table,
   tasks,
 }

@@ -1,4 +1,5 @@
 import admin from './admin.json'
+import canvas from './canvas.json'
 import common from './common.json'
 import dags from './dags.json'
 import data from './data.json'
@@ -15,10 +16,12 @@ import runs from './runs.json'
 import schedules from './schedules.json'
 import server from './server.json'
 import signIn from './sign-in.json'
+import table from './table.json'
 import tasks from './tasks.json'
 
 export const texts = {
   admin,
+  canvas,
   common,
   dags,
   data,
@@ -35,5 +38,6 @@ export const texts = {
   schedules,
   server,
   signIn,
+  table,
   tasks,
 }

@@ -1,0 +1,115 @@
+import type { AttentionItem } from '@celeriac/contracts/http'
+import { defaultTeam, roundFigures } from '@celeriac/core'
+import { Link, type LinkProps } from '@tanstack/react-router'
+import { useTranslation } from 'react-i18next'
+import { useSession, useWhyNotInTeam } from '../../api/session.ts'
+import { Owner } from '../../app/teams.tsx'
+import { LinkButton } from '../../learn/link-button.tsx'
+import { RunAgainButton } from '../../run/again/run-again-button.tsx'
+import { errorText } from '../../text/server-text.ts'
+import { Button } from '../../ui/button.tsx'
+import { useFormats, When } from '../../ui/format.tsx'
+import { Intervals } from '../schedules/missing-intervals.tsx'
+import type { Choice } from './acknowledge-dialog.tsx'
+import { kinds } from './attention-kinds.ts'
+import styles from './home.module.css'
+
+interface CauseProps {
+  readonly item: AttentionItem
+  readonly isGone?: boolean
+  readonly onChoose: (choice: Choice) => void
+}
+
+export function Cause({ item, isGone = false, onChoose }: CauseProps) {
+  const { t } = useTranslation('home')
+  const { number } = useFormats()
+  const { kind, subject, count, since, last_at: lastAt, operator_id: operator, version } = item
+  const { icon: Icon, tone, next, example } = kinds[kind]
+  const values = { name: subject ?? t('attention.unnamed'), count, shown: number(count), version }
+  const latest = example?.(item)
+  // With several teams, an item without an owner needs an admin of the installation. Calls belong to their queues' teams.
+  const isShared =
+    useSession().data?.caller?.teams !== undefined && item.team === undefined && kind !== 'failed_tasks'
+  const whyNot = useWhyNotInTeam(isShared ? 'admin' : 'editor', isShared ? defaultTeam : item.team)
+  const { id, acknowledgement } = item
+  const action = acknowledgement === undefined ? 'acknowledge' : 'undo'
+  const what = t(`kind.${kind}.title`, values)
+  const title = t(`${action}.title`, { what })
+  return (
+    <li data-tone={acknowledgement === undefined ? tone : 'idle'} inert={isGone}>
+      <Icon size={18} aria-hidden />
+      <div>
+        <strong>{what}</strong>
+        <p>
+          {operator !== undefined && <code>{operator}</code>}
+          <Reason item={item} />
+        </p>
+        <p className={styles['times']}>
+          <Owner team={item.team} />
+          {since === null ? (
+            <span>{t('attention.now')}</span>
+          ) : (
+            <span>
+              {t('attention.since')} <When at={since} />
+            </span>
+          )}
+          {lastAt !== undefined && count > 1 && (
+            <span>
+              {t('attention.last')} <When at={lastAt} />
+            </span>
+          )}
+          {latest !== undefined && (
+            <Link {...(latest as LinkProps)}>
+              {t(
+                kind === 'failed_tasks'
+                  ? 'attention.openCall'
+                  : kind === 'failed_runs' || kind === 'failed_items'
+                    ? 'attention.openRun'
+                    : 'attention.openHeld',
+                { count },
+              )}
+            </Link>
+          )}
+        </p>
+        {acknowledgement !== undefined && (
+          <div className={styles['note']}>
+            <span className="hint">
+              {t('acknowledge.by', { by: acknowledgement.by })} · <When at={acknowledgement.at} />
+            </span>
+            <div>{acknowledgement.note}</div>
+          </div>
+        )}
+      </div>
+      <span className={styles['actions']}>
+        {kind === 'failed_runs' && count === 1 && item.run_id !== undefined ? (
+          <RunAgainButton runId={item.run_id} label={t('attention.again')} whyNot={whyNot} />
+        ) : (
+          <LinkButton {...next(item)}>{t(`kind.${kind}.next`, { count })}</LinkButton>
+        )}
+        {id !== undefined && (
+          <Button
+            look="quiet"
+            aria-label={title}
+            whyNot={whyNot}
+            onPress={() => onChoose({ id, action, title })}
+          >
+            {t(`${action}.button`)}
+          </Button>
+        )}
+      </span>
+    </li>
+  )
+}
+
+/** The error behind an item, or a sentence about what the item means. */
+function Reason({ item: { kind, code, message, count, intervals } }: { readonly item: AttentionItem }) {
+  const { t } = useTranslation('home')
+  if (intervals !== undefined) return <Intervals intervals={intervals} />
+  if (kind === 'failed_tasks') return [code, message].filter(Boolean).join(': ') || t('kind.failed_tasks.why')
+  if (kind === 'undelivered_notifications')
+    return t(code === 'pending' ? 'attention.retrying' : 'attention.givenUp', { message })
+  if (kind === 'queue_without_consumer' && count === 0) return t('attention.missingQueue')
+  if (message === undefined) return t(`kind.${kind}.why`, { count })
+  if (kind === 'pending_approvals') return roundFigures(message)
+  return code === undefined ? message : errorText({ code, message })
+}
