@@ -25,49 +25,49 @@ dag:
     split:
       algo_name: split
       cn_name: 拆分组件
-      coordinate: { x: 320, y: 130 }
+      coordinate: { x: 320, y: 180 }
       params: { test: 0.2, seed: 7, stratify: diagnosis }
     standardize_train:
       algo_name: standardize
       cn_name: 标准化（训练集）
-      coordinate: { x: 160, y: 220 }
+      coordinate: { x: 160, y: 320 }
     logistic_regression:
       algo_name: logistic_regression
       cn_name: 逻辑回归二分类
-      coordinate: { x: 60, y: 310 }
+      coordinate: { x: 60, y: 460 }
       params: { target: diagnosis, positive: malignant, penalty: l2, C: 1 }
     gbdt:
       algo_name: gbdt
       cn_name: GBDT
-      coordinate: { x: 260, y: 310 }
+      coordinate: { x: 260, y: 460 }
       params: { target: diagnosis, positive: malignant, n_estimators: 100, max_depth: 3, random_state: 7 }
     predict_logistic_regression:
       algo_name: predict
       cn_name: 模型预测（逻辑回归）
-      coordinate: { x: 120, y: 400 }
+      coordinate: { x: 120, y: 600 }
     predict_gbdt:
       algo_name: predict
       cn_name: 模型预测（GBDT）
-      coordinate: { x: 420, y: 400 }
+      coordinate: { x: 420, y: 600 }
     evaluate_logistic_regression:
       algo_name: evaluate_binary
       cn_name: 二分类评估（逻辑回归）
-      coordinate: { x: 120, y: 490 }
+      coordinate: { x: 120, y: 740 }
       params: { target: diagnosis, positive: malignant }
     evaluate_gbdt:
       algo_name: evaluate_binary
       cn_name: 二分类评估（GBDT）
-      coordinate: { x: 420, y: 490 }
+      coordinate: { x: 420, y: 740 }
       params: { target: diagnosis, positive: malignant }
     deploy_logistic_regression:
       algo_name: deploy
       cn_name: 模型部署（逻辑回归）
-      coordinate: { x: 120, y: 580 }
+      coordinate: { x: 120, y: 880 }
       params: { name: breast-cancer-logistic-regression, alias: candidate }
     deploy_gbdt:
       algo_name: deploy
       cn_name: 模型部署（GBDT）
-      coordinate: { x: 420, y: 580 }
+      coordinate: { x: 420, y: 880 }
       params: { name: breast-cancer-gbdt, alias: champion }
   params:
     translate: [0, 0]
