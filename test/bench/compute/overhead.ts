@@ -26,7 +26,7 @@ const OPERATORS: Readonly<Record<Work, object>> = {
 async function runOperator({ api }: Platform, work: Work): Promise<void> {
   const dag = { operator_list: ['op'], operator_rels: {}, operator_details: { op: OPERATORS[work] } }
   const { id } = await api.submit(JSON.stringify({ name: work, dag }))
-  const { state, operators } = await api.waitFor(id, finalStates, 600_000)
+  const { state, operators } = await api.waitFor(id, finalStates, 600_000, 100)
   if (state !== 'succeeded') throw new Error(`the operator has failed: ${operators[0]?.error?.message}`)
 }
 

@@ -27,6 +27,10 @@ def predict(name, row):
     if name not in models:
         models[name] = joblib.load(Path(os.environ["BENCH_MODELS"]) / f"{name}.joblib")
     features = np.array([[row[column] for column in columns]])
+    if name == "own":
+        import pandas as pd
+
+        features = pd.DataFrame(features, columns=columns)
     return float(models[name].predict_proba(features)[0, 1])
 
 

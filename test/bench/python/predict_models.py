@@ -1,7 +1,7 @@
-"""Fits the two models of the predict benchmark for its Python peers: `predict_models.py DATA.csv DIRECTORY`.
+"""Fits the models of the predict benchmark for its Python peers: `predict_models.py DATA.csv DIRECTORY`.
 
-Writes lr.joblib and gbdt.joblib, pipelines of the same steps and parameters as the DAG of the benchmark, and prints the
-probabilities that they give to the first rows, as JSON: {"lr": [...], "gbdt": [...]}.
+Writes a joblib file for each, with the same steps and parameters as in the DAGs of the benchmark, and prints the
+probabilities that they give to the first rows, as JSON by model.
 """
 
 import json
@@ -10,6 +10,8 @@ from pathlib import Path
 
 import joblib
 import numpy as np
+import pandas as pd
+import predict_own
 from sklearn.ensemble import GradientBoostingClassifier
 from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
@@ -31,6 +33,9 @@ def main() -> None:
         model = make_pipeline(StandardScaler(), learner).fit(features, labels)
         joblib.dump(model, directory / f"{name}.joblib")
         shown[name] = model.predict_proba(features[:SHOWN_ROWS])[:, 1].tolist()
+    rows = pd.read_csv(data)
+    joblib.dump(own := predict_own.train(rows), directory / "own.joblib")
+    shown["own"] = own.predict_proba(rows.drop(columns="label")[:SHOWN_ROWS])[:, 1].tolist()
     print(json.dumps(shown))
 
 

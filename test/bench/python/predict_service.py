@@ -8,11 +8,12 @@ from pathlib import Path
 
 import joblib
 import numpy as np
+import pandas as pd
 from fastapi import FastAPI
 from pydantic import BaseModel
 
 directory = Path(os.environ["BENCH_MODELS"])
-models = {name: joblib.load(directory / f"{name}.joblib") for name in ("lr", "gbdt")}
+models = {name: joblib.load(directory / f"{name}.joblib") for name in ("lr", "gbdt", "own")}
 columns = os.environ["BENCH_COLUMNS"].split(",")
 app = FastAPI()
 
@@ -29,4 +30,6 @@ async def health() -> dict[str, bool]:
 @app.post("/predict/{name}")
 async def predict(name: str, body: Body) -> dict[str, list[float]]:
     features = np.array([[row[column] for column in columns] for row in body.rows])
+    if name == "own":
+        features = pd.DataFrame(features, columns=columns)
     return {"predictions": models[name].predict_proba(features)[:, 1].tolist()}

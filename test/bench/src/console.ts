@@ -3,7 +3,8 @@
  * open a large DAG in the editor, and for each step of a pan, seen whole and at a scale of 1; and the time to open
  * the grid of a DAG's runs and the list of tasks. JSON lines on standard output, bars on standard error.
  *
- *   --only editor,grid,tasks
+ *   --only editor,grid,tasks,tables
+ *   --rows 5000000         of the table that is sorted and exported, which needs RabbitMQ and PostgreSQL
  *   --calls 1000000        rows of the task history, which needs PostgreSQL
  *   --operators 100,5000   sizes of the DAG
  *   --rounds 3             each in a new browser profile; the figures are medians
@@ -15,12 +16,14 @@ import { chromium, type Browser, type CDPSession, type Page } from 'playwright-c
 import { z } from 'zod'
 import { benchDagGrid } from './console/dag-grid.ts'
 import { gridDocument } from './console/grid-document.ts'
+import { benchTables } from './console/tables.ts'
 import { benchTaskList } from './console/task-list.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
 
 const { values } = parseArgs({
   options: {
-    only: { type: 'string', default: 'editor,grid,tasks' },
+    only: { type: 'string', default: 'editor,grid,tasks,tables' },
+    rows: { type: 'string', default: '5000000' },
     calls: { type: 'string', default: '1000000' },
     operators: { type: 'string', default: '100,5000' },
     rounds: { type: 'string', default: '3' },
@@ -28,7 +31,7 @@ const { values } = parseArgs({
   },
 })
 const count = z.coerce.number().int().positive()
-const parts = z.array(z.enum(['editor', 'grid', 'tasks'])).parse(values.only.split(','))
+const parts = z.array(z.enum(['editor', 'grid', 'tasks', 'tables'])).parse(values.only.split(','))
 const sizes = values.operators.split(',').map((size) => count.parse(size))
 const [rounds, steps] = [count.parse(values.rounds), count.parse(values.steps)]
 
@@ -120,7 +123,7 @@ function report(operators: number, measured: readonly Figures[]): void {
     )
 }
 
-await withStandalone(async (platform) => {
+async function benchPages(platform: Standalone): Promise<void> {
   const browser = await chromium.launch({
     executablePath: process.env['BENCH_CHROMIUM'] ?? '',
     args: [
@@ -143,4 +146,7 @@ await withStandalone(async (platform) => {
   } finally {
     await browser.close()
   }
-})
+}
+
+if (parts.some((part) => part !== 'tables')) await withStandalone(benchPages)
+if (parts.includes('tables')) await benchTables(count.parse(values.rows), rounds)

@@ -10,7 +10,7 @@
  *   --connections 64    of load; Celery's client has a quarter of them as threads
  *   --only celeriac_amqp,…   subjects, or `latency`: nothing but the sequential calls, of celeriac_amqp and fastapi unless
  *                       subjects are named too. They take short turns, and percentiles are over the calls of all rounds
- *   --models lr,gbdt    models
+ *   --models lr,gbdt,own   models; `own` is an object that a Python step returns
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our processes
  */
@@ -49,7 +49,7 @@ const { values } = parseArgs({
     seconds: { type: 'string', default: '8' },
     connections: { type: 'string', default: '64' },
     only: { type: 'string', default: subjectNames.join(',') },
-    models: { type: 'string', default: 'lr,gbdt' },
+    models: { type: 'string', default: 'lr,gbdt,own' },
     save: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
   },
@@ -71,7 +71,7 @@ const python = process.env['CELERIAC_PYTHON'] ?? 'python3'
 const peerPython = process.env['BENCH_PEER_PYTHON'] ?? python
 const profileDir = values['cpu-prof']
 const nodeOptions = profileDir === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profileDir]
-const modelNames = namesIn(values.models, ['lr', 'gbdt'] as const, '--models')
+const modelNames = namesIn(values.models, ['lr', 'gbdt', 'own'] as const, '--models')
 const say = (text: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${text}`)
 
 /** A subject that is up: its turns, and how it is ended. */
@@ -143,6 +143,7 @@ async function startCeleriac(name: 'celeriac_amqp' | 'celeriac_embedded'): Promi
   const mode = name === 'celeriac_amqp' ? 'amqp' : 'embedded'
   const celeriac = await Celeriac.start({ mode, amqpUrl, databaseUrl, dataDir, python, nodeOptions })
   await celeriac.deploy(csv)
+  if (modelNames.includes('own')) await celeriac.deployOwn(row)
   for (const model of modelNames)
     await compare(model, celeriac.target(model, rows.slice(0, expected[model].length)), probabilitiesOf)
   const rabbit = mode === 'amqp' ? rabbitPid() : null

@@ -5,6 +5,7 @@
  *
  *   --steps 40    in a chain
  *   --rounds 5    after one that builds the environment and is not counted
+ *   --rows N      measures a pipeline of five steps over N rows instead, beside one script
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,13 +14,19 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { z } from 'zod'
+import { prepareFiveSteps } from './five-steps.ts'
 import { withStandalone, type Standalone } from './standalone.ts'
 
 const { values } = parseArgs({
-  options: { steps: { type: 'string', default: '40' }, rounds: { type: 'string', default: '5' } },
+  options: {
+    steps: { type: 'string', default: '40' },
+    rounds: { type: 'string', default: '5' },
+    rows: { type: 'string' },
+  },
 })
 const steps = z.coerce.number().int().min(1).parse(values.steps)
 const rounds = z.coerce.number().int().min(1).parse(values.rounds)
+const rows = z.coerce.number().int().min(1_000).optional().parse(values.rows)
 
 const requirement = 'holidays==0.60'
 const body = 'def run(inputs, params):\n    return inputs[0].assign(next=inputs[0].x + 1)\n'
@@ -77,19 +84,28 @@ function timePeer(directory: string): number {
   return performance.now() - startedAtMs
 }
 
-async function measure(platform: Standalone, directory: string): Promise<Record<string, number>> {
+async function prepareChains(platform: Standalone, directory: string) {
   await platform.post('/api/v1/datasets?id=1&name=bench', csv, 'text/csv')
-  const samples: Record<string, number[]> = {}
-  for (let round = 0; round <= rounds; round += 1) {
-    console.error(round === 0 ? 'building the environments' : `round ${round}`)
+  return async (): Promise<Record<string, number>> => {
     const builtin = await timeChain(platform, operators.builtin)
-    const figures = {
+    return {
       builtin_ms: builtin,
       plain_adds_ms: (await timeChain(platform, operators.plain)) - builtin,
       environment_adds_ms: (await timeChain(platform, operators.environment)) - builtin,
       row_wise_adds_ms: (await timeChain(platform, operators.row_wise)) - builtin,
       uv_run_ms: timePeer(directory),
     }
+  }
+}
+
+async function measure(platform: Standalone, directory: string): Promise<Record<string, number>> {
+  const measureRound = await (rows === undefined
+    ? prepareChains(platform, directory)
+    : prepareFiveSteps(platform, directory, rows))
+  const samples: Record<string, number[]> = {}
+  for (let round = 0; round <= rounds; round += 1) {
+    console.error(round === 0 ? 'warming up' : `round ${round}`)
+    const figures = await measureRound()
     if (round > 0) for (const [name, ms] of Object.entries(figures)) (samples[name] ??= []).push(ms)
   }
   return Object.fromEntries(Object.entries(samples).map(([name, each]) => [name, median(each)]))
@@ -101,7 +117,8 @@ process.env['UV_CACHE_DIR'] = join(directory, 'downloads')
 try {
   writeFileSync(join(directory, 'in.csv'), csv)
   const figures = await withStandalone((platform) => measure(platform, directory))
-  console.log(JSON.stringify({ bench: 'steps', steps, rounds, requirement, ...figures, load: loadavg()[0] }))
+  const size = rows === undefined ? { steps, requirement } : { rows }
+  console.log(JSON.stringify({ bench: 'steps', ...size, rounds, ...figures, load: loadavg()[0] }))
 } finally {
   rmSync(directory, { recursive: true, force: true })
 }

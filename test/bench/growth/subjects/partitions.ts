@@ -63,12 +63,15 @@ export const subject: GrowthSubject = {
       await changePartitionCount(size, [], { store, broker: command, topology })
       const changedAt = performance.now()
       while (engines.length < size / partitionsPerEngine) await addEngine(`engine-${engines.length}`)
-      await until(async () => {
-        const shares = engines.map(({ partitions }) => partitions.filter((each) => each < size).length)
-        const isEven = Math.max(...shares) - Math.min(...shares) <= 1
-        if (!isEven || shares.reduce((sum, share) => sum + share) !== size)
-          throw new Error(`the shares are ${shares.join()}`)
-      })
+      await until(
+        async () => {
+          const shares = engines.map(({ partitions }) => partitions.filter((each) => each < size).length)
+          const isEven = Math.max(...shares) - Math.min(...shares) <= 1
+          if (!isEven || shares.reduce((sum, share) => sum + share) !== size)
+            throw new Error(`the shares are ${shares.join()}`)
+        },
+        { intervalMs: 100 },
+      )
       const evenAt = performance.now()
       await setTimeout(settleMs)
       published = 0

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { createServer, type AddressInfo } from 'node:net'
 import { once } from 'node:events'
-import { mkdirSync } from 'node:fs'
+import { mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
@@ -12,7 +12,7 @@ import type { HttpTarget } from './http-load.ts'
 import type { Row } from './sample-data.ts'
 
 export type Mode = 'amqp' | 'embedded'
-export type ModelName = 'lr' | 'gbdt' | 'gbdt-python' | 'gp' | 'wide'
+export type ModelName = 'lr' | 'gbdt' | 'gbdt-python' | 'gp' | 'own' | 'wide'
 
 const cli = join(import.meta.dirname, '..', '..', '..', '..', 'apps', 'cli', 'bin', 'celeriac.mjs')
 const token = 'bench-token'
@@ -108,6 +108,21 @@ export class Celeriac {
   async deployWide(csv: string): Promise<void> {
     await this.#call('/api/v1/datasets?id=2&name=wide', csv, 'text/csv', z.unknown())
     await this.run(wideDocument)
+  }
+
+  /** Deploys the object that a Python step trains on the data of `deploy`, and waits until it answers. */
+  async deployOwn(row: Row): Promise<void> {
+    const code = readFileSync(join(import.meta.dirname, '..', '..', 'python', 'predict_own.py'), 'utf8')
+    const outputs = [{ name: 'model', type: 'Model' }]
+    const details = {
+      read: { algo_name: 'read_file', params: { dataset: 1 } },
+      train: { algo_name: 'python', params: { code, function: 'train', outputs } },
+      deploy: { algo_name: 'deploy', params: { name: 'bench-own', alias: 'champion' } },
+    }
+    const dag = { operator_rels: { read: ['train'], train: ['deploy'] }, operator_details: details }
+    await this.run(JSON.stringify({ name: 'own-bench', dag }))
+    const body = JSON.stringify({ rows: [row] })
+    await this.#call('/api/v1/models/bench-own/predict?timeout=60', body, 'application/json', z.unknown())
   }
 
   /** Runs a DAG to its end; the data is there by then. */

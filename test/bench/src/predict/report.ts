@@ -88,6 +88,15 @@ const bars: readonly Bar[] = ['lr', 'gbdt'].flatMap((model): Bar[] => [
   },
 ])
 
+const ownBar: Bar = {
+  text: 'own over RabbitMQ, >= 2 times the req/s of FastAPI',
+  value: (rows) => {
+    const peer = rows.find(({ subject, model }) => subject === 'fastapi' && model === 'own')
+    return peer === undefined ? NaN : ratioOf(rows, peer, 'perSecond')
+  },
+  holds: (value) => value >= 2,
+}
+
 const titles: Readonly<Record<SubjectName, string>> = {
   celeriac_amqp: 'Celeriac, RabbitMQ (HTTP)',
   celeriac_embedded: 'Celeriac, embedded (HTTP)',
@@ -136,7 +145,7 @@ export function tableOf(rows: readonly Row[]): string {
     (line) => `| ${line.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join(' | ')} |`,
   )
   lines.splice(1, 0, `| ${widths.map((width) => '-'.repeat(width)).join(' | ')} |`)
-  const judged = bars.map(({ text, value, holds }) => {
+  const judged = [...bars, ownBar].map(({ text, value, holds }) => {
     const found = value(rows)
     if (Number.isNaN(found)) return `not measured  ${text}`
     return `${holds(found) ? 'held' : 'MISSED'}  ${text}: ${found.toFixed(2)}`
