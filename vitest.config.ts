@@ -38,6 +38,8 @@ const shared = {
 const sideBySide = {
   maxWorkers: 4,
 }
+// A poll of a whole platform costs about 25 ms of processor time, and vitest would ask every 50 ms.
+const ofPlatform = { expect: { poll: { ...shared.expect.poll, interval: 250 } } }
 // These start servers of their own, and mostly wait for heartbeats and restarts.
 const long = { maxWorkers: 3, testTimeout: 600_000, hookTimeout: 600_000 }
 
@@ -75,13 +77,13 @@ export default defineConfig({
     projects: [
       project('unit', 0, { maxWorkers: 2 }),
       project('integration', 1, sideBySide),
-      project('e2e', 1, sideBySide),
+      project('e2e', 1, { ...sideBySide, ...ofPlatform }),
       project('interop', 1, sideBySide),
       project('chaos', 2, long),
-      project('journey', 2, long),
+      project('journey', 2, { ...long, ...ofPlatform }),
       project('slow', 2, long),
       // A cluster takes every core at times, which tests that depend on heartbeats would not bear beside them.
-      project('compute', 3, { ...long, maxWorkers: 1 }),
+      project('compute', 3, { ...long, ...ofPlatform, maxWorkers: 1 }),
     ],
   },
 })

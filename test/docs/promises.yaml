@@ -281,6 +281,22 @@ pages:
 
   docs/operations/security.md:
     promises:
+      - says: [Only the owning team writes]
+        tests:
+          - apps/scheduler/test/api/every-route-teams.itest.ts > every writing route has an ownership rule, and only routes that record no change go unchecked
+          - apps/scheduler/test/api/every-route-teams.itest.ts > %s is closed to other teams, and open to the owner
+          - test/e2e/teams.e2e.ts > a team's DAG, schedule, data set and predictions survive whatever another team submits
+          - apps/scheduler/test/starts/teams.itest.ts > the store refuses a run's write to another team's model or data set, whatever its document says
+          - apps/scheduler/test/starts/teams.itest.ts > a child runs as its own team, and only for the callers that it lists
+          - apps/scheduler/test/starts/teams.itest.ts > a token writes for one team, and only while its owner may
+      - says: [An admin's approval binds]
+        tests:
+          - apps/scheduler/test/starts/teams.itest.ts > an admin's approval cannot be edited away or bypassed by an editor
+      - says: [A reserved connection or write root]
+        tests:
+          - test/e2e/teams.e2e.ts > a reserved connection or write root is closed to the runs, waits, previews and checks of another team
+          - apps/worker/test/allow-lists.test.ts > a worker gives a connection only to the runs that its lists allow
+          - packages/operators/tests/test_allow_lists.py > test_a_cache_hit_needs_the_right_to_the_connection
       - says: ['An editor |']
         tests:
           - packages/operators/tests/test_sql.py > test_a_query_reaches_nothing_else
@@ -485,6 +501,7 @@ pages:
         tests:
           - apps/worker/test/config.test.ts > a worker needs the broker only; the rest has defaults
     advice:
+      - Teams prevent accidents
       - Before you open
       - Masking prevents accidents
       - Masking does not reach
@@ -498,6 +515,10 @@ pages:
 
 # Promises that other pages make.
 elsewhere:
+  - says: [Ownership is neither shown nor enforced until there is a second team]
+    tests:
+      - apps/scheduler/test/api/every-route-teams.itest.ts > answers name no team until a second one exists, and then everything belongs to the default team
+      - apps/scheduler/test/starts/teams.itest.ts > with one team, an editor who weakens an approval is warned
   - says: [A served model answers as the trained one]
     tests:
       - packages/operators/tests/test_served_equals_trained.py > test_every_way_of_scoring_agrees_or_deploy_says_why
@@ -524,7 +545,8 @@ elsewhere:
       - apps/scheduler/test/starts/children.itest.ts > nested children get their items, and the overall limits do not hold them
   - says: [The main journeys through the console work]
     tests:
-      - test/e2e/console/editor-building.journey.ts > a DAG is built with the mouse, published and run, and its model is promoted and asked
+      - test/e2e/console/editor-building.journey.ts > a DAG is built with the mouse, published and run
+      - test/e2e/console/tutorial.journey.ts > the tutorial leads to a served model without a finding, and names only controls on its way
       - test/e2e/console/runs.journey.ts > a run is followed on its graph to its end; then its log, rows and charts are there
       - test/e2e/console/runs.journey.ts > what failed is a click away with its error and log, and is run again from there
       - test/e2e/console/runs.journey.ts > markup in logs, names, columns and cells stays text

@@ -61,3 +61,18 @@ test('a model is tuned with the cache, and deployed by a partial run that outliv
   expect(kindsOf(await finished('rerun', partial.id, '--from', 'train'))).toBe('taken taken bypassed ran')
   expect(kindsOf(await finished('run', file, '--no-cache'))).toBe('bypassed bypassed bypassed ran')
 })
+
+test('a renamed DAG reuses the outputs that it computed under its old name', async () => {
+  const file = join(platform.dataDir, 'renamed.json')
+  const code = 'import pandas as pd\ndef run(inputs, params): return pd.DataFrame({"n": range(3)})'
+  const dag = { operator_details: { count: { algo_name: 'python', params: { inputs: [], code } } } }
+  await writeFile(file, JSON.stringify({ name: 'orders', cache: true, dag }))
+  const first = await finished('run', file)
+  expect(kindsOf(first)).toBe('miss')
+
+  await celeriac('dags', 'rename', 'orders', 'sales')
+  const reused = [{ reuse: { kind: 'hit', run: first.id }, outputs: { 0: { rows: 3 } } }]
+  expect((await finished('dags', 'run', 'sales')).operators).toMatchObject(reused)
+  await writeFile(file, JSON.stringify({ name: 'sales', cache: true, dag }))
+  expect((await finished('run', file)).operators).toMatchObject(reused)
+})

@@ -32,6 +32,10 @@ describe('a direct call, a local test, a run, a rerun and a cached run', () => {
   test.each([
     ['get the same values', ['arguments', 'passed_values', 'parameters', 'cache_keys']],
     ['get the same frames', ['default_frames', 'pandas_frames']],
+    [
+      'get the same Series, arrays, Polars, files and objects',
+      ['other_ports', 'files_of_items', 'arrays_of_items_and_children'],
+    ],
     ['start from the same state, or a warning names the line', ['process_state', 'module_changes']],
   ])('%s', (_title, names) => check(names))
 })

@@ -49,7 +49,6 @@ beforeAll(async () => {
     ...broker,
     DATABASE_URL: database.url,
     PYTHONPATH: join(root, 'packages', 'operators', 'src'),
-    PYTHONDONTWRITEBYTECODE: '1',
   }
   await Promise.all([platform.start(), manage('migrate').then(() => manage('seed'))])
   Object.assign(env, { CELERIAC_SERVER: platform.api.url, CELERIAC_API_TOKEN: platform.api.token })

@@ -78,7 +78,10 @@ test('each shop gets its own model, and the summary has one row per shop in orde
   for (const [index, [shop, rate]] of Object.entries(rates).entries()) {
     const { child_run_id: child = '' } = await client.getOperator(id, `per_shop.${index}`)
     expect(rows[index]?.[1]).toBe((await client.getOperator(child, 'evaluate')).metrics['rmse'])
-    const { predictions } = await client.predict(`revenue-${shop}`, { rows: [{ visitors: 200 }] })
+    const { predictions } = await client.predict(`revenue-${shop}`, {
+      rows: [{ visitors: 200 }],
+      timeout: 60,
+    })
     expect(Math.abs(Number(predictions[0]?.predict_result) / 200 - rate)).toBeLessThan(2)
   }
 })
@@ -95,7 +98,11 @@ test('drifting predictions start the retraining, and the champion changes only a
 
   const rows = JSON.stringify(Array.from({ length: 1000 }, () => ({ PAY_0: 6, AGE: 25 })))
   const env = { CELERIAC_SERVER: platform.api.url, CELERIAC_API_TOKEN: platform.api.token }
-  const predicted = await new PlatformProcess(['predict', 'credit', '--row', '-'], env, rows).exited
+  const predicted = await new PlatformProcess(
+    ['predict', 'credit', '--row', '-', '--timeout', '60'],
+    env,
+    rows,
+  ).exited
   expect(predicted.code, predicted.stderr).toBe(0)
   const id = await until(async () => {
     const runs = await listRuns()

@@ -95,6 +95,8 @@ test('the console stores and shows a threshold, and shows the contributions of a
   const form = page.getByRole('form', { name: 'Train a model' })
   await form.getByRole('button', { name: /Choose a data set/ }).click()
   await page.getByRole('option', { name: 'loans' }).click()
+  await form.getByRole('button', { name: /Choose the column to predict/ }).click()
+  await page.getByRole('listbox', { name: 'Target' }).getByRole('option').last().click()
   await form.getByLabel('Decision threshold').fill('0.35')
   await form.getByRole('button', { name: 'Train', exact: true }).click()
   await page.getByRole('link', { name: 'loans, version 2' }).click({ timeout: 120_000 })

@@ -9,14 +9,11 @@ import { ownNames, StockCelery } from '../interop/stock-celery.ts'
 import { firstLine } from '../support/first-line.ts'
 import { inProcessCli, inProcessCommand } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
-import { PlatformProcess, root, runCommand } from '../support/processes.ts'
+import { PlatformProcess, runCommand } from '../support/processes.ts'
+import { given, listCases } from './json-output-cases.ts'
 
 type Name = keyof typeof jsonOutputs
 
-const demo = join(root, 'examples', 'demo.yaml')
-const model = 'breast-cancer-logistic-regression'
-/** Ids and files that the commands are about, known once the platform is up. */
-const given = { run: '', failed: '', printed: '', naps: '', sleeps: '', file: '' }
 const tested = new Set<string>()
 let platform: Platform
 
@@ -39,6 +36,11 @@ beforeAll(async () => {
     aDocument('prints', 'algo_local_test_sleep', '{seconds: 0, lines: 3}'),
   )
   given.printed = (await platform.api.waitFor(print.id, finalStates)).id
+  const code = "def run(i, p, ctx): ctx.metric('a', 1, step=0); open('a', 'w').close(); ctx.file('a')"
+  const track = await platform.api.submit(
+    aDocument('tracks', 'python', JSON.stringify({ code, outputs: [] })),
+  )
+  given.tracked = (await platform.api.waitFor(track.id, finalStates)).id
   for (const name of ['naps', 'sleeps'] as const)
     given[name] = (await platform.api.submit(aDocument(name, 'algo_local_test_sleep', '{seconds: 600}'))).id
 })
@@ -60,124 +62,7 @@ function holds(name: Name, stdout: string): void {
   }
 }
 
-const logistic = 'train --algorithm algo_local_model_2c_l --dataset 569 --target diagnosis'.split(' ')
-
-/** `code`: how the command ends, 0 where it is left out. */
-const cases: readonly [name: Name, args: () => readonly string[], code?: number][] = [
-  // First: both sleepers together leave no process for the others.
-  ['task cancel', () => ['task', 'cancel', given.sleeps]],
-  ['init', () => ['init', 'iris', platform.dataDir]],
-  ['validate', () => ['validate', demo]],
-  ['validate', () => ['validate', given.file], 4],
-  ['run', () => ['run', demo, '--name', 'once-more']],
-  ['run --plan', () => ['run', demo, '--to', 'split', '--plan']],
-  ['run --watch', () => ['run', demo, '--watch']],
-  ['runs', () => ['runs', '-n', '2']],
-  ['status', () => ['status', given.failed]],
-  ['status --watch', () => ['status', given.failed, '--watch'], 1],
-  ['cancel', () => ['cancel', given.naps]],
-  ['rerun', () => ['rerun', given.failed]],
-  ['tag', () => ['tag', given.printed, 'baseline']],
-  ['note', () => ['note', given.printed, 'first try']],
-  ['experiments', () => ['experiments', '--tag', 'baseline']],
-  ['logs', () => ['logs', given.printed, 'only']],
-  ['logs --error', () => ['logs', given.failed, 'only', '--error']],
-  ['explain', () => ['explain', given.failed]],
-  ['explain <operator>', () => ['explain', given.failed, 'only']],
-  ['dags list', () => ['dags', 'list']],
-  ['dags versions', () => ['dags', 'versions', 'prints']],
-  ['dags show', () => ['dags', 'show', 'prints']],
-  ['dags grid', () => ['dags', 'grid', 'prints']],
-  ['dags rerun', () => ['dags', 'rerun', 'fails', '--all', '--plan']],
-  ['dags cancel', () => ['dags', 'cancel', 'sleeps', '--all', '--plan']],
-  ['dags pull', () => ['dags', 'pull', 'prints', join(platform.dataDir, 'pulled')]],
-  ['dags register', () => ['dags', 'register', demo, '--name', 'kept']],
-  ['dags run', () => ['dags', 'run', 'prints']],
-  ['dags run --plan', () => ['dags', 'run', 'prints', '--plan']],
-  ['dags run --watch', () => ['dags', 'run', 'prints', '--watch']],
-  ['outputs list', () => ['outputs', 'list', given.run]],
-  ['outputs rows', () => ['outputs', 'rows', given.run, 'split', '--offset', '60']],
-  ['outputs show', () => ['outputs', 'show', given.run, 'split']],
-  [
-    'outputs download',
-    () => ['outputs', 'download', given.run, 'split', '-o', join(platform.dataDir, 'split.csv')],
-  ],
-  ['schedules add', () => ['schedules', 'add', 'hourly', '--every', '1h', '--dag', 'prints']],
-  ['schedules list', () => ['schedules', 'list']],
-  ...(['disable', 'enable', 'show', 'trigger', 'dismiss'] as const).map(
-    (verb) => [`schedules ${verb}`, () => ['schedules', verb, 'hourly']] as const,
-  ),
-  ['backfill', () => ['backfill', 'prints', '--from', '2024-01-01', '--to', '2024-01-01', '--plan']],
-  ['schedules firings', () => ['schedules', 'firings', 'hourly']],
-  ['schedules remove', () => ['schedules', 'remove', 'hourly']],
-  ['datasets add', () => ['datasets', 'add', given.file, '--id', '7']],
-  ['datasets list', () => ['datasets', 'list']],
-  ['datasets show', () => ['datasets', 'show', '569']],
-  ['datasets remove', () => ['datasets', 'remove', '7']],
-  ['datasets provide', () => ['datasets', 'provide', 'credit-default']],
-  [
-    'datasets generate',
-    () => ['datasets', 'generate', 'credit-default', '--rows', '3', '--out', join(platform.dataDir, 'x.csv')],
-  ],
-  ['algorithms', () => ['algorithms']],
-  ['algorithms <name>', () => ['algorithms', 'algo_local_model_gbdt']],
-  ['models', () => ['models']],
-  ['models list', () => ['models', 'list']],
-  ['models show', () => ['models', 'show', model, '--version', '1']],
-  // The demo has registered the first version, `run --watch` another. Whatever else is registered leaves these two alone.
-  ['models alias set', () => ['models', 'alias', 'set', model, 'blue', '1']],
-  ['models alias remove', () => ['models', 'alias', 'remove', model, 'candidate']],
-  ['models promote', () => ['models', 'promote', model, '--version', '1']],
-  ['models promote', () => ['models', 'promote', model, '--version', '2']],
-  ['models rollback', () => ['models', 'rollback', model]],
-  ['models traffic', () => ['models', 'traffic', model, '--shadow', '1:100']],
-  ['models archive', () => ['models', 'archive', model, '2']],
-  ['models restore', () => ['models', 'restore', model, '2']],
-  ['models archive', () => ['models', 'archive', model, '2']],
-  ['models delete', () => ['models', 'delete', model, '2']],
-  ['models changes', () => ['models', 'changes', model]],
-  ['models drift', () => ['models', 'drift', model]],
-  [
-    'models download',
-    () => ['models', 'download', model, '--version', '1', '-o', join(platform.dataDir, 'model.tar.gz')],
-  ],
-  ['models register', () => ['models', 'register', 'own', join(root, 'test/data/models/iris.onnx')]],
-  ['train', () => logistic],
-  ['train --watch', () => [...logistic, '--watch']],
-  ['batch-predict', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569']],
-  ['batch-predict --watch', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569', '--watch']],
-  ['task show', () => ['task', 'show', given.run]],
-  ['task revoke', () => ['task', 'revoke', 'never-sent']],
-  ['task show --history', () => ['task', 'show', 'never-sent', '--history']],
-  ['task list', () => ['task', 'list']],
-  ['task stats', () => ['task', 'stats']],
-  ['task retry', () => ['task', 'retry', 'never-sent'], 1],
-  ['task watch', () => ['task', 'watch', given.printed]],
-  ['task logs', () => ['task', 'logs', given.printed]],
-  ['pools set', () => ['pools', 'set', 'night', '--weight', '2']],
-  ['pools import', () => ['pools', 'import', join(root, 'examples', 'fairscheduler.xml')]],
-  ['attention', () => ['attention']],
-  ['pools list', () => ['pools', 'list']],
-  ['pools remove', () => ['pools', 'remove', 'night']],
-  ['workers', () => ['workers']],
-  ['queues', () => ['queues']],
-  ['connections list', () => ['connections', 'list']],
-  // No worker has a connection, so nothing passes.
-  ['connections check', () => ['connections', 'check'], 1],
-  ['retention --dry-run', () => ['retention', '--dry-run']],
-  ['retention', () => ['retention']],
-  ['whoami', () => ['whoami']],
-  ['users list', () => ['users', 'list']],
-  ['tokens list', () => ['tokens', 'list']],
-  ['audit', () => ['audit', '-n', '5']],
-  ['completion', () => ['completion', 'bash']],
-  ['setup', () => ['setup']],
-  // The scheduler is no Livy, which is a finding too.
-  ['compute check', () => ['compute', 'check', '--platforms', `livy=${platform.api.url}`], 1],
-  ['console', () => ['console']],
-]
-
-test.each<[name: Name, args: () => readonly string[], code?: number]>(cases)(
+test.each<[name: Name, args: () => readonly string[], code?: number]>(listCases(() => platform))(
   '%s --json prints what the reference says',
   async (name, args, code = 0) => {
     const result = await inProcessCli(platform, ...args(), '--json')
@@ -185,6 +70,13 @@ test.each<[name: Name, args: () => readonly string[], code?: number]>(cases)(
     holds(name, result.stdout)
   },
 )
+
+test('acknowledge --json prints what the reference says', async () => {
+  await inProcessCli(platform, 'pools', 'set', 'stopped', '--max-running', '0')
+  const { items } = await platform.api.json('GET', '/api/v1/attention')
+  const { id } = items.find(({ subject }) => subject === 'stopped')
+  holds('acknowledge', (await inProcessCli(platform, 'acknowledge', id, '--json')).stdout)
+})
 
 test('the commands of accounts print what the reference says, and never a password', async () => {
   const password = 'correct horse battery'
@@ -200,6 +92,12 @@ test('the commands of accounts print what the reference says, and never a passwo
   }
   await run('users add', ['ann', '--role', 'viewer'], `${password}\n`)
   await run('users set-role', ['ann', 'editor'])
+  await run('teams add', ['risk'])
+  await run('teams grant', ['risk', 'ann', 'editor'])
+  await run('teams list', [])
+  await run('teams move', ['default', '--queue', 'celery'])
+  await run('teams revoke', ['risk', 'ann'])
+  await run('teams remove', ['risk'])
   await run('users disable', ['ann'])
   await run('users enable', ['ann'])
   await run('users reset-password', ['ann'], `${password}!\n`)

@@ -124,13 +124,20 @@ beforeAll(async () => {
       '/v2/models': models.items.map(({ name }) => name),
     },
     queries: {
+      '/api/v1/runs/{id}/operators/{operator}/tracking/curve': 'name=spilled.txt',
+      '/api/v1/runs/{id}/operators/{operator}/tracking/file': 'name=spilled.txt',
+      '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart': 'x=text',
+      '/api/v1/datasets/{id}/chart': 'x=sepal_len',
       '/api/train': `train_task_id=${training}`,
       '/api/v1/queues/counts': `queue=${platform.topology.celeryQueue}`,
     },
   })
   for (const { route, text } of crawled.pages) channels.set(route, `${channels.get(route) ?? ''}\n${text}`)
   channels.set('live events and previews', events)
-  const { token } = await post<{ token: string }>(admin, '/api/v1/tokens', { name: 'editor', role: 'editor' })
+  const { secret: token } = await post<{ secret: string }>(admin, '/api/v1/tokens', {
+    name: 'editor',
+    role: 'editor',
+  })
   for (const [role, api] of [
     ['admin', admin],
     ['editor', new ApiClient(admin.url, token)],

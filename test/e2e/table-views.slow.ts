@@ -74,6 +74,8 @@ test('a view reads like a written table, and outlasts its source and a restore',
   expect(existsSync(fileOf(first, 'scale', 'table.parquet'))).toBe(false)
   const pages = await Promise.all([1, 2, 3].map(() => rows(first, 'scale')))
   expect(pages).toEqual([expected.scale, expected.scale, expected.scale])
+  const chart = (run) => output(run, 'fill', '/chart?x=x')
+  expect(await chart(first)).toEqual(await chart(written))
   expect(await download(first, 'fill')).toEqual(await download(written, 'fill'))
 
   // The new plan of a partial run wants a file where its source has a view.

@@ -44,6 +44,17 @@ async function populate(platform: Platform): Promise<string> {
     '/api/v1/schedules/yearly',
     '{"when": {"cron": "@yearly"}, "target": {"dag": "first"}}',
   )
+  const spare = {
+    operator_list: ['read'],
+    operator_rels: {},
+    operator_details: { read: { algo_name: 'algo_local_read_file', params: { data_id: 7 } } },
+  }
+  await platform.api.json(
+    'POST',
+    '/api/v1/dags',
+    JSON.stringify({ name: 'spare', dag: spare }),
+    'application/yaml',
+  )
   const edge = (target: string) => [{ target, source_index: 0, target_index: 0 }]
   const { id } = await platform.api.submit(
     JSON.stringify({
@@ -99,6 +110,10 @@ export async function fuzzHttp({ examples, seed, phases }: Fuzzing): Promise<voi
   const id = await populate(platform)
   const known = {
     '/api/v1/runs': { id, operator: 'fit', port: 0 },
+    // The other operations need `first` to keep its name and stay active.
+    ...Object.fromEntries(
+      ['rename', 'archive', 'restore'].map((action) => [`/api/v1/dags/{id}/${action}`, { id: 'spare' }]),
+    ),
     '/api/v1/dags': { id: 'first', version: 1 },
     '/api/v1/pools': { pool: 'fuzzed' },
     '/api/v1/datasets': { id: 7 },

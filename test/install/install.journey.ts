@@ -1,7 +1,7 @@
 import { testAmqpUrl, uniqueName, useTestRabbit } from '@celeriac/testkit'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -12,16 +12,18 @@ import { packCheckout, Projects } from './project.ts'
 import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
 import { checkTestRunners } from './test-runners.ts'
 import { followTutorial } from './tutorial.ts'
+import { checkWheel } from './wheel.ts'
 
 let projects: Projects
 let tarball: string
 let tasksTarball: string
+let wheel: string
 /** Installed from the file, with install scripts switched off. */
 let project: string
 
 beforeAll(async () => {
   projects = await Projects.create()
-  ;({ full: tarball, tasks: tasksTarball } = await packCheckout(projects.directory))
+  ;({ full: tarball, tasks: tasksTarball, wheel } = await packCheckout(projects.directory))
   project = await projects.install('from-file', ['--ignore-scripts', tarball])
 }, 900_000)
 
@@ -54,6 +56,10 @@ test('the package has the templates and their data', async () => {
   await projects.run(project, celeriac(project), ['validate', 'first/credit.yaml'])
 })
 
+test('the wheel is complete, and its command runs the platform or says how to get Node.js', async () => {
+  await checkWheel(projects, wheel)
+}, 300_000)
+
 test('packing leaves nothing to compile, because other tests run from the compiled files', async () => {
   const { stdout } = await projects.run(root, join(root, 'node_modules', '.bin', 'tsc'), ['-b', '--dry'])
   expect(stdout).toContain('is up to date')
@@ -62,7 +68,7 @@ test('packing leaves nothing to compile, because other tests run from the compil
 
 test('the package runs where it cannot be written to', async () => {
   const installed = join(projects.directory, 'read-only')
-  await cp(project, installed, { recursive: true, verbatimSymlinks: true })
+  await projects.run(project, 'cp', ['-a', project, installed])
   await projects.run(installed, 'chmod', ['-R', 'a-w', installed])
   const elsewhere = join(projects.directory, 'elsewhere')
   await mkdir(elsewhere)

@@ -66,7 +66,9 @@ export class Projects {
 }
 
 /** The packages as `npm run pack` makes them. */
-export async function packCheckout(destination: string): Promise<{ full: string; tasks: string }> {
+export async function packCheckout(
+  destination: string,
+): Promise<{ full: string; tasks: string; wheel: string }> {
   await execute('npm', ['run', 'pack', '--', destination], { cwd: root, maxBuffer: 1 << 26 })
   const files = await readdir(destination)
   const find = (pattern: RegExp): string => {
@@ -74,5 +76,9 @@ export async function packCheckout(destination: string): Promise<{ full: string;
     if (file === undefined) throw new Error(`npm run pack left no ${pattern} in ${destination}`)
     return join(destination, file)
   }
-  return { full: find(/^celeriac-\d.*\.tgz$/), tasks: find(/^celeriac-tasks-.*\.tgz$/) }
+  return {
+    full: find(/^celeriac-\d.*\.tgz$/),
+    tasks: find(/^celeriac-tasks-.*\.tgz$/),
+    wheel: find(/-py3-none-any\.whl$/),
+  }
 }

@@ -132,7 +132,7 @@ for number in range(100, 110):
 test('celery events sees the life of tasks and of the worker', async () => {
   const dump = spawn(interopPython(), ['-m', 'celery', '-A', 'client_tasks', 'events', '--dump'], {
     cwd: pythonFolder,
-    env: { ...process.env, ...interop.env, PYTHONUNBUFFERED: '1', PYTHONDONTWRITEBYTECODE: '1' },
+    env: { ...process.env, ...interop.env, PYTHONUNBUFFERED: '1' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   onTestFinished(async () => {

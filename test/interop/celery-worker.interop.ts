@@ -150,6 +150,25 @@ test('an error that no retry can mend keeps its code in a stock Celery worker, a
   })
 })
 
+test('a stock Celery worker resumes a step from its checkpoint, and keeps its curve', async () => {
+  const code = `
+def run(inputs, params, ctx):
+    is_resumed = ctx.checkpoint.restore("state")
+    ctx.metric("loss", 0.5, step=int(is_resumed))
+    open("state", "w").close()
+    ctx.checkpoint.save("state")
+    assert is_resumed
+`
+  const train = { algo_name: 'python', params: { code, outputs: [] }, retries: { max: 1, backoff: 0.1 } }
+  const { api } = platform
+  const { id } = await api.submit(JSON.stringify({ dag: { operator_details: { train } } }))
+  expect((await api.waitFor(id, finalStates)).operators).toMatchObject([{ metrics: { loss: 0.5 } }])
+  for (const attempt of [1, 2])
+    expect(
+      await api.json('GET', `/api/v1/runs/${id}/operators/train/tracking?attempt=${attempt}`),
+    ).toMatchObject({ curves: [{ name: 'loss', count: attempt }] })
+})
+
 test('a stock Celery worker answers a roll call with the attempt that it runs, and stops it at a cancel', async () => {
   const { amqpUrl: url, topology, api } = platform
   const logger = silentLogger()

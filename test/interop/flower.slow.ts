@@ -57,7 +57,6 @@ beforeAll(async () => {
         ...process.env,
         ...interop.env,
         FLOWER_UNAUTHENTICATED_API: 'true',
-        PYTHONDONTWRITEBYTECODE: '1',
       },
       stdio: ['ignore', 'pipe', 'pipe'],
     },

@@ -32,7 +32,6 @@ export async function usePluginApp(kind: BrokerKind, python = defaultPython) {
       ...process.env,
       ...names.env,
       PYTHONPATH: join(root, 'packages', 'operators', 'src'),
-      PYTHONDONTWRITEBYTECODE: '1',
     },
   }
   const batches = []

@@ -86,7 +86,7 @@ export class StockCelery {
       ['-m', 'celery', '-A', 'client_tasks', 'worker', '--loglevel=INFO', ...options],
       {
         cwd: join(root, 'test', 'interop', 'python'),
-        env: { ...process.env, ...env, PYTHONDONTWRITEBYTECODE: '1' },
+        env: { ...process.env, ...env },
         stdio: ['ignore', 'pipe', 'pipe'],
       },
     )

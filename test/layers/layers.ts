@@ -25,14 +25,14 @@ const folderOrders = {
   scheduler: [
     ['http'],
     ['accounts'],
-    ['dags', 'datasets', 'fleet', 'notifications', 'predict', 'schedules'],
+    ['dags', 'datasets', 'fleet', 'notifications', 'predict', 'schedules', 'teams'],
     ['housekeeping', 'runs'],
     ['iris', 'tasks'],
     ['models'],
     ['api'],
   ],
   workflows: [
-    ['inputs', 'pools', 'tasks'],
+    ['inputs', 'pools', 'tasks', 'teams'],
     ['children', 'schedules'],
     ['dags'],
     ['attention', 'preview', 'tables'],

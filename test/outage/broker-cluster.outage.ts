@@ -112,7 +112,7 @@ async function startLoads(): Promise<void> {
       expect(await stored.control.ping()).toEqual(expect.arrayContaining(['all@test', 'rpc@test'])),
     events: async () => {
       const since = performance.now()
-      await until(() => expect(heardAt).toBeGreaterThan(since), { timeoutMs: 5_000 })
+      await until(() => expect(heardAt).toBeGreaterThan(since), { timeoutMs: 5_000, intervalMs: 100 })
     },
   }
   for (const [name, work] of Object.entries(kinds)) loads.set(name, new OpenLoad(work))

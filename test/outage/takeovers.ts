@@ -49,12 +49,15 @@ export class Takeovers {
       { id: 'long', upstream: [], seconds: longS, fails: false },
       { id: 'after', upstream: ['long'], seconds: 0, fails: false },
     ])
-    const member = await until(async () => {
-      const long = await this.#operator(run, 'long')
-      const holder = this.fleet.workers.find(({ name }) => long.worker === `${name}@chaos`)
-      if (long.state !== 'running' || holder === undefined) throw new Error(`${run}: long is ${long.state}`)
-      return holder
-    })
+    const member = await until(
+      async () => {
+        const long = await this.#operator(run, 'long')
+        const holder = this.fleet.workers.find(({ name }) => long.worker === `${name}@chaos`)
+        if (long.state !== 'running' || holder === undefined) throw new Error(`${run}: long is ${long.state}`)
+        return holder
+      },
+      { intervalMs: 100 },
+    )
     const again = await this.#without(member, departure, async (beganAt) =>
       until(
         async () => {

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { load } from 'js-yaml'
 import { expect, onTestFinished, test } from 'vitest'
+import { createFolder } from '../../apps/cli/test/project-folders.ts'
 import { shards } from '../../scripts/test/selection.mjs'
+import { inProcessCommand } from '../support/in-process-cli.ts'
 import { ensureCondaPrograms } from '../support/own-service.ts'
 import { root } from '../support/processes.ts'
 
@@ -14,6 +16,14 @@ test.each(readdirSync(folder))('actionlint accepts %s', async (name) => {
   const actionlint = join(await ensureCondaPrograms('actionlint'), 'actionlint')
   const result = spawnSync(actionlint, [join(folder, name)], { cwd: root, encoding: 'utf8' })
   expect(result).toMatchObject({ status: 0, stdout: '' })
+})
+
+test('actionlint accepts the workflow of a new project', async () => {
+  const cwd = createFolder()
+  await inProcessCommand(['init', 'project', cwd], {})
+  execFileSync('git', ['init', '-q'], { cwd })
+  const actionlint = join(await ensureCondaPrograms('actionlint'), 'actionlint')
+  expect(spawnSync(actionlint, { cwd, encoding: 'utf8' })).toMatchObject({ status: 0, stdout: '' })
 })
 
 test('the nightly workflow finds every shard', () => {

@@ -64,6 +64,8 @@ async function startOn(root: string): Promise<void> {
   workerUrl = await startWorker('worker')
   await platform.startScheduler(await privateDirectories('scheduler'))
   await until(async () => expect(await checksOf(workerUrl)).toMatchObject({ ready: true }))
+  // Table queries go to a worker whose heartbeat the new scheduler has seen.
+  await until(async () => expect((await call('GET', 'workers')).items).not.toHaveLength(0))
 }
 
 const request = (method, path, body?, type?) => platform.api.request(method, `/api/v1/${path}`, body, type)
@@ -91,6 +93,8 @@ const observe = async () => ({
   output: (await call('GET', `runs/${first.id}/operators/读取/outputs/0`)).preview,
   rows: await call('GET', `runs/${first.id}/operators/scale/outputs/0/rows`),
   table: await download(`runs/${first.id}/operators/scale/outputs/0/download`),
+  sorted: await call('GET', `datasets/7/rows?sort=${encodeURIComponent('[{"column":"x"}]')}`),
+  csv: await download(`runs/${first.id}/operators/scale/outputs/0/download?format=csv`),
   archive: gunzipSync(await download('models/small/versions/1/download')).length,
   predictions: await predict(),
 })
@@ -116,7 +120,9 @@ afterAll(async () => {
 
 test('services that share no directory train, serve, cache and run in part', async () => {
   expect(kindsOf(first)).toBe('miss miss miss ran')
-  const { preview, output, rows, predictions } = await observe()
+  const { preview, output, rows, predictions, sorted, csv } = await observe()
+  expect(sorted.rows.map(([x]) => x).join('')).toMatch(/^1{8}2{8}3{8}4{8}5{8}$/)
+  expect(csv.toString().trim().split('\n')).toHaveLength(41)
   expect([preview.sampled_rows, output.columns, rows.total, predictions.length]).toEqual([
     40,
     ['x', 'label'],

@@ -22,6 +22,13 @@ export interface RunView {
   readonly operators: readonly OperatorView[]
 }
 
+/** Repeats the request while a worker prepares its table, as the product's clients do. The server waits before each answer. */
+export async function fetchPrepared(url: string, init: RequestInit, repeats = 8): Promise<Response> {
+  const response = await fetch(url, init)
+  const isPreparing = response.status === 503 && (await response.clone().text()).includes('TABLE_PREPARING')
+  return isPreparing && repeats > 0 ? fetchPrepared(url, init, repeats - 1) : response
+}
+
 /** A user of the REST API. */
 export class ApiClient {
   readonly url: string
@@ -38,10 +45,12 @@ export class ApiClient {
     body?: string | Uint8Array,
     type = 'application/json',
   ): Promise<Response> {
-    return fetch(`${this.url}${path}`, {
+    return fetchPrepared(`${this.url}${path}`, {
       method,
       headers: {
         authorization: `Bearer ${this.token}`,
+        // On a busy machine, a model can take longer to load than a prediction waits by default. A shorter timeout wins.
+        'x-request-timeout': '60',
         ...(body === undefined ? {} : { 'content-type': type }),
       },
       ...(body === undefined ? {} : { body: body as NonNullable<RequestInit['body']> }),
@@ -69,7 +78,12 @@ export class ApiClient {
   }
 
   /** The run once it is in one of these states. */
-  async waitFor(id: string, states: readonly string[], timeoutMs = 180_000): Promise<RunView> {
+  async waitFor(
+    id: string,
+    states: readonly string[],
+    timeoutMs = 180_000,
+    intervalMs?: number,
+  ): Promise<RunView> {
     const check = async (): Promise<RunView> => {
       const run = await this.run(id)
       if (states.includes(run.state)) return run
@@ -78,7 +92,7 @@ export class ApiClient {
       )
       throw new Error(`run ${id} is ${run.state}, not ${states.join(' or ')}\n${operators.join('\n')}`)
     }
-    return until(check, { timeoutMs })
+    return until(check, { timeoutMs, intervalMs })
   }
 }
 

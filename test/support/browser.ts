@@ -98,9 +98,14 @@ export class Console {
   /** What is wrong with the page: findings of axe-core, sideways scrolling, and faults since the last time. */
   async findings(): Promise<readonly string[]> {
     if (!(await this.page.evaluate<boolean>(`'axe' in window`))) await this.page.evaluate(axe.source)
-    const { violations } = (await this.page.evaluate(
-      `axe.run(document, { runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] })`,
-    )) as axe.AxeResults
+    // Every rule runs, but describing and transferring the elements that pass would take longer than checking them.
+    const violations = await this.page.evaluate<axe.Result[]>(
+      `axe.run(document, {
+        runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
+        resultTypes: ['violations'],
+        selectors: false,
+      }).then(({ violations }) => violations)`,
+    )
     const isTooWide = await this.page.evaluate<boolean>(
       `[document.documentElement, document.querySelector('main')].some((each) => each?.scrollWidth > each?.clientWidth)`,
     )

@@ -152,7 +152,9 @@ export class Fleet {
   /** Resolves when all members are ready. */
   static async start(options: FleetOptions = {}): Promise<Fleet> {
     const { schedulers = 2, workers = 2 } = options
-    const [rabbit, postgres] = await Promise.all([OwnRabbit.start(options.rabbit), OwnPostgres.start()])
+    // Schedulers probe the event queues every second. Counts that are whole seconds apart could each catch a probe.
+    const rabbitOptions = { quorumTickMs: 2_300, ...options.rabbit }
+    const [rabbit, postgres] = await Promise.all([OwnRabbit.start(rabbitOptions), OwnPostgres.start()])
     const services = { amqpUrl: rabbit.url, databaseUrl: postgres.url }
     const platform = await Platform.create('distributed', { services }).catch(async (error: unknown) => {
       await Promise.all([rabbit.destroy(), postgres.destroy()])

@@ -15,6 +15,8 @@ export interface OwnRabbitOptions {
   readonly consumerTimeoutMs?: number
   /** How often channels look for such deliveries (RabbitMQ: 60 s). */
   readonly channelTickMs?: number
+  /** How often quorum queues record the counts that `messages` returns. @default 5000 */
+  readonly quorumTickMs?: number
   /** What the server proposes to clients (RabbitMQ: 60 s); both sides take the smaller one. */
   readonly heartbeatS?: number
   /** Share of the machine's memory from which on publishers are blocked. */
@@ -215,10 +217,11 @@ function settingsOf(
   ].join('\n')
 }
 
-function advancedSettingsOf({ consumerTimeoutMs, channelTickMs }: OwnRabbitOptions): string {
+function advancedSettingsOf({ consumerTimeoutMs, channelTickMs, quorumTickMs }: OwnRabbitOptions): string {
   const rabbit = [
     ...(consumerTimeoutMs === undefined ? [] : [`{consumer_timeout, ${consumerTimeoutMs}}`]),
     ...(channelTickMs === undefined ? [] : [`{channel_tick_interval, ${channelTickMs}}`]),
+    ...(quorumTickMs === undefined ? [] : [`{quorum_tick_interval, ${quorumTickMs}}`]),
   ]
   return `[{rabbit, [${rabbit.join(', ')}]}].\n`
 }

@@ -2,22 +2,24 @@ import { setTimeout as delay } from 'node:timers/promises'
 
 /**
  * Asks until the answer does not throw, and gives it; after `timeoutMs` it throws the last error. As vitest's waitFor, but
- * programs may use it too.
+ * programs may use it too. Without `intervalMs` it asks less and less often: ten requests a second would take a fifth of a
+ * core from the work that it waits for.
  */
 export async function until<T>(
   ask: () => T | Promise<T>,
   {
     timeoutMs = 180_000,
-    intervalMs = 100,
-  }: { readonly timeoutMs?: number; readonly intervalMs?: number } = {},
+    intervalMs,
+  }: { readonly timeoutMs?: number; readonly intervalMs?: number | undefined } = {},
 ): Promise<T> {
-  const giveUpAt = performance.now() + timeoutMs
+  const startedAt = performance.now()
   for (;;) {
     try {
       return await ask()
     } catch (error) {
-      if (performance.now() >= giveUpAt) throw error
+      const waitedMs = performance.now() - startedAt
+      if (waitedMs >= timeoutMs) throw error
+      await delay(intervalMs ?? Math.min(100 + waitedMs / 4, 1_000))
     }
-    await delay(intervalMs)
   }
 }

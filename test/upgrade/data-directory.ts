@@ -8,6 +8,7 @@ import { cacheOldData } from './scheduling.ts'
 import { hasWorkflows, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
+import { checkDefaultTeam } from './teams.ts'
 
 const token = 'test-token'
 const name = 'upgrade-directory'
@@ -86,6 +87,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
       await contentsOf(api, id),
       JSON.parse(JSON.stringify(written).replaceAll(directory, moved)),
     )
+    await checkDefaultTeam(api, name)
     await finishWaitingRun?.(api)
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')

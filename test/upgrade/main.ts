@@ -140,7 +140,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await submit(oldScheduler, 1)
   await submit(newScheduler, 1)
   await resubmitDocuments(apiOf(oldScheduler), apiOf(newScheduler))
-  submitted.push(await runDraft(apiOf(oldScheduler), apiOf(newScheduler)))
+  submitted.push(...(await runDraft(apiOf(oldScheduler), apiOf(newScheduler))))
   log('documents resubmitted to both, and a draft run')
   if (!hasWorkflows(old)) await refuseNewDocuments(apiOf(oldScheduler))
   await registerFanOut(apiOf(newScheduler))

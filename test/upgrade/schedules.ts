@@ -59,7 +59,7 @@ export async function resubmitDocuments(old: ApiClient, now: ApiClient): Promise
 }
 
 /** A draft takes a number that the old version must not give again, and is the newest version to neither. */
-export async function runDraft(old: ApiClient, now: ApiClient): Promise<string> {
+export async function runDraft(old: ApiClient, now: ApiClient): Promise<string[]> {
   const { id } = await now.json<{ id: string }>(
     'POST',
     '/api/v1/runs?draft=true',
@@ -71,7 +71,18 @@ export async function runDraft(old: ApiClient, now: ApiClient): Promise<string> 
   await register(old, 5)
   await expectNightly([old, now], 5, 5)
   await register(now, 2)
-  return id
+  const sketch =
+    'name: sketch\ndag: { operator_details: { read: { algo_name: algo_local_read_file, params: { data_id: 7 } } } }'
+  const tried = await now.json<{ id: string }>(
+    'POST',
+    '/api/v1/runs?draft=true&numbered=false',
+    sketch,
+    'application/yaml',
+  )
+  await now.waitFor(tried.id, ['succeeded'])
+  const { version } = await old.json<{ version: number }>('POST', '/api/v1/dags', sketch, 'application/yaml')
+  if (version !== 1) throw new Error(`the first publication after an unnumbered draft is v${version}`)
+  return [id, tried.id]
 }
 
 interface Firing {

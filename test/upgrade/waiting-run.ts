@@ -71,6 +71,10 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
       now.json('GET', `/api/v1/runs/${id}/operators/scale/outputs/0/rows?limit=3`),
     )
     deepStrictEqual(rows.length, 3)
+    const findItem = async () =>
+      (await now.json('GET', '/api/v1/attention')).items.find((item) => item.run_id === childId)
+    await now.json('PUT', `/api/v1/attention/${(await findItem()).id}/acknowledgement`, '{}')
+    expect(await findItem()).toBeUndefined()
     await now.json('POST', `/api/v1/runs/${childId}/operators/ask/approve`, '{}')
     await now.waitFor(id, ['succeeded'])
     return [id, childId, await checkFrame(now), ...(await checkFloats(now))]

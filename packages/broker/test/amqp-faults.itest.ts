@@ -113,7 +113,10 @@ test('a channel that the broker closes is opened again, while the connection and
   const { rabbit, proxy, connect } = use()
   const { topology } = rabbit
   const queue = topology.executorQueue('local')
-  const broker = await connect()
+  const warnings: unknown[] = []
+  const logger = silentLogger()
+  logger.warn = (_, warning) => void warnings.push(warning)
+  const broker = await connect({ logger })
   const states: string[] = []
   const deliveries: Delivery[] = []
   await broker.consume({
@@ -137,6 +140,8 @@ test('a channel that the broker closes is opened again, while the connection and
   proxy.sendToServer(Uint8Array.of(1, 0, 1, 0, 0, 0, 13, 0, 60, 0, 80, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 0, 0xce))
   await expect.poll(() => states, patient).toEqual(['active', 'lost', 'active'])
   await expect.poll(() => deliveries.length, patient).toBe(2)
+  // The connections are independent, and a message that is sent before the error arrives would be blamed for it.
+  await expect.poll(() => warnings, patient).toContain('publishing channel closed by the broker')
   deliveries[0]!.ack()
   deliveries[1]!.ack()
   expect(await broker.publish([message(queue, 'next')])).toEqual(['confirmed'])

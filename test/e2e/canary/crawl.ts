@@ -1,5 +1,5 @@
 /** Reads every GET route of the OpenAPI document, which the scheduler generates from its route table. */
-import type { ApiClient } from '../../support/api-client.ts'
+import { fetchPrepared, type ApiClient } from '../../support/api-client.ts'
 
 interface Parameter {
   readonly name: string
@@ -58,7 +58,7 @@ export async function crawl(options: CrawlOptions): Promise<{ routes: string[]; 
 }
 
 async function read({ url: server, token }: ApiClient, url: string, { responses }: Operation) {
-  const response = await fetch(server + url, {
+  const response = await fetchPrepared(server + url, {
     headers: { authorization: `Bearer ${token}` },
     redirect: 'manual',
   })

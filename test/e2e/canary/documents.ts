@@ -19,6 +19,14 @@ def run(inputs, params, ctx):
         everything = "${marker} " + " ".join(texts.values())
         warnings.warn(everything)
         ctx.value("spilled", {"${marker}": list(texts.values())})
+        with open("spilled.txt", "w") as file:
+            file.write(everything)
+        ctx.file("spilled.txt")
+        ctx.metric("spilled.txt", 1, step=0)
+        for name, text in texts.items():
+            if len(text) < 200 and text.isprintable():
+                ctx.metric(f"${marker} {text}", 1, step=0)
+                ctx.link(name, f"https://board.example/?q={urllib.parse.quote(text)}")
         if params.get("fails"):
             raise RuntimeError(everything) from KeyError(list(texts.values()))
     if params.get("reports"):

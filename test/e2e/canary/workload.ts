@@ -110,6 +110,7 @@ export async function callTasks({ platform, admin, canaries, receivers, variable
   await post(admin, '/api/v1/schedules', { name: marker, when: { cron: '0 0 1 1 *' }, target })
   await post(admin, `/api/v1/schedules/${marker}/trigger`, {})
   await post(admin, '/api/v1/task-calls', { name: 'sensitive.fails', args: [secret('API')] })
+  await post(admin, '/api/v1/task-revocations', { ids: ['never-sent'], background: true })
   await publishUnreadable(platform, canaries.plantPlain('argument of a sensitive task (parked)'))
   await until(async () => {
     if (!receivers.requests.some(({ path }) => path === '/hold')) throw new Error('the task has not started')

@@ -146,6 +146,7 @@ test('a failed trial shows its error at the field, and an unfinished operator do
   // Without a preview, only the trial can find the error.
   await page.route('**/api/v1/dags/validate/data*', () => undefined)
   await query(page).fill('SELECT agee FROM t1')
+  await button(page, 'Operators').click()
   await button(page.getByRole('region', { name: 'Operators', exact: true }), 'Random forest').dblclick()
   await button(page, 'Run draft').click()
   await page.getByText('Cannot run yet:').waitFor()
@@ -155,7 +156,7 @@ test('a failed trial shows its error at the field, and an unfinished operator do
     .getByRole('tabpanel', { name: 'Parameters' })
     .getByText(/The last run failed here:.*agee/)
     .waitFor()
-  await operatorNamed(page, 'SQL').getByText(/agee/).waitFor()
+  await operatorNamed(page, 'SQL').locator('[data-error]', { hasText: 'agee' }).waitFor()
   await page.getByRole('region', { name: 'Output panel' }).getByText(/agee/).first().waitFor()
   expect(await console.findings()).toEqual([])
   await console.close()
@@ -243,24 +244,28 @@ test('Ctrl+S shows the differences and what happens to schedules before anything
     await page.getByText('draft, not published').waitFor()
     await page.keyboard.press('Control+s')
     await dialog.getByRole('region', { name: 'Differences' }).waitFor()
-    return (await dialog.getByRole('listitem').allInnerTexts())
+    const schedules = dialog.getByRole('list', { name: 'Schedules' })
+    await schedules.waitFor()
+    return (await schedules.getByRole('listitem').allInnerTexts())
       .map((row) => row.replaceAll(/\s+/g, ' '))
       .toSorted()
   }
   expect(await review(source.replace('0 2 1', '0 3 1'))).toEqual([
     expect.stringMatching(/^follower runs this version 0 5 1 1 \*.* next: /),
     expect.stringMatching(/^frozen stays on v1/),
-    'nightly changed, runs this version 0 2 1 1 * → 0 3 1 1 *',
+    expect.stringContaining('nightly changed, runs this version 0 2 1 1 * (UTC) → 0 3 1 1 * (UTC) next: '),
   ])
   expect(await console.findings()).toEqual([])
   await button(dialog, 'Cancel').click()
   expect(await count(`dags/${id}/versions`)).toBe(1)
-  expect(await review(source.replace(/^.*\n/, ''))).toContain('nightly removed 0 2 1 1 *')
+  expect(await review(source.replace(/^.*\n/, ''))).toContain('nightly removed 0 2 1 1 * (UTC)')
   await button(dialog, 'Publish').click()
   await page.getByText('published as v2').waitFor()
   await dialog.waitFor({ state: 'detached' })
   expect((await platform.api.request('GET', '/api/v1/schedules/nightly')).status).toBe(404)
-  expect(await review(source)).toContain('nightly added, runs this version 0 2 1 1 *')
+  expect(await review(source)).toContainEqual(
+    expect.stringContaining('nightly added, runs this version 0 2 1 1 * (UTC) next: '),
+  )
   await console.close()
 })
 

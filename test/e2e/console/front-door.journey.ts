@@ -110,15 +110,16 @@ test('a deep link leads through single sign-on to its page, and the console work
   expect(await findings()).toEqual([])
   await page.getByRole('button', { name: 'Sign in with SSO' }).press('Enter')
   await signInAtProvider(page, '1')
-  await page.getByRole('button', { name: 'Rerun everything' }).waitFor()
+  await page.getByRole('button').getByText('Run again', { exact: true }).waitFor()
   expect(page.url()).toBe(deepLink)
 
   await page.reload()
   await page.getByRole('main').getByRole('group', { name: 'Pass through', exact: true }).click()
   await page.getByRole('tab', { name: /^Outputs/ }).click()
+  await page.getByRole('button', { name: 'Download', exact: true }).click()
   const [file] = await Promise.all([
     page.waitForEvent('download'),
-    page.getByRole('link', { name: /parquet/i }).click(),
+    page.getByRole('menuitem', { name: 'Parquet' }).click(),
   ])
   expect((await readFile(await file.path(), 'latin1')).slice(0, 4)).toBe('PAR1')
 

@@ -32,6 +32,8 @@ test('a model is trained by the form, promoted, and answers for a row', async ()
   const form = page.getByRole('form', { name: 'Train a model' })
   await form.getByRole('button', { name: /Choose a data set/ }).click()
   await page.getByRole('option', { name: 'iris' }).click()
+  await form.getByRole('button', { name: /Choose the column to predict/ }).click()
+  await page.getByRole('listbox', { name: 'Target' }).getByRole('option').last().click()
   await form.getByRole('button', { name: 'Train', exact: true }).click()
   await page.getByRole('progressbar', { name: 'Done' }).waitFor({ timeout: 120_000 })
   await page.getByRole('link', { name: 'iris, version 1' }).click()
@@ -75,9 +77,9 @@ test('a token from the console or the command line predicts with that model, and
   const row = JSON.stringify({ sepal_len: 5.1, sepal_width: 3.5, petal_len: 1.4, petal_width: 0.2 })
   for (const token of [shown, printed.stdout]) {
     const celeriac = (...args: string[]) => inProcessCli(platform, ...args, '--token', token.trim())
-    expect((await celeriac('predict', 'iris', '--alias', 'champion', '--row', row)).stdout).toContain(
-      'Iris-setosa',
-    )
+    expect(
+      (await celeriac('predict', 'iris', '--alias', 'champion', '--row', row, '--timeout', '60')).stdout,
+    ).toContain('Iris-setosa')
     expect((await celeriac('whoami')).stdout).toContain('may only predict with iris, churn')
     expect((await celeriac('runs')).stderr).toContain('may only predict with iris, churn')
   }

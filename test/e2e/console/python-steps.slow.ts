@@ -60,7 +60,7 @@ test('a step from a folder fails at its line, is fixed and extended on the canva
   expect(await platform.cli('dags', 'register', join(folder, 'dag.yaml'))).toMatchObject({ code: 0 })
   const { id } = await newestOf(platform.api, 'prices')
   const server = platform.schedulers[0]!.url
-  const console = await Console.open(browser, { server, token: 'test-token', look: { width: 1_500 } })
+  const console = await Console.open(browser, { server, token: 'test-token', look: { width: 1_600 } })
   const page = await console.goto(`/dags/${id}`)
 
   const failed = await run(page)
@@ -88,7 +88,7 @@ test('a step from a folder fails at its line, is fixed and extended on the canva
   await field(page, 'steps/rates.py').fill('def convert(table):\n')
   await page.keyboard.press('Tab')
   await page.keyboard.insertText('return table + 1\n')
-  await button(page, 'Close').click()
+  await button(page.getByRole('dialog'), 'Close').click()
   await page.getByText('Apply or discard your changes first.').waitFor()
   expect(await console.findings()).toEqual([])
   await button(page, 'Apply').click()

@@ -142,11 +142,13 @@ test('a run is followed on its graph to its end; then its log, rows and charts a
   await page.evaluate('window.isSamePage = true')
   const [slow, evaluate] = [nodeOf(page, 'Shout'), nodeOf(page, 'Evaluate (binary)')]
   await hasText(slow, 'running')
+  // This browser asks for reduced motion, so the icon of a running operator stands still.
+  expect(await page.evaluate('document.getAnimations().length')).toBe(0)
   await hasText(evaluate, 'pending')
   await release()
   await hasText(evaluate, 'succeeded')
   await hasText(slow, 'succeeded')
-  await page.getByRole('button', { name: 'Rerun everything' }).waitFor()
+  await page.getByRole('button').getByText('Run again', { exact: true }).waitFor()
 
   await slow.click()
   await page.getByRole('tab', { name: 'Log' }).click()
@@ -202,9 +204,11 @@ async function takeAllStreams(run: string): Promise<void> {
   onTestFinished(async () => void (await Promise.all(streams.map(async ({ body }) => body?.cancel()))))
   // The scheduler may not have noticed yet that an earlier stream is gone, so a refusal alone is not enough.
   for (let limit = Infinity; streams.length < limit;) {
-    const answer = await platform.api.request('GET', `/api/v1/runs/${run}/events`)
-    if (answer.ok) streams.push(answer)
-    else ({ limit } = ((await answer.json()) as { details: { limit: number } }).details)
+    // Every open stream rereads its run now and then, so on a busy machine single requests get ever slower.
+    const asked = Array.from({ length: 50 }, () => platform.api.request('GET', `/api/v1/runs/${run}/events`))
+    for (const answer of await Promise.all(asked))
+      if (answer.ok) streams.push(answer)
+      else ({ limit } = ((await answer.json()) as { details: { limit: number } }).details)
   }
 }
 
@@ -238,7 +242,7 @@ test('a run is followed on after a broken connection, and when too many watch', 
   proxy.admit()
   await refused
   await second.release()
-  await page.getByRole('button', { name: 'Rerun everything' }).waitFor()
+  await page.getByRole('button').getByText('Run again', { exact: true }).waitFor()
   expect(console.faults.filter((fault) => !fault.includes('Failed to load resource'))).toEqual([])
   await console.close()
 })
@@ -257,7 +261,7 @@ test('what failed is a click away with its error and log, and is run again from 
   await panel.getByRole('tab', { name: 'Log' }).click()
   await panel.getByRole('log', { name: 'Log of once' }).waitFor()
   await panel.getByRole('button', { name: 'Run again' }).click()
-  await page.getByRole('menuitem', { name: 'Run again from here' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Start' }).click()
   await hasText(nodeOf(page, 'Test: fail'), /succeeded ×2/)
   await hasText(nodeOf(page, 'Pass through'), 'succeeded')
   expect(await console.findings()).toEqual([])
@@ -269,9 +273,45 @@ test('what fails always fails anew when it is run again', async () => {
   await platform.api.waitFor(id, finalStates)
   const console = await open()
   const page = await console.goto(`/runs/${id}`)
-  await page.getByRole('button', { name: 'Rerun failed operators' }).click()
+  await page.getByRole('button', { name: 'Run again' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Start' }).click()
   await hasText(nodeOf(page, 'Test: fail'), /failed ×2/)
   expect(await console.findings()).toEqual([])
+  await console.close()
+})
+
+test('a run that failed on an older file says so, and is run again on the current one', async () => {
+  const upload = (text: string) =>
+    platform.api.json('POST', '/api/v1/datasets?id=50&name=loans&replace=true', text, 'text/csv')
+  await upload('renamed\n1\n')
+  const { id } = await submit('corrected', {
+    read: { algorithm: 'read_file', params: { data_id: 50 } },
+    pick: { algorithm: 'sql', params: { query: 'SELECT amount FROM t1' }, after: ['read'] },
+    save: { algorithm: 'write_dataset', params: { id: 51 }, after: ['pick'] },
+  })
+  await platform.api.waitFor(id, ['failed'])
+  await upload('amount\n1\n')
+  const console = await open()
+  const page = await console.goto(`/runs/${id}`)
+  await page.getByText('This run reads an older version of the data set loans').waitFor()
+  await page.getByRole('button', { name: 'Use the current data' }).click()
+  const dialog = page.getByRole('dialog')
+  const list = (name: string): Locator => dialog.getByRole('list', { name })
+  await dialog.getByText('Use the current data').click()
+  await hasText(list('Data'), 'older file')
+  await hasText(list('Kept from this run'), 'read')
+  await dialog.getByText('Use the current data').click()
+  await hasText(list('Data'), 'current file')
+  await hasText(list('Effects outside the run'), 'Creates or replaces a data set: 51')
+  expect(await console.findings()).toEqual([])
+
+  await upload('amount\n1\n2\n')
+  await dialog.getByRole('button', { name: 'Start' }).click()
+  await dialog.getByText('The plan has changed').waitFor()
+  await dialog.getByRole('button', { name: 'Start' }).click()
+  await page.waitForURL(({ pathname }) => !pathname.endsWith(id))
+  const next = await platform.api.waitFor(new URL(page.url()).pathname.split('/').at(-1)!, finalStates)
+  expect(next.state).toBe('succeeded')
   await console.close()
 })
 
@@ -305,12 +345,16 @@ test('markup in logs, names, columns and cells stays text', async () => {
   await page.getByRole('columnheader', { name: markup }).waitFor()
   await page.getByRole('cell', { name: markup }).waitFor()
   const found = [...(await console.findings())]
+  await page.getByRole('tab', { name: 'Columns' }).click()
+  await page.getByRole('tabpanel', { name: 'Columns' }).getByText(markup).first().waitFor()
   await page.getByRole('tab', { name: 'Overview' }).click()
   expect(await page.getByRole('link', { name: markup }).getAttribute('href')).toBe(job.url)
   await console.goto('/datasets')
   await page.getByRole('link', { name: markup }).click()
   await page.getByRole('heading', { level: 1, name: markup }).waitFor()
-  await page.getByRole('main').getByText(markup).nth(1).waitFor()
+  await page.getByRole('cell', { name: markup }).waitFor()
+  await page.getByRole('tab', { name: 'Columns' }).click()
+  await page.getByRole('tabpanel', { name: 'Columns' }).getByText(markup).first().waitFor()
   expect(await page.locator('img[src="x"]').count()).toBe(0)
   expect([...found, ...(await console.findings()), ...made]).toEqual([])
   await console.close()

@@ -135,6 +135,10 @@ test('the list holds still during a selection, and a bulk retry counts first and
   await dialog.getByRole('button', { name: 'Retry 3 calls' }).dblclick()
   await see(dialog, '3 retried')
   await see(dialog, '1 not retried')
+  await page.reload()
+  await page.getByText('Recent bulk changes').click()
+  await see(page, '3 retried')
+  expect(await console.findings()).toEqual([])
   await console.goto('/tasks?name=tasks.fail&tab=stats')
   await page
     .getByRole('img', { name: /^Calls per/ })

@@ -26,7 +26,7 @@ afterAll(async () => {
 })
 
 const open = (): Promise<Console> =>
-  Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token', look: { width: 1_500 } })
+  Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token', look: { width: 1_600 } })
 const field = (page: Page, name: string): Locator =>
   page.getByLabel(name, { exact: true }).and(page.locator('input, textarea, select'))
 const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
@@ -75,7 +75,7 @@ test('an approval and a for_each are built with the forms, run, approved and loo
   await console.goto(`/runs/${id}`)
   expect((await newestOf(platform.api, 'built')).source).toContain('${{ operators.sign_off.comment }}')
   await press(page, 'sign_off is waiting for approval')
-  await page.getByText('Load <b>all</b> shops?').waitFor()
+  await page.getByRole('complementary').getByText('Load <b>all</b> shops?').waitFor()
   expect(await console.findings()).toEqual([])
   const approvals = await console.tab('/approvals')
   await approvals.getByText('Load <b>all</b> shops?').waitFor()

@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 import draws
+import ports
 import walks
 from ways import call, client, compare, compare_every_way, differences, run_every_way
 from witnesses import (
@@ -370,6 +371,6 @@ def module_changes(r):
 
 seed, *names = sys.argv[1:]
 for name in names:
-    (vars(walks) | globals())[name](random.Random(f"{seed} {name}"))
+    (vars(walks) | vars(ports) | globals())[name](random.Random(f"{seed} {name}"))
 if differences:
     sys.exit("\n".join([f"With TEST_SEED={seed} (- expected, + found):", *differences]))

@@ -81,7 +81,7 @@ function callClients(question: object): Promise<Told> {
     const child = execFile(
       interopPython(),
       [join(import.meta.dirname, 'clients.py')],
-      { env: { ...process.env, PYTHONDONTWRITEBYTECODE: '1' }, maxBuffer: 64 * 1_048_576 },
+      { maxBuffer: 64 * 1_048_576 },
       (error, stdout, stderr) => {
         if (error === null) resolve(JSON.parse(stdout) as Told)
         else reject(new Error(stderr, { cause: error }))

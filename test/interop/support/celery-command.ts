@@ -10,7 +10,7 @@ export function celeryCommand(
     execFile(
       interopPython(),
       ['-m', 'celery', '-A', 'client_tasks', ...args],
-      { cwd: pythonFolder, env: { ...process.env, ...env, NO_COLOR: '1', PYTHONDONTWRITEBYTECODE: '1' } },
+      { cwd: pythonFolder, env: { ...process.env, ...env, NO_COLOR: '1' } },
       (error, stdout, stderr) => {
         if (error === null) resolve(stdout)
         else reject(new Error(`celery ${args.join(' ')}: ${error.message}\n${stdout}\n${stderr}`))

@@ -52,7 +52,7 @@ export class PythonClient {
   constructor(environment: Readonly<Record<string, string>>) {
     this.#child = spawn(interopPython(), ['client_session.py'], {
       cwd: pythonFolder,
-      env: { ...process.env, ...environment, PYTHONDONTWRITEBYTECODE: '1' },
+      env: { ...process.env, ...environment },
       stdio: ['pipe', 'pipe', 'pipe'],
     })
     this.#child.stderr?.setEncoding('utf8').on('data', (text: string) => (this.#errors += text))

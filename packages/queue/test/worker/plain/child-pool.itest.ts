@@ -5,16 +5,16 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { TaskValue } from '@celeriac/tasks'
 import type { TaskRequest } from '../../../src/worker/plain/task-context.ts'
 import { ChildPool, type ChildPoolOptions } from '../../../src/worker/pool/child-pool.ts'
-import { spawnProcess, spawnThread } from '../../../src/worker/pool/spawn-child.ts'
+import { spawnProcess, spawnThread } from '../../../dist/worker/pool/spawn-child.js'
 import type { JobHost, RunningJob } from '../../../src/worker/pool/task-pool.ts'
 import { aTaskCall } from '../../../../celery/test/call/a-task-call.ts'
-import { aFile, childTasksModule, typescript, untilWritten } from './typescript-children.ts'
+import { aFile, childTasksModule, untilWritten } from './typescript-children.ts'
 
 async function aPool(options: Partial<ChildPoolOptions> = {}, size = 1) {
   const isolation = options.isolation ?? 'process'
   const pool = new ChildPool({
     isolation,
-    spawn: isolation === 'process' ? spawnProcess(typescript) : spawnThread(typescript),
+    spawn: (isolation === 'process' ? spawnProcess : spawnThread)({ execArgv: [] }),
     modules: [childTasksModule],
     logger: silentLogger(),
     ...options,

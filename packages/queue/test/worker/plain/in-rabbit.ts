@@ -8,7 +8,7 @@ import { useTestRabbit, useTestRedis, type TestRabbit, type TestRedis } from '@c
 import { onTestFinished } from 'vitest'
 import { backendFromUrl, MemoryBackend, MemoryResults } from '@celeriac/tasks'
 import type { Surroundings } from './plain-setup.ts'
-import { typescript, untilReady } from './typescript-children.ts'
+import { untilReady } from './typescript-children.ts'
 
 export interface RabbitSurroundings extends Surroundings {
   readonly rabbit: TestRabbit
@@ -46,8 +46,8 @@ export async function inProcesses(): Promise<
   const [rabbit, redis] = [await useTestRabbit(), await useTestRedis()]
   const { url, keyPrefix } = redis
   const loadProcess = async (settings: Readonly<Record<string, string>> = {}) => {
-    const child = fork(path.join(import.meta.dirname, 'worker-program.ts'), {
-      ...typescript,
+    const child = fork(path.join(import.meta.dirname, 'worker-program.mjs'), {
+      execArgv: [],
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       env: {
         ...process.env,

@@ -1,4 +1,4 @@
-/** Children of pools that run the tasks of `child-tasks.ts`, without a build before. */
+/** Starts child processes and waits for what they do. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
@@ -22,7 +22,7 @@ export async function untilReady(child: ChildProcess): Promise<void> {
   await Promise.race([once(child, 'message'), ended])
 }
 
-export const childTasksModule = path.join(import.meta.dirname, 'child-tasks.ts')
+export const childTasksModule = path.join(import.meta.dirname, 'child-tasks.mjs')
 
 /** A file that is not there yet, for handlers to write to. */
 export function aFile(): string {

@@ -1,23 +1,19 @@
-/** Tasks for tests of pools: imported by the test and by the children that it starts. */
+/** Tasks for tests of pools. Children load the compiled package, which takes a third of the time of its sources. */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import process from 'node:process'
 import { threadId } from 'node:worker_threads'
-import { createMessageCodec, type TaskValue } from '@celeriac/celery'
-import { signature } from '../../../src/canvas/signature.ts'
-import { backendFromUrl } from '../../../src/result/backend-from-url.ts'
-import { outgoingCall } from '../../../src/worker/plain/outgoing-call.ts'
-import type { RegisteredTask } from '../../../src/worker/plain/registered-task.ts'
-import type { TaskApp } from '../../../src/worker/plain/task-app.ts'
-
-type Run = RegisteredTask['run']
+import { createMessageCodec } from '@celeriac/celery'
+import { signature } from '../../../dist/canvas/signature.js'
+import { backendFromUrl } from '../../../dist/result/backend-from-url.js'
+import { outgoingCall } from '../../../dist/worker/plain/outgoing-call.js'
 
 /** Files and names are given as text. */
-const textOf = (value: TaskValue | undefined): string => {
+const textOf = (value) => {
   if (typeof value === 'string') return value
   throw new TypeError('a text is expected')
 }
 
-const runs: Readonly<Record<string, Run>> = {
+const runs = {
   whoami: () => [process.pid, threadId],
   add: ([x, y]) => Number(x) + Number(y),
   fail: () => {
@@ -33,7 +29,7 @@ const runs: Readonly<Record<string, Run>> = {
   },
   polite: (_args, _kwargs, { signal }) =>
     new Promise((resolve) =>
-      signal.addEventListener('abort', () => resolve((signal.reason as Error).name), { once: true }),
+      signal.addEventListener('abort', () => resolve(signal.reason.name), { once: true }),
     ),
   die: () => process.kill(process.pid, 'SIGKILL'),
   exit: () => process.exit(3),
@@ -46,7 +42,7 @@ const runs: Readonly<Record<string, Run>> = {
   // Each run leaves a line, by its name; it ends once the file may have more lines than it has, by the number in `allowed`.
   note: async ([file, name, allowed]) => {
     appendFileSync(textOf(file), `${textOf(name)}\n`)
-    const lines = (): number => readFileSync(textOf(file), 'utf8').split('\n').length - 1
+    const lines = () => readFileSync(textOf(file), 'utf8').split('\n').length - 1
     while (lines() >= Number(readFileSync(textOf(allowed), 'utf8')))
       await new Promise((resolve) => setTimeout(resolve, 20))
     return name ?? null
@@ -60,7 +56,7 @@ const runs: Readonly<Record<string, Run>> = {
   },
   gather: ([all, file]) => {
     appendFileSync(textOf(file), 'body\n')
-    return (all as readonly unknown[]).length
+    return all.length
   },
   // The first run never ends; the second one finds its file.
   hold: async ([file]) => {
@@ -69,7 +65,7 @@ const runs: Readonly<Record<string, Run>> = {
     return new Promise(() => setInterval(() => undefined, 1_000))
   },
   grow: () => {
-    ;(globalThis as { ballast?: Buffer[] }).ballast = [Buffer.alloc(200 * 1_048_576, 1)]
+    globalThis.ballast = [Buffer.alloc(200 * 1_048_576, 1)]
   },
   ask: async (_args, _kwargs, context) => {
     context.logger.info({ answer: 42 }, 'asked')
@@ -79,7 +75,7 @@ const runs: Readonly<Record<string, Run>> = {
   },
 }
 
-export const childTasks: readonly RegisteredTask[] = Object.entries(runs).map(([name, run]) => ({
+const childTasks = Object.entries(runs).map(([name, run]) => ({
   name,
   run,
   options: name === 'die-once' ? { rejectOnWorkerLost: true } : {},
@@ -93,7 +89,7 @@ const {
 
 /** What a worker finds here. */
 export const app = {
-  forWorker: async (): Promise<TaskApp> => {
+  forWorker: async () => {
     const codec = await createMessageCodec({ accept: ['json'] })
     return {
       tasks: {

@@ -1,13 +1,13 @@
 /** A worker that is a process of its own, of `in-rabbit.ts`: it tells when it is loaded, starts when it is told to, and tells when it is ready. */
 import { once } from 'node:events'
+import path from 'node:path'
 import process from 'node:process'
 import { buildTopology, createAmqpBroker } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
-import { ChildPool } from '../../../src/worker/pool/child-pool.ts'
-import { spawnProcess } from '../../../src/worker/pool/spawn-child.ts'
-import { app } from './child-tasks.ts'
-import { childTasksModule, typescript } from './typescript-children.ts'
+import { ChildPool } from '../../../dist/worker/pool/child-pool.js'
+import { spawnProcess } from '../../../dist/worker/pool/spawn-child.js'
+import { app } from './child-tasks.mjs'
 
 const { WORKER_AMQP_URL: url = '', WORKER_PREFIX: prefix = '', WORKER_CHILDREN } = process.env
 const topology = buildTopology({ prefix })
@@ -31,8 +31,8 @@ const worker = createTaskWorker({
         : [
             new ChildPool({
               isolation: 'process',
-              spawn: spawnProcess(typescript),
-              modules: [childTasksModule],
+              spawn: spawnProcess(),
+              modules: [path.join(import.meta.dirname, 'child-tasks.mjs')],
               logger,
             }),
           ],

@@ -1,0 +1,119 @@
+/** The editor's forms and palette, for a DAG with SQL and Python in front of its trainer. */
+import { dataSet } from '@celeriac/testkit'
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Console, startBrowser } from '../../support/browser.ts'
+import { edgesOf, newestOf, publish, registerDag, runTrial } from '../../support/editor.ts'
+import { Platform } from '../../support/platform.ts'
+
+let platform: Platform
+let browser: Browser
+
+beforeAll(async () => {
+  ;[platform, browser] = await Promise.all([
+    Platform.create('embedded').then((created) => created.start()),
+    startBrowser(),
+  ])
+  await platform.api.uploadFile('id=40&name=credit', dataSet('UCI_Credit_Card'))
+})
+afterAll(async () => {
+  await browser?.close()
+  await platform?.destroy()
+})
+
+const source = `dag:
+  operator_rels:
+    read: [{ target: label, target_index: 0 }]
+    label: [monthly]
+    monthly: [split]
+    split: [{ target: train, source_index: 0 }]
+  operator_details:
+    read: { algo_name: read_file, params: { dataset: 40 } }
+    label:
+      algo_name: sql
+      params: { query: 'SELECT LIMIT_BAL AS amount, (PAY_0 > 0)::INT AS risk FROM t1 LIMIT 200' }
+    monthly:
+      algo_name: python
+      params:
+        code: |
+          def run(inputs, params):
+              return inputs[0].assign(monthly=inputs[0].amount / 12)
+    split: { algo_name: split }
+    train: { algo_name: algo_local_model_forest, params: { target: risk, n_estimators: 5, max_features: 0.5 } }
+`
+
+async function openTrainer(name: string): Promise<Console> {
+  await registerDag(platform.api, name, source)
+  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
+  await console.goto(`/dags/${name}?operator=train`)
+  return console
+}
+
+test('pickers guess from the nearest preview and say so, until a draft run knows the columns', async () => {
+  const console = await openTrainer('columns')
+  const { page } = console
+  const offered = () =>
+    page
+      .getByRole('combobox', { name: 'Label column' })
+      .evaluate((input: HTMLInputElement) => [...(input.list?.options ?? [])].map(({ value }) => value))
+  const guess = page.getByText('The suggested columns are a guess').first()
+  await expect.poll(offered).toEqual(['amount', 'risk'])
+  await guess.waitFor()
+  await runTrial(page, platform.api, () => page.getByRole('button', { name: 'Run draft' }).click())
+  await expect.poll(offered).toEqual(['amount', 'risk', 'monthly'])
+  await guess.waitFor({ state: 'detached' })
+  expect(await console.findings()).toEqual([])
+  await console.close()
+})
+
+test('a mistyped number is an error, 1.0 stays a float, and each click adds one wired operator', async () => {
+  const console = await openTrainer('clicks')
+  const { page } = console
+  const trees = page.getByRole('textbox', { name: 'Trees' })
+  await trees.fill('1,5')
+  await page.getByRole('button', { name: /^Errors: 1/ }).waitFor()
+  await trees.fill('15')
+  await page.getByRole('combobox', { name: 'Features per split' }).fill('1.0')
+
+  const palette = page.getByRole('region', { name: 'Operators', exact: true })
+  await page.getByRole('button', { name: 'Operators', exact: true }).click()
+  await palette.getByRole('button', { name: 'Predict', exact: true }).dblclick()
+  await palette.getByRole('button', { name: 'Evaluate', exact: true }).click()
+  await page.getByRole('combobox', { name: 'Label column' }).fill('risk')
+  await palette.getByRole('button', { name: 'Deploy model', exact: true }).press('Enter')
+  await page.getByRole('textbox', { name: 'Model name' }).fill('risk')
+  await publish(page, 2)
+  const published = await newestOf(platform.api, 'clicks')
+  expect(published.source).toContain('max_features: 1.0')
+  expect(edgesOf(published).filter((edge) => /predict|deploy/.test(edge))).toEqual([
+    'model_eval 0 → model_deploy 1',
+    'model_forest 0 → model_deploy 0',
+    'model_forest 0 → model_predict 1',
+    'model_predict 0 → model_eval 0',
+    'split_data 1 → model_predict 0',
+  ])
+  await console.close()
+})
+
+test('the navigation is a rail in the editor until it is unfolded, and Python opens in a large editor', async () => {
+  const console = await openTrainer('wide')
+  const { page } = console
+  await page.getByRole('button', { name: 'Unfold the navigation' }).click()
+  await console.goto('/dags/wide?operator=monthly')
+  await page.getByRole('button', { name: 'Fold the navigation', exact: true }).waitFor()
+  await page.getByRole('button', { name: 'Open Code in a large editor' }).click()
+  await page.getByRole('dialog').getByRole('textbox').and(page.locator(':focus')).waitFor()
+  await page.keyboard.type('# ')
+  await page.getByRole('dialog').getByRole('button', { name: /^risk/ }).click()
+  expect(await console.findings()).toEqual([])
+  await page.getByRole('button', { name: 'Done' }).click()
+  await page.getByRole('textbox', { name: 'Code', exact: true }).getByText('# "risk"').waitFor()
+  await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'DAGs' }).click()
+  await page
+    .getByRole('navigation', { name: 'This section' })
+    .getByRole('link', { name: 'Schedules' })
+    .click()
+  await page.getByRole('heading', { name: 'Schedules' }).waitFor()
+  expect(await console.findings()).toEqual([])
+  await console.close()
+})

@@ -1,0 +1,40 @@
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { Platform } from '../support/platform.ts'
+import { runCommand } from '../support/processes.ts'
+import { runCheck } from './returned-models.ts'
+
+let platform: Platform
+
+beforeAll(async () => {
+  platform = await Platform.create('embedded')
+  platform.env['CELERIAC_ENVIRONMENTS_DIR'] = join(platform.scratchDir, 'environments')
+  await platform.start()
+})
+afterAll(() => platform?.destroy())
+
+test('the code of the guide works as written', () => runCheck(platform, 'guide'))
+
+test(
+  'CatBoost, tuned by Optuna, gives its own answers, also after a restore',
+  { timeout: 900_000 },
+  async () => {
+    await runCheck(platform, 'catboost')
+    const body = JSON.stringify({ rows: [{ plan: 'trial', region: 3, months: 20, spending: null }] })
+    const predict = () => platform.api.json('POST', '/api/v1/models/tuned-churn/predict?timeout=60', body)
+    const succeed = async (command: string) => {
+      const { code, stderr } = await runCommand([command, join(platform.scratchDir, 'copy')], platform.env)
+      expect(code, stderr).toBe(0)
+    }
+    const { predictions } = await predict()
+
+    for (const { process } of platform.schedulers) await process.stop()
+    await succeed('backup')
+    await rm(platform.dataDir, { recursive: true })
+    await succeed('restore')
+    await platform.start()
+
+    await expect.poll(predict, { timeout: 120_000, interval: 500 }).toMatchObject({ predictions })
+  },
+)
