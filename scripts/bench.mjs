@@ -10,6 +10,7 @@ import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 
 const programs = [
+  'apply',
   'chain',
   'compare',
   'engine',
@@ -40,9 +41,8 @@ ensurePackages()
 build()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
-const isEmbedded = ['console', 'training', 'start', 'steps', 'masking'].includes(name)
-// The console's list of tasks is measured on PostgreSQL.
-const services = isEmbedded && name !== 'console' ? {} : await ensureServices()
+const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking'].includes(name)
+const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
   ['chain', 'engine', 'sql', 'workflows'].includes(name) || isEmbedded

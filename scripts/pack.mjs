@@ -1,12 +1,13 @@
-// `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, once in full and once for tasks only.
+// `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, in full, for tasks only, and as a wheel.
 // Its manifest leaves out what only a checkout needs: npm warns of a `prepare` script in every package that does not come from a registry, though it would never run here.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import { root } from './install.mjs'
 import { npmCommand } from './system.mjs'
 import { writeTasksPackage } from './tasks-package.mjs'
+import { writeWheel } from './wheel.mjs'
 
 const destination = resolve(process.argv[2] ?? root)
 const scratch = mkdtempSync(join(tmpdir(), 'celeriac-pack-'))
@@ -29,19 +30,22 @@ try {
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const tasksOnly = join(scratch, 'tasks')
   await writeTasksPackage(tasksOnly, manifest)
+  // It comes first, because npm leaves its archive in the same folder.
+  const wheel = writeWheel(directory, manifest, destination)
+  printSize(basename(wheel.file), wheel)
   const full = pack(directory, `celeriac-${manifest.version}.tgz`)
   const tasks = pack(tasksOnly, `celeriac-tasks-${manifest.version}.tgz`)
   console.log(`next, in your project: npm install ${full}`)
   console.log(`or, for tasks only:    npm install ${tasks}`)
+  console.log(`or, for Python:        pip install ${wheel.file}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
 }
 
 /** npm would give both files the same name. */
 function pack(folder, name) {
-  const [{ filename, size, unpackedSize, entryCount }] = npmPack([], folder)
-  const mib = (bytes) => `${(bytes / 1_048_576).toFixed(1)} MiB`
-  console.log(`${name}: ${mib(size)}, ${entryCount} files of ${mib(unpackedSize)}`)
+  const [{ filename, ...sizes }] = npmPack([], folder)
+  printSize(name, sizes)
   cpSync(join(folder, filename), join(destination, name))
   return join(destination, name)
 }
@@ -52,4 +56,9 @@ function npmPack(args, cwd) {
   return Object.values(
     JSON.parse(execFileSync(...npmCommand(command), { cwd, encoding: 'utf8', maxBuffer: 1 << 26 })),
   )
+}
+
+function printSize(name, { size, unpackedSize, entryCount }) {
+  const mib = (bytes) => `${(bytes / 1_048_576).toFixed(1)} MiB`
+  console.log(`${name}: ${mib(size)}, ${entryCount} files of ${mib(unpackedSize)}`)
 }

@@ -8,6 +8,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { gunzipSync } from 'node:zlib'
 import { chromium } from 'playwright-core'
+import { followTutorial } from '../test/support/tutorial/follow-tutorial.ts'
 import { ensureChromium } from './requirements.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
@@ -34,7 +35,45 @@ try {
   rmSync(directory, { recursive: true, force: true })
 }
 
+/** @param {string} server @param {string} token */
 async function takePictures(server, token) {
+  const browser = await chromium.launch({ executablePath: ensureChromium(), args: ['--disable-gpu'] })
+  try {
+    const page = await browser.newPage({ viewport: { width: 1_440, height: 900 } })
+    page.setDefaultTimeout(120_000)
+    await followTutorial(page, {
+      server,
+      token,
+      folder: join(directory, 'tutorial'),
+      async look(name) {
+        if (name !== undefined) await savePicture(page, name)
+      },
+    })
+    const run = await addExamples(server, token)
+    // Each address, with a text that appears once the page has loaded.
+    const pictures = {
+      home: ['/', 'exchange rates'],
+      editor: [`/dags/credit-default?run=${run}&operator=by_delay&panel=output`, /^risk$/],
+      grid: ['/dags/nightly-limits/runs', 'nightly-limits'],
+      tasks: ['/tasks', 'payment provider'],
+      run: [`/runs/${run}?operator=evaluate&view=outputs`, 'Confusion matrix'],
+    }
+    for (const [name, [path, text]] of Object.entries(pictures)) {
+      await page.goto(server + path)
+      await page.getByText(text).filter({ visible: true }).first().waitFor()
+      if (name === 'grid') await page.locator('[role=gridcell] [data-state=failed]').last().click()
+      await savePicture(page, name)
+    }
+  } finally {
+    await browser.close()
+  }
+}
+
+/**
+ * Fills the platform with runs and calls, and returns the id of the run that trains a model.
+ * @param {string} server @param {string} token @returns {Promise<string>}
+ */
+async function addExamples(server, token) {
   const call = async (method, path, body, type = 'application/json') => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': type }
     const answer = await fetch(server + path, { method, headers, ...(body === undefined ? {} : { body }) })
@@ -43,9 +82,9 @@ async function takePictures(server, token) {
   }
   const data = gunzipSync(readFileSync(join(root, 'test', 'data', 'UCI_Credit_Card.csv.gz')))
   const rename = 'rename=default.payment.next.month:next_month'
-  await call('POST', `/api/v1/datasets?id=40&name=credit&${rename}`, data, 'text/csv')
-  const document = readFileSync(join(root, 'test', 'data', 'credit-default.yaml'), 'utf8')
-  const run = await call('POST', '/api/v1/runs?name=credit-default', document, 'application/yaml')
+  await call('POST', `/api/v1/datasets?id=40&name=clients&${rename}`, data, 'text/csv')
+  const document = readFileSync(join(root, 'scripts', 'pictures', 'credit.yaml'), 'utf8')
+  const run = await call('POST', '/api/v1/runs', document, 'application/yaml')
   const nightly = readFileSync(join(root, 'scripts', 'pictures', 'nightly.yaml'), 'utf8')
   await call('POST', '/api/v1/dags', nightly, 'application/yaml')
   await call('POST', '/api/v1/dags/nightly-limits/backfill', '{"from": "2026-10-01", "to": "2026-10-30"}')
@@ -55,102 +94,14 @@ async function takePictures(server, token) {
   }
   await call('PATCH', '/api/v1/pools/reports', '{"max_running": 0}')
   while ((await call('GET', '/api/v1/runs?state=queued&state=running')).items.length > 0) await sleep(500)
-  const browser = await chromium.launch({ executablePath: ensureChromium(), args: ['--disable-gpu'] })
-  try {
-    const context = await browser.newContext({
-      viewport: { width: 1_280, height: 760 },
-      deviceScaleFactor: 1,
-    })
-    context.setDefaultTimeout(120_000)
-    const page = await context.newPage()
-    const { link } = await call('POST', '/api/v1/auth/session/links')
-    await page.goto(`${server}/#link=${link}`)
-    await page.locator('main').waitFor()
-    const pictures = {
-      home: ['/'],
-      editor: [`/dags/credit-default?run=${run.id}`, 'gbdt'],
-      grid: ['/dags/nightly-limits/runs'],
-      tasks: ['/tasks'],
-      run: [`/runs/${run.id}?view=outputs`, 'read_file'],
-    }
-    for (const [name, [path, operator]] of Object.entries(pictures)) {
-      await page.goto(server + path)
-      if (operator !== undefined) await page.locator(`.react-flow__node[data-id*=${operator}]`).click()
-      if (name === 'grid') await page.locator('[role=gridcell] [data-state=failed]').last().click()
-      await savePicture(page, name)
-    }
-    await followTutorial(page)
-  } finally {
-    await browser.close()
-  }
+  return run.id
 }
 
 /** @param {import('playwright-core').Page} page @param {string} name */
 async function savePicture(page, name) {
+  await page.mouse.move(0, 0)
+  await page.getByText('Loading …').first().waitFor({ state: 'hidden' })
   await page.waitForTimeout(3_000) // Charts and graphs are drawn after the last answer.
   writeFileSync(join(root, 'docs', 'images', `console-${name}.png`), await page.screenshot())
   console.log(`docs/images/console-${name}.png`)
-}
-
-/**
- * Does what docs/getting-started/console.md says, so it fails if the console has changed under the tutorial.
- * @param {import('playwright-core').Page} page
- */
-async function followTutorial(page) {
-  const dialog = page.getByRole('dialog')
-  /** @param {string} name */
-  const open = (name) => page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name }).click()
-  /** @param {string} name */
-  const press = (name, within = page.locator('main')) =>
-    within.getByRole('button', { name, exact: true }).click()
-
-  await open('Data sets')
-  await press('Upload')
-  const buffer = gunzipSync(readFileSync(join(root, 'apps', 'cli', 'templates', 'credit.csv.gz')))
-  await dialog.locator('input[type=file]').setInputFiles({ name: 'credit.csv', mimeType: 'text/csv', buffer })
-  await press('Upload', dialog)
-  await page.waitForURL(/\/datasets\/\d+/)
-  const id = /\/datasets\/(\d+)/.exec(page.url())?.[1]
-  await savePicture(page, 'data-set')
-
-  await open('DAGs')
-  await page.getByText('New DAG').first().click()
-  await page.getByRole('button', { name: /^Classify/ }).click()
-  await dialog.getByRole('button', { name: /Data set/ }).click()
-  await page.locator(`[role=option][data-key="${id}"]`).click()
-  await dialog.getByRole('button', { name: /Label column/ }).click()
-  await page.getByRole('option', { name: /^next_month/ }).click()
-  await press('Create', dialog)
-  await page.getByRole('button', { name: 'Run draft' }).click()
-  await page.getByRole('group', { name: 'Last draft run' }).getByText('succeeded').waitFor()
-  await page.locator('.react-flow__node[data-id=evaluate]').click()
-  await savePicture(page, 'draft-run')
-
-  await page.getByRole('button', { name: 'Fit to view' }).click()
-  await page.locator('.react-flow__node[data-id=train]').click()
-  await page.getByRole('button', { name: 'Deploy model', exact: true }).dblclick()
-  await page.getByRole('textbox', { name: 'Model name' }).fill('risk')
-  await page.getByRole('button', { name: 'Fit to view' }).click()
-  const deploy = page.locator('.react-flow__node', { hasText: 'Deploy model' })
-  await page
-    .locator('[data-nodeid=evaluate][data-handleid=out-0]')
-    .dragTo(deploy.locator('[data-handleid=in-1]'))
-  await press('Publish')
-  await dialog.getByRole('textbox', { name: 'Name' }).fill('credit-risk')
-  await press('Publish', dialog)
-  await page.getByText('published as v1').waitFor()
-  await open('DAGs')
-  await press('Run credit-risk')
-  await page.waitForURL(/\/runs\/[^/]+$/)
-  await deploy.locator('[data-state=succeeded]').first().waitFor()
-
-  await open('Models')
-  await page.getByRole('link', { name: 'risk', exact: true }).click()
-  await page.getByRole('button', { name: 'Promote' }).click()
-  await press('Promote', dialog)
-  await savePicture(page, 'model')
-  await page.getByRole('link', { name: 'Try the model' }).click()
-  await page.waitForTimeout(3_000) // The form fills itself with a training row.
-  await press('Predict', page.getByRole('form', { name: 'One row' }))
-  await savePicture(page, 'predict')
 }

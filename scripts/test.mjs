@@ -86,9 +86,10 @@ await checks
 await vitest(inParts('journey', 'slow'))
 // Beside other work, one-second heartbeats would fail and add faults that these tests did not plan.
 await vitest(inParts('chaos'))
-await pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
+const spark = pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 const onOtherNode = inParts('other-node').map(({ path }) => classify(path))
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
+await spark
 await template?.drop()
 const leftovers = await testRun.close()
 await servers.stop()

@@ -27,6 +27,9 @@ export function environmentOf(given) {
     AWS_SHARED_CREDENTIALS_FILE: devNull,
     AWS_EC2_METADATA_DISABLED: 'true',
     PYTHONDONTWRITEBYTECODE: '',
+    // Idle threads of these libraries would spin on a core that another test needs.
+    OMP_WAIT_POLICY: 'passive',
+    OPENBLAS_THREAD_TIMEOUT: '4',
     // The temporary folder of macOS is behind a link, and too long for the paths of sockets.
     ...(process.platform === 'darwin' && { TMPDIR: '/private/tmp' }),
     NO_PROXY: direct,

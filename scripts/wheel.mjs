@@ -1,0 +1,121 @@
+// Builds the wheel: the Python package, and beside it the npm package with its dependencies. See ADR 0051.
+// The format: https://packaging.python.org/en/latest/specifications/binary-distribution-format/
+import { zipSync } from 'fflate'
+import { createHash } from 'node:crypto'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from './install.mjs'
+
+const platform = 'celeriac_platform'
+const tag = 'py3-none-any'
+/** Node.js never loads types, source maps, manuals, the AWS SDK's copy for bundlers, or PGlite's extensions. */
+const unused =
+  /\.([cm]?ts|map)$|\/(readme|changelog|history)\.md$|\/dist-es\/|\/pglite\/dist\/[^/]+\.tar\.gz$/i
+
+/**
+ * @param {string} directory the files of the full npm package
+ * @returns {{ file: string, size: number, unpackedSize: number, entryCount: number }}
+ */
+export function writeWheel(directory, manifest, destination) {
+  const files = new Map()
+  const add = (folder, target, isWanted = (_path) => true) => {
+    for (const name of listFiles(folder))
+      if (isWanted(`${target}/${name}`)) files.set(`${target}/${name}`, readFileSync(join(folder, name)))
+  }
+  add(join(directory, 'packages/operators/src/celeriac'), 'celeriac')
+  add(join(root, 'apps/cli/wheel', platform), platform)
+  add(directory, platform, (path) => !path.endsWith('.d.ts'))
+  for (const folder of listDependencies(manifest))
+    add(join(root, folder), `${platform}/${folder}`, (path) => !unused.test(path))
+  const native = [...files.keys()].find((path) => path.endsWith('.node'))
+  if (native !== undefined)
+    throw new Error(`${native} is native code, so the wheel cannot have the tag ${tag}`)
+
+  const info = `celeriac-${manifest.version}.dist-info`
+  for (const [name, lines] of Object.entries(describeWheel(manifest)))
+    files.set(`${info}/${name}`, Buffer.from(`${lines.join('\n')}\n`))
+  files.set(`${info}/LICENSE`, readFileSync(join(root, 'LICENSE')))
+  const record = [...files].map(
+    ([path, bytes]) =>
+      `"${path}",sha256=${createHash('sha256').update(bytes).digest('base64url')},${bytes.length}\n`,
+  )
+  files.set(`${info}/RECORD`, Buffer.from(`${record.join('')}${info}/RECORD,,\n`))
+
+  // With a fixed time, the same files give the same wheel.
+  const zipped = zipSync(Object.fromEntries(files), { mtime: new Date(2020, 0, 1) })
+  const file = join(destination, `celeriac-${manifest.version}-${tag}.whl`)
+  writeFileSync(file, zipped)
+  const unpackedSize = [...files.values()].reduce((sum, bytes) => sum + bytes.length, 0)
+  return { file, size: zipped.length, unpackedSize, entryCount: files.size }
+}
+
+function listFiles(folder) {
+  return readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => name !== 'node_modules' && name !== '__pycache__')
+    .flatMap((entry) =>
+      entry.isDirectory()
+        ? listFiles(join(folder, entry.name)).map((name) => `${entry.name}/${name}`)
+        : entry.name,
+    )
+    .toSorted((a, b) => (a < b ? -1 : 1))
+}
+
+/** The checkout's folders of all packages that the platform needs, so the wheel has the locked versions. */
+function listDependencies(manifest) {
+  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'))
+  const locate = (name, from) => {
+    const folder = `${from}node_modules/${name}`
+    if (folder in packages || from === '') return folder
+    return locate(name, from.slice(0, from.lastIndexOf('node_modules/')))
+  }
+  const folders = new Set(Object.keys(manifest.dependencies).map((name) => locate(name, '')))
+  for (const folder of folders) {
+    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta, os, cpu } =
+      packages[folder]
+    if (os || cpu)
+      throw new Error(`${folder} runs only on some systems, so the wheel cannot have the tag ${tag}`)
+    const peers = Object.keys(peerDependencies ?? {}).filter(
+      (name) => !peerDependenciesMeta?.[name]?.optional,
+    )
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
+      folders.add(locate(name, `${folder}/`))
+  }
+  return folders
+}
+
+function describeWheel({ version, description, license }) {
+  const project = readProjectTable('project')
+  const { test: _test, ...extras } = readProjectTable('project.optional-dependencies')
+  const commands = { ...readProjectTable('project.scripts'), celeriac: `${platform}.__main__:main` }
+  return {
+    METADATA: [
+      'Metadata-Version: 2.1',
+      'Name: celeriac',
+      `Version: ${version}`,
+      `Summary: ${description}`,
+      `License: ${license}`,
+      `Requires-Python: ${project['requires-python']}`,
+      ...project.dependencies.map((requirement) => `Requires-Dist: ${requirement}`),
+      ...Object.entries(extras).flatMap(([extra, requirements]) => [
+        `Provides-Extra: ${extra}`,
+        ...requirements.map((requirement) => {
+          const [name, marker] = requirement.split(/; */)
+          return `Requires-Dist: ${name}; ${marker ? `(${marker}) and ` : ''}extra == "${extra}"`
+        }),
+      ]),
+    ],
+    WHEEL: ['Wheel-Version: 1.0', 'Generator: celeriac', 'Root-Is-Purelib: true', `Tag: ${tag}`],
+    'entry_points.txt': ['[console_scripts]', ...Object.entries(commands).map((pair) => pair.join(' = '))],
+  }
+}
+
+/** The texts and lists of texts in a table of pyproject.toml. A test compares the result with Python's own parser. */
+function readProjectTable(name) {
+  const text = readFileSync(join(root, 'packages/operators/pyproject.toml'), 'utf8').replaceAll(
+    /(^| )# .*/gm,
+    '',
+  )
+  const table = text.split(/^(?=\[)/m).find((each) => each.startsWith(`[${name}]`))
+  const entries = [...table.matchAll(/^([\w-]+) = ("[^"]*"|\[(?:"[^"]*"|[\s,])*\])/gm)]
+  return Object.fromEntries(entries.map(([, key, value]) => [key, JSON.parse(value.replace(/,\s*\]$/, ']'))]))
+}
