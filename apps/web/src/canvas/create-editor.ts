@@ -38,6 +38,7 @@ export async function createEditor({ content, calls, host }: NewEditor): Promise
     goTo: null,
     readOnly: null,
     problems: [],
+    unreadFields: [],
     fallbackName: null,
     isStartingTrial: false,
     runningTrial: null,

@@ -12,7 +12,7 @@ import {
 } from '../document/commands/index.ts'
 import { AfterField } from '../forms/after-field.tsx'
 import { MetadataFields, OperatorDefaultsFields, StartPausedField } from '../forms/dag-fields.tsx'
-import { DraftScope } from '../forms/drafts.tsx'
+import { DraftForm } from '../forms/drafts.tsx'
 import { FieldFrame } from '../forms/field-frame.tsx'
 import { readScalar, showValue } from '../forms/param-kind.ts'
 import { ParametersField } from '../forms/parameters-field.tsx'
@@ -58,7 +58,7 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
         <p>{t('dag.counts', { operators: document.operators.size, edges: document.edges.length })}</p>
       </header>
       <fieldset disabled={isOff} className={styles['fields']}>
-        <DraftScope name="dag" isRoot>
+        <DraftForm name="dag">
           <FieldFrame label={t('dag.name')} description={t('dag.nameMore')}>
             {(names) => (
               <TypedInput<string>
@@ -126,7 +126,7 @@ export function DocumentPanel({ name }: DocumentPanelProps) {
           <OperatorDefaultsFields {...fields} />
           <SchedulingFields {...fields} otherwise={t('settings.notSet')} />
           <NotifyField {...section('notify')} />
-        </DraftScope>
+        </DraftForm>
       </fieldset>
       <p className="hint">{t('dag.hint')}</p>
     </section>

@@ -33,6 +33,14 @@ export type Shown = 'canvas' | 'split' | 'text' | 'list'
 export type TrialScope =
   { readonly kind: 'all' } | { readonly kind: 'only' | 'to'; readonly operator: string }
 
+/** A field whose text could not be read, so the document still has the earlier value. */
+export interface UnreadField {
+  /** The name of its `DraftForm`. */
+  readonly form: string
+  readonly operator: string | undefined
+  readonly message: string
+}
+
 export interface EditorState {
   readonly document: DagDocument
   /** Null while it is behind the document, or the document behind it. */
@@ -55,6 +63,7 @@ export interface EditorState {
   /** Why nothing can be changed, in words; null: it can. */
   readonly readOnly: string | null
   readonly problems: readonly ProblemView[]
+  readonly unreadFields: readonly UnreadField[]
   /** What writes the text broke down: nothing more can be changed. */
   readonly failure: string | null
   /** The last step was written anew as a whole, without its comments. */

@@ -73,7 +73,11 @@ export function OperatorPanel({
   const document = useEditorState((state) => state.document)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
   const faults = useWithTrialFault(useFaults(operator), operator)
-  const [tab, setTab] = useState<'params' | 'settings'>('params')
+  const [tab, setTab] = useState<'params' | 'settings'>(() =>
+    editor.store.getState().unreadFields.some(({ form }) => form === `settings ${operator.id}`)
+      ? 'settings'
+      : 'params',
+  )
   const { id, algoName, taskName, flow } = operator
   const defaults = useEditorState((state) => readKey(state.document, 'operator_defaults'))
   const found = manifestOf(algorithms, operator)

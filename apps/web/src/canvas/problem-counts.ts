@@ -4,10 +4,12 @@ import { problemText, warningText } from '../text/server-text.ts'
 import { useTrialResults } from '../trial/use-trials.ts'
 import { useEditorState, type EditorState } from './editor-state.ts'
 import { useTitles } from './titles.ts'
+import { useUnreadProblems } from './unread-fields.ts'
 
 /** The problems of the document, and the warnings of the results that are still current. */
 export function useProblems(): readonly (EditorState['problems'][number] & ShownProblem)[] {
   const problems = useEditorState((state) => state.problems)
+  const unread = useUnreadProblems()
   const results = useTrialResults()
   const titles = useTitles()
   return useMemo(() => {
@@ -22,8 +24,11 @@ export function useProblems(): readonly (EditorState['problems'][number] & Shown
           text: warningText(warning, titles.operator),
         })),
     )
-    return [...problems.map((problem) => ({ ...problem, text: problemText(problem) })), ...warnings]
-  }, [problems, results, titles])
+    return [
+      ...[...unread, ...problems].map((problem) => ({ ...problem, text: problemText(problem) })),
+      ...warnings,
+    ]
+  }, [unread, problems, results, titles])
 }
 
 const runWarning = { severity: 'warning', path: '', line: null, column: null, suggestion: null } as const

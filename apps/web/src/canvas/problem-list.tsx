@@ -8,6 +8,7 @@ import { useProblems } from './problem-counts.ts'
 import { withSuggestion } from './problem-places.ts'
 import styles from './problem-list.module.css'
 import { useTitles } from './titles.ts'
+import { unreadCode } from './unread-fields.ts'
 
 export interface ProblemListProps {
   /** Leads to a place of the text, for problems that no operator has. */
@@ -40,9 +41,10 @@ export function ProblemList({ onShowText }: ProblemListProps) {
               type="button"
               className={styles['problem']}
               onClick={() => {
-                if (operator === null) onShowText(problem)
+                if (operator === null && problem.code !== unreadCode) onShowText(problem)
                 else {
-                  show(editor, operator)
+                  if (operator === null) editor.select([])
+                  else show(editor, operator)
                   editor.host.openForm()
                 }
               }}

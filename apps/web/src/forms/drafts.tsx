@@ -1,22 +1,83 @@
 /** Keeps input that the document cannot hold yet, such as invalid JSON or a row without a name, while its form is closed. */
-import { createContext, useContext, useMemo, useState, type ReactNode } from 'react'
-import { EditorContext, type Editor } from '../canvas/editor-state.ts'
+import {
+  createContext,
+  useCallback,
+  useContext,
+  useEffect,
+  useLayoutEffect,
+  useMemo,
+  useRef,
+  useState,
+  type ReactNode,
+} from 'react'
+import { EditorContext, type Editor, type UnreadField } from '../canvas/editor-state.ts'
 
 const draftsByEditor = new WeakMap<Editor, Map<string, unknown>>()
 
 /** Null outside of a scope, where nothing is kept. */
 const PathContext = createContext<string | null>(null)
 
+/** Reports an unreadable field, and returns the function that withdraws the report. */
+const ReportContext = createContext<((message: string) => () => void) | null>(null)
+
 interface DraftScopeProps {
   /** Unique among its siblings. */
   readonly name: string
-  readonly isRoot?: boolean
   readonly children: ReactNode
 }
 
-export function DraftScope({ name, isRoot = false, children }: DraftScopeProps) {
-  const outer = useContext(PathContext) ?? (isRoot ? '' : null)
+export function DraftScope({ name, children }: DraftScopeProps) {
+  const outer = useContext(PathContext)
   return <PathContext value={outer === null ? null : `${outer}\n${name}`}>{children}</PathContext>
+}
+
+function changeUnread(
+  editor: Editor | null,
+  change: (fields: readonly UnreadField[]) => UnreadField[],
+): void {
+  if (editor !== null) editor.set({ unreadFields: change(editor.store.getState().unreadFields) })
+}
+
+/**
+ * The outermost scope. Its unreadable fields stay errors while it is closed. When it opens, the fields report again,
+ * because an undo may have replaced their text. Layout effects run before the fields' effects in both cases.
+ */
+export function DraftForm({ name, operator, children }: DraftScopeProps & { readonly operator?: string }) {
+  const editor = useContext(EditorContext)
+  const isOpen = useRef(false)
+  useLayoutEffect(() => {
+    isOpen.current = true
+    changeUnread(editor, (fields) => fields.filter(({ form }) => form !== name))
+    return () => {
+      isOpen.current = false
+    }
+  }, [editor, name])
+  const report = useCallback(
+    (message: string) => {
+      const field = { form: name, operator, message }
+      changeUnread(editor, (fields) => [...fields, field])
+      return () => {
+        if (isOpen.current) changeUnread(editor, (fields) => fields.filter((each) => each !== field))
+      }
+    },
+    [editor, name, operator],
+  )
+  return (
+    <ReportContext value={report}>
+      <PathContext value={name}>{children}</PathContext>
+    </ReportContext>
+  )
+}
+
+/** Blocks Run and Publish while there is a message. The label defaults to that of the enclosing field. */
+export function useUnreadReport(message: string | undefined, label: string | undefined): void {
+  const report = useContext(ReportContext)
+  const path = useContext(PathContext)
+  const name = label ?? path?.split('\n')[1]
+  useEffect(
+    () => (message === undefined ? undefined : report?.(`${name}: ${message}`)),
+    [report, name, message],
+  )
 }
 
 /** As `useState`, but the state is still there when the form is opened again. */

@@ -14,7 +14,7 @@ import type { DagDocument, Operator } from '../document/document.ts'
 import { usePreviewed } from '../preview/preview-state.ts'
 import { StepForm } from '../steps/step-form.tsx'
 import { findInputColumns } from './columns-at.ts'
-import { DraftScope } from './drafts.tsx'
+import { DraftForm } from './drafts.tsx'
 import { FlowForm } from './flow-form.tsx'
 import { FormScopeContext, type FormScope } from './form-scope.ts'
 import { GuessNote } from './guess-note.tsx'
@@ -57,7 +57,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
     change(field, value, (now) => setParam(now, { id, name, value }))
   const shared = { faults, onChange }
   return (
-    <DraftScope name={`operator ${id}`} isRoot>
+    <DraftForm name={`operator ${id}`} operator={id}>
       <FormScopeContext value={scope}>
         <ReferenceChoicesContext value={() => referenceChoices(editor.store.getState().document, id)}>
           {manifest !== undefined && isPythonStep(algoName) ? (
@@ -83,7 +83,7 @@ export function OperatorForm({ dag, operator, manifest, faults }: OperatorFormPr
           )}
         </ReferenceChoicesContext>
       </FormScopeContext>
-    </DraftScope>
+    </DraftForm>
   )
 }
 

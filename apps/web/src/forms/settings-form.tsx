@@ -2,7 +2,7 @@ import { triggerRules, type JsonObject, type JsonValue } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { isWait, needsNoWorker } from '../document/flow-operators.ts'
 import { numberIn, objectIn } from '../document/json.ts'
-import { DraftScope } from './drafts.tsx'
+import { DraftForm } from './drafts.tsx'
 import { FieldFrame } from './field-frame.tsx'
 import styles from './forms.module.css'
 import { FailureFields, ForEachFields, SwitchField, type SettingsFormProps } from './outcome-fields.tsx'
@@ -14,9 +14,9 @@ import { TypedInput } from './typed-input.tsx'
 
 /** When and how often an operator runs. */
 export const SettingsForm = (props: SettingsFormProps) => (
-  <DraftScope key={props.operator.id} name={`settings ${props.operator.id}`} isRoot>
+  <DraftForm key={props.operator.id} name={`settings ${props.operator.id}`} operator={props.operator.id}>
     <SettingsFields {...props} />
-  </DraftScope>
+  </DraftForm>
 )
 
 function SettingsFields(props: SettingsFormProps) {

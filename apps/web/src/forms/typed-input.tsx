@@ -1,6 +1,6 @@
 import { useContext, type ChangeEvent, type InputHTMLAttributes } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useDraft } from './drafts.tsx'
+import { useDraft, useUnreadReport } from './drafts.tsx'
 import styles from './forms.module.css'
 import { Unreadable } from './read-typed.ts'
 import { completeReference, ReferenceChoicesContext } from './reference-choices.ts'
@@ -48,6 +48,7 @@ export function TypedInput<Value>(props: TypedInputProps<Value>) {
   const reading = draft === null ? null : interpret(draft)
   const typed = reading !== null && textOf(reading.meant) === textOf(value) ? draft : null
   const message = typed === null ? undefined : reading?.message
+  useUnreadReport(message, rest['aria-label'])
   const choices = useContext(ReferenceChoicesContext)
   const suggestions =
     (typed !== null && choices !== null ? completeReference(typed.text, choices) : null) ?? usual

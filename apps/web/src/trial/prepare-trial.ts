@@ -1,6 +1,7 @@
 import type { ProblemView } from '@celeriac/contracts/http'
 import { api } from '../api/client.ts'
 import { documentBodyOf, type Editor, type TrialScope } from '../canvas/editor-state.ts'
+import { listUnreadProblems } from '../canvas/unread-fields.ts'
 import { removeOperators } from '../document/commands/index.ts'
 import type { DagDocument } from '../document/document.ts'
 import { reachedFrom } from '../document/ports.ts'
@@ -30,12 +31,20 @@ export async function prepareTrial(editor: Editor, scope: TrialScope): Promise<P
     parameters = [],
     reads_interval: readsInterval = false,
   } = await api.validateDag(documentBodyOf(editor, text))
+  const needed = new Set(
+    scope.kind === 'all'
+      ? document.operators.keys()
+      : [scope.operator, ...reachedFrom(document, scope.operator, 'upstream')],
+  )
+  const unread = listUnreadProblems(editor.store.getState()).find(
+    ({ operator_id: id }) => id === undefined || needed.has(id),
+  )
+  if (unread !== undefined) return { obstacle: unread, problems }
   const errors = problems.filter(({ severity }) => severity === 'error')
   const [first] = errors
   if (first === undefined) return { scope, text, document, declared: parameters, readsInterval }
   if (scope.kind === 'all') return { obstacle: first, problems }
 
-  const needed = new Set([scope.operator, ...reachedFrom(document, scope.operator, 'upstream')])
   const own = errors.find(({ operator_id: id }) => id !== undefined && needed.has(id))
   if (own !== undefined) return { obstacle: own, problems }
   const others = [...document.operators.keys()].filter((id) => !needed.has(id))

@@ -2,6 +2,7 @@ import { useMutation, useQuery } from '@tanstack/react-query'
 import { useId, useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api, ApiError } from '../../api/client.ts'
+import { useUnreadProblems } from '../../canvas/unread-fields.ts'
 import { DocumentComparison } from '../../compare/document-comparison.tsx'
 import { Button } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -85,7 +86,8 @@ export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogP
   // Without a schedule, a name that was just typed need not wait for its plan: with version 0, the server replaces nothing.
   const isHarmless =
     knownName === null && current === null && readTopKey(candidate.document.data, 'schedule') === undefined
-  const isPlanned = plan.isPending ? isHarmless : plan.data?.outcome != null
+  const unread = useUnreadProblems().map((problem) => ({ ...problem, path: problem.operator_id ?? '' }))
+  const isPlanned = unread.length === 0 && (plan.isPending ? isHarmless : plan.data?.outcome != null)
   const isReady = name !== '' && text !== null && isPlanned && !publish.isPending && !rename.isPending
   return (
     <Dialog
@@ -178,7 +180,12 @@ export function PublishDialog({ publishing, candidate, onNamed }: PublishDialogP
             {({ schedules }) => (
               <>
                 <Loaded from={plan}>
-                  {(loaded) => <PublishEffects plan={loaded} schedules={schedules} />}
+                  {(loaded) => (
+                    <PublishEffects
+                      plan={unread.length === 0 ? loaded : { problems: unread, outcome: null }}
+                      schedules={schedules}
+                    />
+                  )}
                 </Loaded>
                 <h3>{current === null ? t('publish.first') : t('compare.withOpen', { version })}</h3>
                 <DocumentComparison before={current?.text ?? ''} after={text} />

@@ -92,6 +92,7 @@ export function focusForm(form: HTMLElement | null): void {
       find('[aria-invalid=true]') ??
       find('[role=tabpanel] :is(input, select, textarea, [contenteditable=true])') ??
       find('section :is(input, select, textarea, button)')
+    field?.closest('details')?.setAttribute('open', '')
     field?.focus()
   })
 }
