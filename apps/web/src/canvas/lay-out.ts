@@ -4,6 +4,7 @@ import { operatorSize } from '../graph/graph-data.ts'
 import { LayoutClient, type Places } from '../workers/layout-client.ts'
 import type { Editor } from './editor-state.ts'
 import { fitAll } from './navigate.ts'
+import { uncoverOperators } from './note-places.ts'
 
 const client = new LayoutClient()
 
@@ -25,7 +26,7 @@ export function layOut(editor: Editor): void {
   void layoutOf(document, (id) => document.operators.get(id)?.at ?? places.get(id) ?? null, ids).then(
     (laid) => {
       if (laid === null) return
-      editor.change((now) => placeOperators(now, laid))
+      editor.change((now) => uncoverOperators(placeOperators(now, laid), places))
       fitAll(editor)
     },
   )
