@@ -23,6 +23,7 @@ import { useEditor, useEditorState, type Editor } from './editor-state.ts'
 import styles from './canvas.module.css'
 import { entryOf } from './palette-entries.ts'
 import { dragType } from './palette.tsx'
+import { PlaceByClick } from './place-by-click.tsx'
 import { useProblemCounts } from './problem-counts.ts'
 import { useTitles } from './titles.ts'
 
@@ -34,6 +35,7 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
   const selected = useEditorState((state) => state.selected)
   const edge = useEditorState((state) => state.edge)
   const isOff = useEditorState((state) => state.readOnly !== null || state.fault !== null)
+  const isPlacing = useEditorState((state) => state.placing !== null)
   const operators = useDrawnOperators(document)
   const notes = useMemo(() => readNotes(document), [document])
   const view = useRef<GraphView | null>(null)
@@ -104,6 +106,7 @@ export function Canvas({ onReady }: { readonly onReady: (view: GraphView) => voi
           />
         </OperatorStatesContext>
       </OperatorMarksContext>
+      {isPlacing && <PlaceByClick />}
       {operators.length === 0 && <TemplateGallery isOff={isOff} />}
     </div>
   )
@@ -214,6 +217,7 @@ function useEditing(): GraphEditing {
         editor.set({ popup: { kind: 'add', screen, at: null, from } })
       },
       onAddNote: () => addNote(editor),
+      onPlaceNote: (note) => editor.set({ placing: { note } }),
       onNote: (id, change, burst) =>
         editor.change((document) => changeNote(document, id, change), burst && `${burst} ${id}`),
       onOpen: (id) => {

@@ -35,6 +35,7 @@ export async function createEditor({ content, calls, host }: NewEditor): Promise
     isFocusOn: false,
     places: new Map(),
     popup: null,
+    placing: null,
     goTo: null,
     readOnly: null,
     problems: [],

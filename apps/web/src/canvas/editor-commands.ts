@@ -12,6 +12,7 @@ import {
   Keyboard,
   LayoutList,
   Maximize,
+  Move,
   Network,
   Pencil,
   Play,
@@ -204,6 +205,14 @@ const table = [
   command('moveRight', 'edit', { keys: ['ArrowRight'], whyNot: all(writable, chosen), run: move(10, 0) }),
   command('moveUp', 'edit', { keys: ['ArrowUp'], whyNot: all(writable, chosen), run: move(0, -10) }),
   command('moveDown', 'edit', { keys: ['ArrowDown'], whyNot: all(writable, chosen), run: move(0, 10) }),
+  command('place', 'edit', {
+    icon: Move,
+    whyNot: all(writable, chosen),
+    run: ({ host, set }) => {
+      if (document.querySelector('[data-canvas]') === null) host.show('canvas')
+      set({ placing: 'selection' })
+    },
+  }),
   command('alignLeft', 'edit', {
     icon: AlignVerticalJustifyCenter,
     whyNot: all(writable, two),

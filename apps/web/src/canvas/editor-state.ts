@@ -58,6 +58,8 @@ export interface EditorState {
   /** Of a layout, for operators that the document gives no place. */
   readonly places: ReadonlyMap<string, Point>
   readonly popup: Popup | null
+  /** The next click on the canvas moves this note, or the selected operators. */
+  readonly placing: { readonly note: string } | 'selection' | null
   /** Where the text editor is to go: a place of the text, once for each such object. */
   readonly goTo: { readonly offset: number } | null
   /** Why nothing can be changed, in words; null: it can. */

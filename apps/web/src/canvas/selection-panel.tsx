@@ -5,6 +5,7 @@ import { useEditor, useEditorState } from './editor-state.ts'
 import styles from './operator-panel.module.css'
 
 const offered: readonly CommandId[] = [
+  'place',
   'alignLeft',
   'alignTop',
   'layOut',

@@ -23,6 +23,7 @@ export interface GraphEditing {
   readonly onAddAt: (place: Point, screen: Point) => void
   readonly onAddAfter: (from: PortPlace, screen: Point) => void
   readonly onAddNote: () => void
+  readonly onPlaceNote: (id: string) => void
   /** Changes of one `burst` that follow each other closely are undone together. */
   readonly onNote: (id: string, change: NoteChange, burst?: string) => void
   readonly onOpen: (id: string) => void

@@ -1,5 +1,5 @@
 import { useReactFlow, ViewportPortal } from '@xyflow/react'
-import { GripHorizontal, X } from 'lucide-react'
+import { GripHorizontal, Move, X } from 'lucide-react'
 import { useContext, useRef, useState, type KeyboardEvent, type PointerEvent } from 'react'
 import { useTranslation } from 'react-i18next'
 import type { Point } from '../document/document.ts'
@@ -73,6 +73,15 @@ export function StickyNote({ note }: { readonly note: CanvasNote }) {
                 }}
               >
                 <GripHorizontal size={15} aria-hidden />
+              </button>
+              <button
+                type="button"
+                style={target}
+                aria-label={t('note.place')}
+                title={t('note.place')}
+                onClick={() => editing.onPlaceNote(note.id)}
+              >
+                <Move size={14} aria-hidden />
               </button>
               <button
                 type="button"

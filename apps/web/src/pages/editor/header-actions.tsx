@@ -30,6 +30,7 @@ const views: readonly (readonly [Shown, typeof Network, CommandId])[] = [
 const inMenu: readonly CommandId[] = [
   'dagSettings',
   'layOut',
+  'place',
   'fit',
   'focus',
   'versions',
