@@ -98,6 +98,20 @@ test('ten operators are legible beside an output, in the editor and on the page 
   await keyboard.press('Control+z')
   expect(await note.inputValue()).toBe(text)
 
+  // Notes and operators also move without dragging.
+  const placeByClick = async (moved) => {
+    await page.getByText('Click the new position').waitFor()
+    await page.mouse.click(250, 200)
+    await expect.poll(async () => (await moved.boundingBox()).y).toBeLessThan(200)
+    await button('Undo (Ctrl Z)').click()
+    await expect.poll(async () => (await moved.boundingBox()).y).toBeGreaterThan(200)
+  }
+  await button('Place the note with a click').click()
+  await placeByClick(page.getByRole('note'))
+  await operatorNamed(page, 'Split data').click({ button: 'right' })
+  await page.getByRole('option', { name: 'Place with a click' }).click()
+  await placeByClick(operatorNamed(page, 'Split data'))
+
   const run = await runTrial(page, platform.api, async () => {
     await button('Run draft').click()
     await button('Run with effects').click()
@@ -110,7 +124,13 @@ test('ten operators are legible beside an output, in the editor and on the page 
   await expect.poll(() => measure(page)).toEqual(legible)
   expect(await console.findings()).toEqual([])
 
-  await page.getByRole('button', { name: /^1 warning/ }).click()
+  const status = page.getByRole('button', { name: /^1 warning/ })
+  expect(
+    await status.evaluate((bar) =>
+      [bar, ...bar.children].some((each) => each.scrollWidth > each.clientWidth),
+    ),
+  ).toBe(false)
+  await status.click()
   await button('Tick Row-wise in Python').click()
   await operatorNamed(page, 'Split data').click()
   await button('Add an operator after Split data, held out').press('Enter')

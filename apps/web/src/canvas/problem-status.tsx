@@ -26,9 +26,5 @@ export function ProblemsStatus() {
       skipped > 0 &&
       t('skippedCount', { skipped, all: previewed.size }),
   ]
-  return (
-    <span aria-live="polite" className="ellipsis" title={parts.filter(Boolean).join(' · ')}>
-      {parts.filter(Boolean).join(' · ')}
-    </span>
-  )
+  return <span aria-live="polite">{parts.filter(Boolean).join(' · ')}</span>
 }
