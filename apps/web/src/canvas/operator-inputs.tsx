@@ -1,9 +1,10 @@
 import type { AlgorithmManifest } from '@celeriac/dag'
-import { X } from 'lucide-react'
+import { ChevronDown, ChevronRight, X } from 'lucide-react'
+import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { disconnect } from '../document/commands/index.ts'
 import type { PortPlace } from '../graph/port.tsx'
-import { IconButton } from '../ui/button.tsx'
+import { Button, IconButton } from '../ui/button.tsx'
 import { useEditor, useEditorState } from './editor-state.ts'
 import styles from './operator-panel.module.css'
 import { useTitles } from './titles.ts'
@@ -17,10 +18,29 @@ export interface OperatorInputsProps {
 export function OperatorInputs({ operator, manifest }: OperatorInputsProps) {
   const { t } = useTranslation('editor')
   const titles = useTitles()
+  const edges = useEditorState((state) => state.document.edges)
+  const [isUnfolded, setUnfolded] = useState(false)
+  // Several unused inputs would push the parameters out of view.
+  const wired = new Set(edges.filter(({ target }) => target === operator).map(({ targetPort }) => targetPort))
+  const spare = manifest.inputs.slice(1).filter(({ index, required }) => !required && !wired.has(index))
+  const canFold = spare.length > 1
+  const shown = manifest.inputs.filter((input) => !canFold || isUnfolded || !spare.includes(input))
   return (
     <div className={styles['inputs']} role="group" aria-label={t('panel.inputs')}>
-      <h3>{t('panel.inputs')}</h3>
-      {manifest.inputs.map(({ index, type, required }) => {
+      <div className={styles['heading']}>
+        <h3>{t('panel.inputs')}</h3>
+        {canFold && (
+          <Button
+            look="quiet"
+            icon={isUnfolded ? ChevronDown : ChevronRight}
+            aria-expanded={isUnfolded}
+            onPress={() => setUnfolded(!isUnfolded)}
+          >
+            {t('panel.spareInputs', { total: spare.length })}
+          </Button>
+        )}
+      </div>
+      {shown.map(({ index, type, required }) => {
         const port: PortPlace = { operator, side: 'in', index }
         return (
           <div key={index}>
