@@ -2,6 +2,8 @@ import { Handle, NodeToolbar, Position, type Node, type NodeHandle, type NodePro
 import { CircleAlert, History, Pencil, TriangleAlert } from 'lucide-react'
 import { memo, useContext, useMemo, useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../api/client.ts'
+import { useRead } from '../api/queries.ts'
 import { errorText } from '../text/server-text.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
 import { nodeSize, placePort, portHeight } from './geometry.ts'
@@ -67,9 +69,13 @@ export const OperatorNode = memo(function OperatorNode({
   const change = results?.get(id)?.change ?? null
   const mark = problems.get(id)
   const isChinese = i18n.language === 'zh'
+  const readsDataset = Object.values(manifest?.params.properties ?? {}).some(
+    (spec) => spec['format'] === 'dataset-id',
+  )
+  const datasets = useRead(requests.listDatasets({ limit: 200 }), { isOff: !readsDataset }).data?.items
   const summary = useMemo(
-    () => written && summarizeOperator(written, manifest, { t, isChinese }),
-    [written, manifest, t, isChinese],
+    () => written && summarizeOperator(written, manifest, { t, isChinese, datasets }),
+    [written, manifest, t, isChinese, datasets],
   )
   const error = state?.error == null || state.state !== 'failed' ? null : errorText(state.error)
   const line = error ?? (summary || subtitle)

@@ -1,3 +1,4 @@
+import type { DatasetView } from '@celeriac/contracts/http'
 import type { JsonValue } from '@celeriac/core'
 import type { AlgorithmManifest } from '@celeriac/dag'
 import type { TFunction } from 'i18next'
@@ -64,6 +65,7 @@ function summarizeCode(code: string): string {
 interface Wording {
   readonly t: TFunction<'canvas'>
   readonly isChinese: boolean
+  readonly datasets?: readonly DatasetView[] | undefined
 }
 
 /** An operator's settings in one line. Without any, or if they are sensitive, it is the description of its algorithm. */
@@ -85,7 +87,7 @@ export function summarizeOperator(
 function listSettings(
   { params }: Operator,
   manifest: AlgorithmManifest,
-  { t, isChinese }: Wording,
+  { t, isChinese, datasets }: Wording,
 ): string[] {
   const kind = shortName(manifest.algo_name)
   const specs = manifest.params.properties
@@ -113,7 +115,10 @@ function listSettings(
     .toSorted(([a], [b]) => Number(required.includes(b)) - Number(required.includes(a)))
     .map(([name, spec]) => {
       const key = findKey(name)
-      const value = key === undefined || spec['x-ui'] === true ? '' : formatValue(params[key])
+      const written = key === undefined || spec['x-ui'] === true ? '' : formatValue(params[key])
+      const dataset =
+        spec['format'] === 'dataset-id' ? datasets?.find(({ id }) => String(id) === written) : undefined
+      const value = dataset?.name || written
       const titles = { ...spec, ...objectIn(objectIn(spec['x-alias-specs'])[key ?? name]) }
       const title = formatValue(objectIn(titles)[isChinese ? 'x-cn-title' : 'title'])
       return value === '' ? '' : value === 'true' ? title : `${title}${isChinese ? '：' : ': '}${value}`

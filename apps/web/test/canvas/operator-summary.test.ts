@@ -8,7 +8,11 @@ import { loadTexts } from '../../src/text/texts.ts'
 async function summarize(details, language = 'en') {
   await loadTexts(language)
   const operator = readDocument({ dag: { operator_details: { one: details } } }).operators.get('one')
-  const wording = { t: i18next.getFixedT(language, 'canvas'), isChinese: language === 'zh' }
+  const wording = {
+    t: i18next.getFixedT(language, 'canvas'),
+    isChinese: language === 'zh',
+    datasets: [{ id: 40, name: 'credit' }],
+  }
   return summarizeOperator(operator, manifestOf(catalog, operator), wording)
 }
 
@@ -18,6 +22,8 @@ test.each([
   ['split', { ext1: 0.3 }, '70% held out'],
   ['split', { test: '${{ parameters.share }}' }, 'Held-out share: ${{ parameters.share }}'],
   ['read_file', { dataset: 5 }, 'Data set: 5'],
+  ['read_file', { dataset: 40 }, 'Data set: credit'],
+  ['read_file', { data_id: '40' }, 'Data set: credit'],
   ['sql', { query: 'SELECT *\n  FROM t1' }, 'SELECT * FROM t1'],
   ['join', { keys: ['id', 'day'] }, 'inner · id, day'],
   ['gbdt', { n_estimators: 5, target: 'risk' }, 'Label column: risk · Trees: 5'],
