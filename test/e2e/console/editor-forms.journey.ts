@@ -3,7 +3,7 @@ import { dataSet } from '@celeriac/testkit'
 import type { Browser } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Console, startBrowser } from '../../support/browser.ts'
-import { edgesOf, newestOf, publish, registerDag, runTrial } from '../../support/editor.ts'
+import { edgesOf, newestOf, operatorNamed, publish, registerDag, runTrial } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
 
 let platform: Platform
@@ -59,19 +59,46 @@ test('pickers guess from the nearest preview and say so, until a draft run knows
   const guess = page.getByText('The suggested columns are a guess').first()
   await expect.poll(offered).toEqual(['amount', 'risk'])
   await guess.waitFor()
-  await runTrial(page, platform.api, () => page.getByRole('button', { name: 'Run draft' }).click())
+  await operatorNamed(page, 'Read file').getByText('Data set: credit').waitFor()
+  // The plan of an older scheduler lists no effects, which does not mean that there are none.
+  await page.route(/\/run-plans\?/, async (route) => {
+    const plan = await (await route.fetch()).json()
+    await route.fulfill({ json: { ...plan, effects: undefined } })
+  })
+  await page.getByRole('button', { name: 'Run draft' }).click()
+  const question = page.getByRole('dialog', { name: 'The effects of this run are unknown' })
+  await runTrial(page, platform.api, () => question.getByRole('button', { name: 'Run with effects' }).click())
   await expect.poll(offered).toEqual(['amount', 'risk', 'monthly'])
   await guess.waitFor({ state: 'detached' })
   expect(await console.findings()).toEqual([])
   await console.close()
 })
 
-test('a mistyped number is an error, 1.0 stays a float, and each click adds one wired operator', async () => {
+test('unreadable input is an error, 1.0 stays a float, and each click adds one wired operator', async () => {
   const console = await openTrainer('clicks')
   const { page } = console
   const trees = page.getByRole('textbox', { name: 'Trees' })
   await trees.fill('1,5')
   await page.getByRole('button', { name: /^Errors: 1/ }).waitFor()
+  await trees.fill('6')
+  await page.getByRole('button', { name: /^Errors: 1/ }).waitFor({ state: 'detached' })
+
+  // The document cannot hold this number. It blocks the draft even while its form is closed.
+  await trees.fill('1e999')
+  await operatorNamed(page, 'SQL').click()
+  expect(await page.getByRole('button', { name: /^Errors: 1/ }).count()).toBe(1)
+  const inputs = page.getByRole('button', { name: /^SQL, t\d/ })
+  await expect.poll(() => inputs.count()).toBe(1)
+  await page.getByRole('button', { name: '3 optional inputs' }).click()
+  await expect.poll(() => inputs.count()).toBe(4)
+  await page.getByRole('button', { name: 'Publish', exact: true }).click()
+  const dialog = page.getByRole('dialog')
+  await dialog.getByText('Trees: 1e999 is too large').waitFor()
+  expect(await dialog.getByRole('button', { name: 'Publish', exact: true }).isDisabled()).toBe(true)
+  await dialog.getByRole('button', { name: 'Cancel' }).click()
+  await page.getByRole('button', { name: 'Run draft' }).click()
+  await page.getByRole('alert').getByText('Trees: 1e999 is too large').waitFor()
+  expect(await trees.inputValue()).toBe('1e999')
   await trees.fill('15')
   await page.getByRole('combobox', { name: 'Features per split' }).fill('1.0')
 

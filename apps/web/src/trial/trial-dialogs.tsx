@@ -73,7 +73,7 @@ export function TrialDialogs({ starter }: { readonly starter: TrialStarter }) {
 }
 
 interface EffectsDialogProps {
-  readonly effects: readonly PlannedEffectView[]
+  readonly effects: readonly PlannedEffectView[] | null
   readonly starter: TrialStarter
   readonly isBusy: boolean
 }
@@ -84,7 +84,7 @@ function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
   const [isRemembered, setRemembered] = useState(false)
   return (
     <Dialog
-      title={t('trial.effects')}
+      title={t(effects === null ? 'trial.unknownEffects' : 'trial.effects')}
       onClose={starter.dismiss}
       actions={
         <Button
@@ -103,9 +103,15 @@ function EffectsDialog({ effects, starter, isBusy }: EffectsDialogProps) {
       }}
     >
       <Stack>
-        <p>{t('trial.effectsMore', { count: effects.length })}</p>
-        <EffectList effects={effects} titleOf={titles.operator} />
-        <Checkbox label={t('trial.remember')} isSelected={isRemembered} onChange={setRemembered} />
+        {effects === null ? (
+          <p>{t('trial.unknownEffectsMore')}</p>
+        ) : (
+          <>
+            <p>{t('trial.effectsMore', { count: effects.length })}</p>
+            <EffectList effects={effects} titleOf={titles.operator} />
+            <Checkbox label={t('trial.remember')} isSelected={isRemembered} onChange={setRemembered} />
+          </>
+        )}
         <Fault error={starter.error} />
       </Stack>
     </Dialog>

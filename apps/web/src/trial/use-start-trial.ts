@@ -24,7 +24,8 @@ interface PlannedTrial extends PreparedTrial {
 /** A question that must be answered before the trial starts. */
 export type TrialQuestion =
   | { readonly kind: 'values'; readonly trial: PreparedTrial; readonly given: RunValues }
-  | { readonly kind: 'effects'; readonly trial: PlannedTrial; readonly effects: readonly Effect[] }
+  /** `effects` is null if the plan does not list them, as with an older scheduler. */
+  | { readonly kind: 'effects'; readonly trial: PlannedTrial; readonly effects: readonly Effect[] | null }
   | {
       readonly kind: 'noInputs'
       readonly trial: PlannedTrial
@@ -113,18 +114,20 @@ export function useStartTrial(
   const plan = async (
     prepared: PreparedTrial,
     values: RunValues | null,
-    confirmed?: readonly Effect[],
+    confirmed?: readonly Effect[] | null,
   ): Promise<void> => {
     const { scope, text, document, declared, readsInterval } = prepared
     const asked = { scope, text, document, declared, readsInterval, values, isReal: confirmed !== undefined }
     try {
-      const [trial, { effects = [] }] = await findPlan(asked)
+      const [trial, { effects = null }] = await findPlan(asked)
       if (isDismissed.current) return
+      if (effects === null)
+        return confirmed === null ? await submit(trial) : setQuestion({ kind: 'effects', trial, effects })
       const chosen = effects.map((effect) => choices.current.get(effectKey(effect, trial)))
       const isAgreed =
         confirmed === undefined
           ? chosen.every((choice) => choice === false)
-          : effects.every(({ operator_id: id }) => confirmed.some((each) => each.operator_id === id))
+          : effects.every(({ operator_id: id }) => confirmed?.some((each) => each.operator_id === id))
       if (isAgreed) await submit(trial)
       // A real trial cannot reuse dry ones, so it is planned again.
       else if (chosen.every((choice) => choice === true)) await plan(prepared, values, effects)
@@ -166,7 +169,8 @@ export function useStartTrial(
     confirm({ isReal, isRemembered }) {
       if (question?.kind !== 'effects') return
       const { trial, effects } = question
-      if (isRemembered) for (const effect of effects) choices.current.set(effectKey(effect, trial), isReal)
+      if (isRemembered)
+        for (const effect of effects ?? []) choices.current.set(effectKey(effect, trial), isReal)
       void attempt(() => (isReal ? plan(trial, trial.values, effects) : submit({ ...trial, isReal: false })))
     },
     dismiss() {
