@@ -81,7 +81,16 @@ test('an acknowledgement covers the failures that were on the page, and can be u
   await fail()
   const page = await console.goto('/')
   await button(page, 'Run again').click()
-  await button(page.getByRole('dialog', { name: /^Run .*again/ }), 'Cancel').click()
+  const again = page.getByRole('dialog', { name: /^Run .*again/ })
+  await again.waitFor()
+  // The dialog stays open when a colleague takes its line off the list.
+  const [{ id }] = (await get('attention')).items
+  await inProcessCli(platform, 'acknowledge', id)
+  await page.getByText('1 acknowledged').waitFor()
+  expect(await again.count()).toBe(1)
+  await button(again, 'Cancel').click()
+  await inProcessCli(platform, 'acknowledge', id, '--undo')
+  await page.reload()
   await button(page, 'Acknowledge: 1 run of “late” failed').click()
   await page.getByLabel('Note').fill('Known <b>outage</b>')
   const later = await fail()

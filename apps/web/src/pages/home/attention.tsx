@@ -5,6 +5,7 @@ import { useTranslation } from 'react-i18next'
 import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { useSearchState } from '../../app/search.ts'
+import { useRunAgainDialog } from '../../run/again/run-again-button.tsx'
 import { Note } from '../../ui/fault.tsx'
 import { Select } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
@@ -26,6 +27,7 @@ export function Attention() {
     everyMs: 10_000,
   })
   const [choice, choose] = useState<Choice | null>(null)
+  const again = useRunAgainDialog()
   const acknowledged = attention.data?.items.filter((item) => item.acknowledgement !== undefined) ?? []
   return (
     <Card
@@ -46,19 +48,22 @@ export function Attention() {
       }
     >
       <Loaded from={attention}>
-        {(view) => <Causes view={view} isStale={attention.isError} onChoose={choose} />}
+        {(view) => (
+          <Causes view={view} isStale={attention.isError} onChoose={choose} onRunAgain={again.open} />
+        )}
       </Loaded>
       {acknowledged.length > 0 && (
         <details className={styles['acknowledged']}>
           <summary>{t('acknowledge.list', { shown: acknowledged.length })}</summary>
           <ul className={styles['causes']}>
             {acknowledged.map((item) => (
-              <Cause key={item.id} item={item} onChoose={choose} />
+              <Cause key={item.id} item={item} onChoose={choose} onRunAgain={again.open} />
             ))}
           </ul>
         </details>
       )}
       {choice !== null && <AcknowledgeDialog choice={choice} days={days} onClose={() => choose(null)} />}
+      {again.dialog}
     </Card>
   )
 }
@@ -68,6 +73,7 @@ interface CausesProps {
   /** The latest request failed, so the view is an earlier one. */
   readonly isStale: boolean
   readonly onChoose: (choice: Choice) => void
+  readonly onRunAgain: (run: { readonly runId: string }) => void
 }
 
 /** Unlike the id, this stays the same when another failure joins the item. */
@@ -80,7 +86,7 @@ const describeCause = ({
   since,
 }: AttentionItem): string => JSON.stringify([kind, subject, operator, code, version, since])
 
-function Causes({ view: { items, unknown, cut, at }, isStale, onChoose }: CausesProps) {
+function Causes({ view: { items, unknown, cut, at }, isStale, onChoose, onRunAgain }: CausesProps) {
   const { t, i18n } = useTranslation('home')
   const { short } = useFormats()
   const listOf = (sources: AttentionView['cut']): string =>
@@ -120,7 +126,7 @@ function Causes({ view: { items, unknown, cut, at }, isStale, onChoose }: Causes
           </li>
         ))}
         {lines.map(({ key, row, isGone }) => (
-          <Cause key={key} item={row} isGone={isGone} onChoose={onChoose} />
+          <Cause key={key} item={row} isGone={isGone} onChoose={onChoose} onRunAgain={onRunAgain} />
         ))}
       </ul>
       {cut.length > 0 && <Note tone="warn">{t('attention.cut', { sources: listOf(cut) })}</Note>}

@@ -1,11 +1,11 @@
 import type { AttentionItem } from '@celeriac/contracts/http'
 import { defaultTeam, roundFigures } from '@celeriac/core'
 import { Link, type LinkProps } from '@tanstack/react-router'
+import { RotateCw } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { useSession, useWhyNotInTeam } from '../../api/session.ts'
 import { Owner } from '../../app/teams.tsx'
 import { LinkButton } from '../../learn/link-button.tsx'
-import { RunAgainButton } from '../../run/again/run-again-button.tsx'
 import { errorText } from '../../text/server-text.ts'
 import { Button } from '../../ui/button.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
@@ -18,9 +18,10 @@ interface CauseProps {
   readonly item: AttentionItem
   readonly isGone?: boolean
   readonly onChoose: (choice: Choice) => void
+  readonly onRunAgain: (run: { readonly runId: string }) => void
 }
 
-export function Cause({ item, isGone = false, onChoose }: CauseProps) {
+export function Cause({ item, isGone = false, onChoose, onRunAgain }: CauseProps) {
   const { t } = useTranslation('home')
   const { number } = useFormats()
   const { kind, subject, count, since, last_at: lastAt, operator_id: operator, version } = item
@@ -31,7 +32,7 @@ export function Cause({ item, isGone = false, onChoose }: CauseProps) {
   const isShared =
     useSession().data?.caller?.teams !== undefined && item.team === undefined && kind !== 'failed_tasks'
   const whyNot = useWhyNotInTeam(isShared ? 'admin' : 'editor', isShared ? defaultTeam : item.team)
-  const { id, acknowledgement } = item
+  const { id, acknowledgement, run_id: runId } = item
   const action = acknowledgement === undefined ? 'acknowledge' : 'undo'
   const what = t(`kind.${kind}.title`, values)
   const title = t(`${action}.title`, { what })
@@ -81,8 +82,10 @@ export function Cause({ item, isGone = false, onChoose }: CauseProps) {
         )}
       </div>
       <span className={styles['actions']}>
-        {kind === 'failed_runs' && count === 1 && item.run_id !== undefined ? (
-          <RunAgainButton runId={item.run_id} label={t('attention.again')} whyNot={whyNot} />
+        {kind === 'failed_runs' && count === 1 && runId !== undefined ? (
+          <Button icon={RotateCw} whyNot={whyNot} onPress={() => onRunAgain({ runId })}>
+            {t('attention.again')}
+          </Button>
         ) : (
           <LinkButton {...next(item)}>{t(`kind.${kind}.next`, { count })}</LinkButton>
         )}
