@@ -7,6 +7,7 @@ import operator
 import random
 import re
 import shutil
+import threading
 import zipfile
 from collections import Counter, defaultdict
 from datetime import UTC, date, datetime, timedelta
@@ -156,6 +157,27 @@ def test_a_csv_for_spreadsheets_marks_what_they_would_change(tmp_path):
     assert [each[1] for each in found] == ["'" * (row["a"] in MARKED) + (row["a"] or "") for row in rows]
     assert {"-5", f"'{2**63 - 1}", "-1.5", "-0.10"} <= {cell for each in found for cell in each}
     assert len(read_csv(table.export("csv", filter=[{"column": "id", "op": "lt", "value": 0}]))) == 1
+
+
+def test_a_long_text_is_marked_only_if_it_is_a_formula(tmp_path):
+    texts = ["1" * 40, "1" * 41, "=" + "1" * 40, "MAY 5", "a=1"]
+    _, *found = read_csv(Table(tmp_path, pa.table({"a": texts})).export("spreadsheet"))
+    assert [cell.startswith("'") for (cell,) in found] == [True, False, True, True, False]
+
+
+def test_an_export_fails_if_an_early_flush_fails(tmp_path, monkeypatch):
+    table, has_failed = Table(tmp_path, pa.table({"a": [1]})), threading.Event()
+
+    def fail_once(uri):
+        if not has_failed.is_set():
+            has_failed.set()
+            raise OSError("the disk failed")
+
+    monkeypatch.setattr(storage, "flush", fail_once)
+    monkeypatch.setattr("celeriac.table_queries.task.write_parquet", lambda _, path: (path.touch(), has_failed.wait()))
+    with pytest.raises(OSError, match="the disk failed"):
+        table.export("parquet")
+    assert list((tmp_path / "exports/key").iterdir()) == []
 
 
 def test_filters_take_values_as_people_write_them(tmp_path):

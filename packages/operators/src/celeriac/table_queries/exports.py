@@ -57,8 +57,11 @@ def _mark_cell(column: Column) -> str:
     elif column.kind == "duration":
         is_changed = f"{column.stored} < 0"
     elif column.kind in _TEXT_KINDS:
-        is_value = f"length({text}) <= {_LONGEST_VALUE} AND regexp_matches({text}, '{LOOKS_LIKE_VALUE}')"
-        is_changed = f"regexp_matches({text}, '{FORMULA}') OR ({is_value})"
+        # Starting a match costs more than the match itself, so each cell meets only one pattern.
+        is_changed = (
+            f"CASE WHEN length({text}) <= {_LONGEST_VALUE} THEN regexp_matches({text}, '{FORMULA}|{LOOKS_LIKE_VALUE}') "
+            f"ELSE regexp_matches({text}, '{FORMULA}') END"
+        )
     else:
         return text
     return f"CASE WHEN {is_changed} THEN '''' || {text} ELSE {text} END"

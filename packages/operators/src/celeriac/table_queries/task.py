@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import os
 import shutil
+import threading
 import uuid
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -27,6 +29,7 @@ from .selection import Selection
 from .workbook import write_workbook
 
 MOST_REMOTE_BYTES = 100 << 30
+_FLUSH_EVERY_S = 0.2
 
 
 def run_table_query(task: dict[str, Any]) -> None:
@@ -116,12 +119,33 @@ def _publish(target: str, scratch: Path) -> Iterator[Path]:
     _require_room(uris.parent(uris.parent(target)))
     draft = folder / f".{uuid.uuid4()}"
     try:
-        yield draft
         if uris.is_local(target):
-            storage.flush(uris.from_path(draft))
+            with _keep_flushing(uris.from_path(draft)):
+                yield draft
             draft.replace(uris.to_path(target))
         else:  # An upload is visible only when it is complete.
+            yield draft
             with local_copies.skip_writes(), draft.open("rb") as file, storage.open_write(target) as upload:
                 shutil.copyfileobj(file, upload, 1 << 20)
     finally:
         draft.unlink(missing_ok=True)
+
+
+@contextmanager
+def _keep_flushing(uri: str) -> Iterator[None]:
+    """Flushes a file while it is being written, so that the last flush has little left to wait for."""
+    is_written = threading.Event()
+
+    def flush_until_written() -> None:
+        while not is_written.wait(_FLUSH_EVERY_S):
+            with suppress(FileNotFoundError):  # A sort creates the file late.
+                storage.flush(uri)
+
+    with ThreadPoolExecutor(1) as pool:
+        flushing = pool.submit(flush_until_written)
+        try:
+            yield
+        finally:
+            is_written.set()
+    flushing.result()  # The system reports a failed write to only one flush.
+    storage.flush(uri)
