@@ -103,6 +103,14 @@ def test_a_folder_of_csv_files_is_one_table(workspace: SparkWorkspace) -> None:
         workspace.run("algo_dc_read_file", params)
 
 
+def test_a_parquet_data_set_is_read_as_the_twin_reads_it(workspace, capsys):
+    file = workspace.root / "uploaded.parquet"
+    pq.write_table(pa.table({"x": [1, 2], "tags": [["a"], []]}), file)
+    ours, local = workspace.twins("read_file", {"data_id": workspace.dataset("d", file)})
+    assert ours.columns() == local.columns() == {"x": [1, 2]}
+    assert capsys.readouterr().out.count('nested columns were left out: "tags"') == 2
+
+
 def test_parquet_is_read_from_a_file_and_from_a_partitioned_folder(workspace: SparkWorkspace) -> None:
     table = pa.table({"x": [1.5, float("nan"), 3.0], "zip": ["007", "007", "120"]})
     pq.write_table(table, workspace.root / "one.parquet")

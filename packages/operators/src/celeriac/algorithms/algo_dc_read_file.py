@@ -79,7 +79,10 @@ def from_parquet(ctx: Context, uri: str, files: list[str]) -> DataFrame:
         if ctx.params["data_id"] is None:
             return frame
         # A data set has only the flat columns of its file.
-        names = local.flat_names(ctx, schema, {})
+        log: list[str] = []
+        names = local.flat_names(ctx, schema, {}, log)
+        for line in log:
+            print(line)
         return frame if len(names) == len(schema) else select(frame, names)
     spark = session(ctx)
     # Spark would read the folder zip=007 as the number 7.
