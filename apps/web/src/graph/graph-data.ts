@@ -120,6 +120,8 @@ export function labelPort(
   port: { readonly name: string; readonly cn_name?: string | undefined },
   isChinese: boolean,
 ): string {
+  // A narrow port would cut off the end of 输入表 t1, which is all that tells it from its neighbours.
+  if (port.cn_name?.endsWith(` ${port.name}`) === true) return port.name
   const own = shortName(manifest?.algo_name ?? '') === 'split_data' ? splitLabels.get(port.name) : undefined
   return (isChinese ? (own?.zh ?? port.cn_name) : own?.en) ?? port.name
 }
