@@ -60,6 +60,19 @@ def test_pivot_has_the_cells_of_pandas(workspace, seed, function):
     pd.testing.assert_frame_equal(found.fillna({"A": 99}), wanted[list(found)], check_dtype=False, check_names=False)
 
 
+def test_pivot_keeps_its_columns_when_a_value_is_absent(workspace):
+    table = workspace.table({"k": [1, 2], "year": [2026.0, 2024.0], "n": [5, 7], "text": ["a", "b"]})
+    params = {"keys": ["k"], "names_from": "year", "values_from": "n", "expected": [2026, "2026", "2025"]}
+    found = workspace.run("algo_local_pivot", params, table).columns()
+    assert list(found.items()) == [("k", [1, 2]), ("2026", [5, None]), ("2025", [None, None]), ("2024", [None, 7])]
+    filled = workspace.run("algo_local_pivot", params | {"fill_zero": True}, table).columns()
+    assert filled == {"k": [1, 2], "2026": [5, 0], "2025": [0, 0], "2024": [0, 7]}
+    with pytest.raises(InvalidParams, match="fill_zero"):
+        workspace.run(
+            "algo_local_pivot", params | {"fill_zero": True, "values_from": "text", "aggregate": "max"}, table
+        )
+
+
 def test_pivot_never_gives_a_column_the_name_of_another_value(workspace):
     table = workspace.table({"k": [1, 1, 1, 2], "v": ["k", "k_2", "k_2", "K"]})
     found = workspace.run("algo_local_pivot", {"keys": ["k"], "names_from": "v"}, table).columns()

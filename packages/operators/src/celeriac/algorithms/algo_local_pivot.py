@@ -11,6 +11,7 @@ import pyarrow.compute as pc
 from ..context import Context
 from ..errors import InvalidInput
 from ..preparing.preparation import key_column, write_rows
+from ..runtime.compat import zip
 from ..sql.engine import connect, explained, narrowed
 from ..sql.memory import query_memory_bytes
 from ..tabular.columns import decoded, is_numeric, label_text, require
@@ -26,22 +27,26 @@ def run(ctx: Context) -> None:
     table, keys = ctx.table(0).read(), ctx.params["keys"]
     function = choose_function(ctx, table)
     values, codes = encode_headings(ctx, table)
+    headings = order_headings(values.to_pylist(), ctx.params["expected"])
     cells = aggregate_cells(ctx, table, codes, function)
     # DuckDB's PIVOT would need the values as SQL text, and tests every row against each of them.
     lines, columns = cells["line"].to_numpy(), cells["code"].to_numpy()
     firsts = np.unique(lines, return_index=True)[1]
-    if len(firsts) * len(values) * CELL_BYTES > query_memory_bytes(ctx.reserved_memory_mib):
+    if len(firsts) * len(headings) * CELL_BYTES > query_memory_bytes(ctx.reserved_memory_mib):
         raise InvalidInput(
-            f"a pivot of {len(firsts):,} rows and {len(values):,} columns does not fit into this operator's memory; "
+            f"a pivot of {len(firsts):,} rows and {len(headings):,} columns does not fit into this operator's memory; "
             "filter the rows first, choose fewer keys, or request more memory"
         )
     out = {key: cells.column(index).take(firsts) for index, key in enumerate(keys)}
     results = narrowed(cells["result"]).combine_chunks()
-    for code, name in enumerate(name_columns(ctx, values.to_pylist())):
+    has_zeros = ctx.params["fill_zero"] or function in ("count", "distinct")
+    if has_zeros and not is_numeric(results.type):
+        raise ctx.invalid("fill_zero", f'needs numbers, but column "{ctx.params["values_from"]}" is {results.type}')
+    for (code, _), name in zip(headings, name_columns(ctx, [text for _, text in headings]), strict=True):
         found, places = np.flatnonzero(columns == code), np.full(len(firsts), -1)
         places[lines[found]] = found
         column = results.take(pa.array(places, mask=places < 0))
-        out[name] = column.fill_null(0) if function in ("count", "distinct") else column
+        out[name] = column.fill_null(0) if has_zeros else column
     write_rows(ctx, pa.table(out), keeps_transforms=False)
     ctx.metric("columns", len(out))
 
@@ -78,6 +83,14 @@ def encode_headings(ctx: Context, table: pa.Table) -> tuple[pa.Array, pa.Chunked
     return values, pc.index_in(column, values)
 
 
+def order_headings(values: list[object], expected: list[object]) -> list[tuple[int, str | None]]:
+    """Each heading's code and text, with the expected ones first. No row has a code beyond those of `values`."""
+    texts = [None if value is None else label_text(value) for value in values]
+    ranks: dict[str | None, int] = {label_text(value): rank for rank, value in enumerate(expected)}
+    texts += [text for text in ranks if text not in texts]
+    return sorted(enumerate(texts), key=lambda heading: ranks.get(heading[1], len(expected)))
+
+
 def aggregate_cells(ctx: Context, table: pa.Table, codes: pa.ChunkedArray, function: str) -> pa.Table:
     """One row for each cell that has data: its keys, its `line` and column `code` in the output, and its `result`."""
     keys = {f"c{index}": key_column(table, name) for index, name in enumerate(ctx.params["keys"])}
@@ -91,10 +104,10 @@ def aggregate_cells(ctx: Context, table: pa.Table, codes: pa.ChunkedArray, funct
         ).to_arrow_table()
 
 
-def name_columns(ctx: Context, values: list[object]) -> list[str]:
+def name_columns(ctx: Context, values: list[str | None]) -> list[str]:
     """SQL ignores the case of names, so a name that is taken in any case gets a number."""
     prefix = ctx.params["prefix"] or ""
-    names = [prefix + ("(missing)" if value is None else label_text(value) or "(empty)") for value in values]
+    names = [prefix + ("(missing)" if value is None else value or "(empty)") for value in values]
     taken = {key.lower() for key in ctx.params["keys"]}
     reserved = taken | {name.lower() for name in names}
     for index, name in enumerate(names):
