@@ -180,6 +180,15 @@ def test_an_export_fails_if_an_early_flush_fails(tmp_path, monkeypatch):
     assert list((tmp_path / "exports/key").iterdir()) == []
 
 
+def test_a_column_of_midnights_is_exported_as_dates(tmp_path):
+    days = pa.array([0, None, 86_400 * 10**9], pa.timestamp("ns"))
+    columns = {"day": days, "at": pa.array([0, 1, 0], days.type), "zoned": days.cast(pa.timestamp("us", "UTC"))}
+    table, chosen = Table(tmp_path, pa.table(columns)), [{"column": "day", "op": "gt", "value": "1970-01-01"}]
+    _, row = read_csv(table.export("csv", filter=chosen))
+    assert row == ["1970-01-02", "1970-01-01 00:00:00", "1970-01-02 00:00:00+00"]
+    assert pq.read_table(table.export("parquet"))["day"].type == days.type
+
+
 def test_filters_take_values_as_people_write_them(tmp_path):
     table, rows = make(tmp_path, random.Random(4))
     for column, op, value, holds in [

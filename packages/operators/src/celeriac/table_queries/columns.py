@@ -44,6 +44,8 @@ class Column(NamedTuple):
         """The expression to compare and sort by. NaN is a missing value, as it is for operators."""
         if self.kind == "float":
             return f"(CASE WHEN NOT isnan({self.stored}) THEN {self.stored} END)"
+        if self.kind == "date":  # An export may take a timestamp column for dates.
+            return f"{self.stored}::DATE"
         if self.kind == "duration":
             return f"to_microseconds({self.stored} {_TO_MICROSECONDS[self.type.unit]})"
         return f"{self.stored}::VARCHAR" if self.kind == "other" else self.stored

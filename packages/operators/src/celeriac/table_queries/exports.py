@@ -18,6 +18,7 @@ _TEXT_KINDS = ("text", "nested", "other")
 
 
 def write_csv(selection: Selection, path: Path, *, for_spreadsheets: bool = False) -> None:
+    selection.restore_dates()
     columns = selection.columns
     # DuckDB's own header would rename columns that differ only by case.
     names = [_mark_name(column.name) if for_spreadsheets else column.name for column in columns]

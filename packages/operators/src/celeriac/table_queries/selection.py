@@ -29,6 +29,7 @@ class Selection:
         self.columns = [describe_column(at, field.name, field.type) for at, field in enumerate(schema)]
         aliases = ", ".join(column.stored for column in self.columns)
         scan = f"read_parquet({self._bind(files)}, hive_partitioning = false) AS t({aliases})"
+        self._whole = (scan, dict(self._values))
         self.position = "file_index, file_row_number" if len(files) > 1 else "file_row_number"
         # A column of the table can hide DuckDB's own. Counting rows always works, but takes one thread.
         if {"file_index", "file_row_number"} & {name.lower() for name in schema.names}:
@@ -47,6 +48,18 @@ class Selection:
                 return column
         hint = did_you_mean(name, [column.name for column in self.columns])
         raise InvalidParams(f'the table has no column "{name}"{hint}')
+
+    def restore_dates(self) -> None:
+        """Treats a column of midnights without a zone as dates, because the dates of a CSV file are read as timestamps.
+
+        It looks at the whole table, so that a filter does not change the format.
+        """
+        scan, values = self._whole
+        for at, column in enumerate(self.columns):
+            if column.kind == "timestamp" and column.type.tz is None:
+                with_time = f"SELECT 1 FROM {scan} WHERE {column.stored} <> {column.stored}::DATE LIMIT 1"
+                if not self._database.execute(with_time, values).fetchall():
+                    self.columns[at] = column._replace(kind="date")
 
     def build_select(self, expressions: list[str]) -> str:
         return f"SELECT {', '.join(expressions)} {self.source} {self._order}"

@@ -40,6 +40,7 @@ _END_TEXT = "</t></is></c>"
 
 def write_workbook(selection: Selection, path: Path, scratch: Path) -> None:
     rows = _count_within_limits(selection)
+    selection.restore_dates()
     cells = ", ".join(f"coalesce({_build_cell(column)}, '<c/>')" for column in selection.columns)
     result = selection.run(f"SELECT concat({cells}) FROM ({selection.build_select(['*'])})")
     # With the size of the sheet known, the archive uses ZIP64 only if it must.
