@@ -275,6 +275,8 @@ def test_a_local_test_takes_stand_ins_for_every_port_and_never_unpickles_unasked
         run.output("fetch").download("copy")
     with pytest.raises(CeleriacError, match="allow_pickle=True"):
         run.output("fetch", 1).load()
+    with pytest.warns(UserWarning, match="rows.csv is written as Parquet"):
+        run.output("fetch", 2).download("rows.csv")
 
 
 def test_a_local_test_refuses_an_object_between_other_requirements():

@@ -108,6 +108,9 @@ class Output(Displayed):
         target = Path(path)
         if self.type in ("Files", "Object"):
             return self._download_stored(target)
+        if target.suffix.lower() in (".csv", ".xlsx"):
+            advice = "use `celeriac outputs download` for CSV or Excel"
+            warnings.warn(f"{target.name} is written as Parquet; {advice}", stacklevel=2)
         partial = target.with_name(f".{target.name}.{os.getpid()}.part")
         try:
             with partial.open("wb") as file:
