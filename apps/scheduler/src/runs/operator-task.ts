@@ -53,6 +53,14 @@ export async function findOutputTask(
   )
 }
 
+export const describeMissingOutput = (
+  { operator, task }: OperatorTaskRecord,
+  kind: 'output' | 'table',
+): string =>
+  operator.forEach === undefined || task.item !== undefined
+    ? `the operator task has no such ${kind}, or not yet`
+    : `the operator has no such ${kind}; ask for one of its items, such as ${operator.id}.0. Their tables are appended only if another operator reads them`
+
 /** The table at an output port. Throws NOT_FOUND_RUN, NOT_FOUND_OPERATOR, and NOT_FOUND_OUTPUT with these details. */
 export async function findTable(
   params: { readonly id: string; readonly operator: string; readonly port: number },
@@ -60,10 +68,11 @@ export async function findTable(
   details: JsonObject,
   deps: { readonly store: Store },
 ): Promise<ArtifactRef> {
-  const { task } = await findOutputTask(params, caller, deps)
+  const found = await findOutputTask(params, caller, deps)
+  const { task } = found
   const artifact = task.result?.outputs[String(params.port)]
   if (artifact?.type === 'Table') return artifact
-  throw new AppError('NOT_FOUND_OUTPUT', 'the operator task has no such table, or not yet', {
+  throw new AppError('NOT_FOUND_OUTPUT', describeMissingOutput(found, 'table'), {
     details: { ...details, state: task.state },
   })
 }

@@ -21,7 +21,7 @@ import {
 } from '@celeriac/workflows'
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
-import { findOutputTask, findTable } from './operator-task.ts'
+import { describeMissingOutput, findOutputTask, findTable } from './operator-task.ts'
 import { sendStoredOutput } from './stored-output.ts'
 import { isWholeTable, prepareDownload } from './table-download.ts'
 import { exportDescription, tableQueryErrors } from '../http/table-answers.ts'
@@ -50,10 +50,11 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     answers: { 200: { description: 'The output', schema: outputSchema } },
     errors: outputErrors,
     async handle({ params, caller }, { store, artifacts }) {
-      const { operator, task } = await findOutputTask(params, caller, { store })
+      const found = await findOutputTask(params, caller, { store })
+      const { operator, task } = found
       const artifact = task.result?.outputs[String(params.port)]
       if (artifact === undefined)
-        throw notFound('the operator task has no such output, or not yet', {
+        throw notFound(describeMissingOutput(found, 'output'), {
           run_id: params.id,
           operator_id: operator.id,
           port: params.port,
