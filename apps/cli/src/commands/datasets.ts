@@ -44,11 +44,18 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     .option('--replace', 'replace the data set with this id; earlier runs keep the old data')
     .option('--keep-columns', 'refuse a replacement that removes a column or changes its type')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
-      const dataset = await aboutFile(file, uploadDataset(await connect(flags), file, flags, io))
+      const client = await connect(flags)
+      const mayRename = flags.replace === true && flags.name === undefined && flags.json !== true
+      // The upload reports any fault, and its id may be new.
+      const earlier =
+        mayRename && flags.id !== undefined ? await client.getDataset(flags.id).catch(() => null) : null
+      const dataset = await aboutFile(file, uploadDataset(client, file, flags, io))
       if (flags.json === true) printJson(io, dataset)
       else {
         io.out(datasetTable([dataset], io))
         for (const line of readingLines(dataset, io)) io.err(line)
+        if (earlier !== null && earlier.name !== dataset.name)
+          io.err(`warning: the data set was named "${oneLine(earlier.name)}"; pass --name to keep a name`)
         if (dataset.column_changes)
           io.err(`warning: ${oneLine(describeColumnChanges(dataset.column_changes))}`)
       }
