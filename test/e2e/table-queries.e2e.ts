@@ -27,7 +27,7 @@ beforeAll(async () => {
   await platform.start({ concurrency: 1 })
   const { api } = platform
   await api.json('POST', `/api/v1/datasets?id=7&name=${encodeURIComponent('销售 "1".csv')}`, csv, 'text/csv')
-  runId = (await submit({ read, hidden: { ...read, sensitive: true } })).id
+  runId = (await submit({ read, hidden: { ...read, sensitive: true }, each: { ...read, for_each: [1] } })).id
   await api.waitFor(runId, finalStates)
   const hold = { algo_name: 'test_sleep', params: { seconds: 600 } }
   const { id } = await submit({ hold, backlog: hold })
@@ -60,11 +60,33 @@ test.each(['csv', 'xlsx', 'parquet'])(
   'an export as %s has the same rows when it is uploaded',
   async (format) => {
     const out = join(platform.scratchDir, `whole.${format}`)
-    await cli('outputs', 'download', runId, 'read', '--format', format, '-o', out)
+    await cli('outputs', 'download', runId, 'read', '-o', out)
+    expect(await readFile(out, 'latin1')).toMatch({ csv: /^"id"/, xlsx: /^PK/, parquet: /^PAR1/ }[format])
     const { id } = JSON.parse(await cli('datasets', 'add', out, '--json'))
     expect(await viewer.getDatasetRows(id)).toEqual(await viewer.getOutputRows(runId, 'read', 0))
   },
 )
+
+test('a download warns if its name promises another format', async () => {
+  const out = join(platform.scratchDir, 'rows.JSON')
+  const { stderr } = await inProcessCli(platform, 'datasets', 'download', '7', '-o', out)
+  expect(stderr).toContain('is written as csv')
+})
+
+test('a replacement warns if it renames the data set', async () => {
+  const out = join(platform.scratchDir, 'later.csv')
+  await cli('datasets', 'download', '7', '-o', out)
+  const replace = (...flags) =>
+    inProcessCli(platform, 'datasets', 'add', out, '--id', '99', '--replace', ...flags)
+  expect((await replace('--name', 'payments')).stderr).not.toContain('was named')
+  expect((await replace()).stderr).toContain('was named "payments"')
+  expect((await replace()).stderr).not.toContain('was named')
+})
+
+test('an operator with items points to their outputs', async () => {
+  await expect(viewer.getOutput(runId, 'each', 0)).rejects.toThrow('such as each.0')
+  await expect(viewer.getOutputRows(runId, 'each', 0)).rejects.toThrow('such as each.0')
+})
 
 test('a wrong filter is explained', async () => {
   const filter = JSON.stringify([{ column: 'amont', op: 'is_null' }])

@@ -1,20 +1,17 @@
-import { downloadFormats, type ExportFormat } from '@celeriac/contracts/http'
-import { Option } from 'commander'
 import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
 import { collect } from '../setting-options.ts'
 import { modelName, wholeNumber } from './options.ts'
+import { chooseFormat, formatOption, type FormatFlags } from './table-options.ts'
 import { showSubmitted } from './train.ts'
 
-interface BatchFlags extends RemoteFlags {
+interface BatchFlags extends RemoteFlags, FormatFlags {
   readonly dataset: number
   readonly version?: number
   readonly alias?: string
   readonly keep?: readonly string[]
-  readonly format: ExportFormat
   readonly explain?: boolean
-  readonly out?: string
   readonly watch?: boolean
   readonly idempotencyKey?: string
 }
@@ -29,17 +26,14 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--keep <column>', 'column to keep next to the predictions; repeatable (default: all)', collect)
     .option('--explain', 'add a column with the contribution of each input')
-    .addOption(
-      new Option('--format <format>', 'result format; spreadsheet is CSV in which text stays text in Excel')
-        .choices([...downloadFormats, 'xlsx'])
-        .default('parquet'),
-    )
+    .addOption(formatOption('parquet'))
     .option('-o, --out <file>', 'wait for the run to finish, then download the result to this file')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (model: string, flags: BatchFlags) => {
       const client = await connect(flags)
-      const { dataset, version, alias, keep, format, out } = flags
+      const { dataset, version, alias, keep, out } = flags
+      const format = chooseFormat(flags, 'parquet', io)
       const body = {
         dataset,
         version,

@@ -1,4 +1,3 @@
-import type { ExportFormat } from '@celeriac/contracts/http'
 import type { Command } from 'commander'
 import { printResult, withServer, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
@@ -7,19 +6,16 @@ import type { Io } from '../io.ts'
 import { renderChart, renderPage } from '../output/table-rows.ts'
 import { wholeNumber } from './options.ts'
 import {
+  chooseFormat,
   toSelectionQuery,
   withChartOptions,
   withExportOptions,
   withPageOptions,
   type ChartFlags,
+  type FormatFlags,
   type PageFlags,
   type SelectionFlags,
 } from './table-options.ts'
-
-interface DownloadFlags extends RemoteFlags, SelectionFlags {
-  readonly format: ExportFormat
-  readonly out?: string
-}
 
 export function addDatasetTableCommands(datasets: Command, io: Io): void {
   const add = (name: string): Command =>
@@ -44,9 +40,10 @@ export function addDatasetTableCommands(datasets: Command, io: Io): void {
   withExportOptions(add('download'), 'csv')
     .description('download a data set as CSV, Excel or Parquet')
     .option('-o, --out <file>', 'file to write (default: dataset-<id>.<format>)')
-    .action(async (id: number, { format, out, ...flags }: DownloadFlags) => {
+    .action(async (id: number, flags: FormatFlags & SelectionFlags & RemoteFlags) => {
       const client = await connect(flags)
-      const file = out ?? `dataset-${id}.${format === 'spreadsheet' ? 'csv' : format}`
+      const format = chooseFormat(flags, 'csv', io)
+      const file = flags.out ?? `dataset-${id}.${format === 'spreadsheet' ? 'csv' : format}`
       const bytes = await writeWhole(file, client.downloadDataset(id, { format, ...toSelectionQuery(flags) }))
       printResult(io, flags, { file, bytes }, () => `wrote ${file} (${bytes} bytes)`)
     })

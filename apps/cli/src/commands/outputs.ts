@@ -1,9 +1,4 @@
-import {
-  storedFileName,
-  type ExportFormat,
-  type OutputView,
-  type StoredSidecar,
-} from '@celeriac/contracts/http'
+import { storedFileName, type OutputView, type StoredSidecar } from '@celeriac/contracts/http'
 import type { Command } from 'commander'
 import type { z } from 'zod'
 import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
@@ -16,11 +11,13 @@ import { renderChart, renderPage, rowTable } from '../output/table-rows.ts'
 import type { outputListSchema } from '../json-schemas.ts'
 import { wholeNumber } from './options.ts'
 import {
+  chooseFormat,
   toSelectionQuery,
   withChartOptions,
   withExportOptions,
   withPageOptions,
   type ChartFlags,
+  type FormatFlags,
   type PageFlags,
   type SelectionFlags,
 } from './table-options.ts'
@@ -29,10 +26,7 @@ interface OutputFlags extends RemoteFlags {
   readonly port: number
 }
 
-interface DownloadFlags extends OutputFlags, SelectionFlags {
-  readonly format: ExportFormat
-  readonly out?: string
-}
+type DownloadFlags = OutputFlags & SelectionFlags & FormatFlags
 
 const withPort = (command: Command): Command =>
   command
@@ -93,15 +87,17 @@ export const outputCommands: AddCommands = (program, { io }) => {
       '-o, --out <file>',
       'file to write (default: <operator>-<port>.<format>, or <operator>-<port>-<name>)',
     )
-    .action(async (given: string, operatorId: string, { port, format, out, ...flags }: DownloadFlags) => {
+    .action(async (given: string, operatorId: string, { port, ...flags }: DownloadFlags) => {
       const client = await connect(flags)
       const runId = await runIdOf(client, given)
-      const output = format === 'parquet' ? await client.getOutput(runId, operatorId, port) : null
+      const mayBeStored = flags.format === undefined || flags.format === 'parquet'
+      const output = mayBeStored ? await client.getOutput(runId, operatorId, port) : null
       const isStored = output?.type === 'Files' || output?.type === 'Object'
+      const format = isStored ? 'file' : chooseFormat(flags, 'parquet', io)
       const extension = format === 'spreadsheet' ? 'csv' : format
       const ending = isStored ? `-${asFileName(storedFileName(output.sidecar))}` : `.${extension}`
-      const file = out ?? `${asFileName(operatorId)}-${port}${ending}`
-      const query = { format: isStored ? 'file' : format, ...toSelectionQuery(flags) } as const
+      const file = flags.out ?? `${asFileName(operatorId)}-${port}${ending}`
+      const query = { format, ...toSelectionQuery(flags) } as const
       const bytes = await writeWhole(file, client.downloadOutput(runId, operatorId, port, query))
       printResult(io, flags, { file, bytes }, () => `wrote ${file} (${bytes} bytes)`)
     })

@@ -1,6 +1,8 @@
 /** The flags with which outputs and data sets are sorted, filtered and charted. */
-import type { TableFilter, TableSort } from '@celeriac/contracts/http'
+import type { ExportFormat, TableFilter, TableSort } from '@celeriac/contracts/http'
 import { InvalidArgumentError, Option, type Command } from 'commander'
+import { extname } from 'node:path'
+import type { Io } from '../io.ts'
 import { wholeNumber } from './options.ts'
 
 export interface SelectionFlags {
@@ -74,15 +76,32 @@ export const withChartOptions = (command: Command): Command =>
     .option('--y <column>', 'column of numbers to show in place of the number of rows')
     .option('--bins <count>', 'maximum number of bars', wholeNumber, 20)
 
-export const withExportOptions = (command: Command, format: 'csv' | 'parquet'): Command =>
-  withSelection(command).addOption(
-    new Option(
-      '--format <format>',
-      'file format of a table; csv is exact, and spreadsheet is CSV in which text stays text in Excel',
-    )
-      .choices(['parquet', 'csv', 'spreadsheet', 'xlsx'])
-      .default(format),
-  )
+export interface FormatFlags {
+  readonly format?: ExportFormat
+  readonly out?: string
+}
+
+export const formatOption = (fallback: ExportFormat): Option =>
+  new Option(
+    '--format <format>',
+    `file format of a table; csv is exact, and spreadsheet is CSV in which text stays text in Excel (default: the extension of --out, or ${fallback})`,
+  ).choices(['parquet', 'csv', 'spreadsheet', 'xlsx'])
+
+export const withExportOptions = (command: Command, fallback: ExportFormat): Command =>
+  withSelection(command).addOption(formatOption(fallback))
+
+/** `--format` takes precedence over the extension of `--out`. */
+export function chooseFormat(
+  { format, out = '' }: FormatFlags,
+  fallback: ExportFormat,
+  io: Io,
+): ExportFormat {
+  if (format !== undefined) return format
+  const extension = extname(out).slice(1).toLowerCase()
+  if (extension === 'csv' || extension === 'xlsx' || extension === 'parquet') return extension
+  if (extension !== '') io.err(`warning: ${out} is written as ${fallback}; choose the format with --format`)
+  return fallback
+}
 
 export const toSelectionQuery = ({ where, sort }: SelectionFlags): { filter?: string; sort?: string } => ({
   ...(where && { filter: JSON.stringify(where) }),
