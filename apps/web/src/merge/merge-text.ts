@@ -1,6 +1,6 @@
 import type { JsonObject } from '@celeriac/core'
 import type { YamlNode } from '@celeriac/dag'
-import { load } from 'js-yaml'
+import { load, YAMLException } from 'js-yaml'
 import { isEqual } from '../document/json.ts'
 import { changeText, readText, type TextDocument } from '../document/text-document.ts'
 import { mapThree, mergeLines, type Three } from './merge-lines.ts'
@@ -11,7 +11,7 @@ export function writeMerged(texts: Three<TextDocument>, data: JsonObject): strin
     mapThree(texts, ({ text }) => text),
     ({ base, mine, theirs }) => (base.length === 0 ? [...mine, ...theirs] : theirs),
   )
-  let { document } = changeText(readStrictly(lines) ?? texts.mine, data)
+  let { document } = changeText(readWithoutDuplicates(lines) ?? texts.theirs, data)
   const { base, mine, theirs } = mapThree(texts, findComments)
   const kept = findComments(document)
   for (const [comment, anchor] of new Map([...mine, ...theirs])) {
@@ -21,15 +21,30 @@ export function writeMerged(texts: Three<TextDocument>, data: JsonObject): strin
   return document.text
 }
 
-/** `readText` alone would pass over a key that both sides have added. */
-function readStrictly(text: string): TextDocument | null {
+/** Drops the second copy of each key that both sides have added, which `readText` alone would pass over. */
+function readWithoutDuplicates(text: string): TextDocument | null {
   try {
     load(text)
-  } catch {
-    return null
+  } catch (error) {
+    const isDuplicate = error instanceof YAMLException && error.reason === 'duplicated mapping key'
+    const shorter = isDuplicate && error.mark ? dropEntry(text, error.mark.line) : text
+    return shorter === text ? null : readWithoutDuplicates(shorter)
   }
   const read = readText(text)
   return read.ok ? read.document : null
+}
+
+/** Removes a key's line and the block below it. A list may be indented no further than its key. */
+function dropEntry(text: string, line: number): string {
+  const lines = text.split('\n')
+  const indent = lines[line]?.search(/\S/) ?? 0
+  let end = line + 1
+  for (const [at, each] of lines.entries()) {
+    if (at <= line || /^\s*(?:#|$)/.test(each)) continue
+    if (each.search(/[^ -]|$/) <= indent) break
+    end = at + 1
+  }
+  return lines.toSpliced(line, end - line).join('\n')
 }
 
 function listScalars(node: YamlNode): YamlNode[] {

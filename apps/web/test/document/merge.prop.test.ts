@@ -146,3 +146,15 @@ test('a line that is added to a deleted block conflicts', async () => {
   )
   expect(conflicts).toMatchObject([{ kind: 'lines', mine: null }])
 })
+
+test('new operators keep their place, style and comments when both sides add the same key elsewhere', async () => {
+  const base = 'dag:\n  operator_details:\n    split:\n      algo_name: split\n      retries: 1\n'
+  const first = "    # Finance signs\n    sign: { wait: { approval: { message: 'Go?' } } } # today\n"
+  const last = '    # Cool down\n    pause: { wait: 1m }\n'
+  const mine = `${base}      params:\n        test: 0.25\n${last}`
+  const theirs = base
+    .replace('    split:', `${first}$&`)
+    .replace('      retries', '      params: { test: 0.3 }\n$&')
+  expect((await merge(base, mine, theirs)).text).toBe(theirs.replace('0.3', '0.25') + last)
+  expect((await merge(base, mine, theirs, 'theirs')).text).toBe(theirs + last)
+})
