@@ -7,10 +7,11 @@ import { operatorSize } from '../graph/graph-data.ts'
 import { wireAdded, type Place } from './add-wiring.ts'
 import type { Editor } from './editor-state.ts'
 import { starterCode } from '../steps/step-files.ts'
+import { findTopmost, FreeSpace, rowStep } from './missing-places.ts'
 import { boxOf } from './navigate.ts'
 import type { PaletteEntry } from './palette-entries.ts'
 
-const step = { x: 0, y: 95 } as const
+const step = { x: 0, y: rowStep } as const
 /** Below several outputs, edges need room to pass each other. */
 const branchStep = 120
 const newTask = 'tasks.name'
@@ -26,9 +27,16 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
   const near = place.at === null && only !== undefined ? placeOf(only) : undefined
   const { outputs = [] } = manifestOf(manifests, document.operators.get(only ?? '')) ?? {}
   const gap = place.into === undefined ? null : gapIn(document, place.into, placeOf)
+  // A source of a table joins the top row, unless it is about to wait for the selected flow operator.
+  const isSource =
+    entry.kind === 'algorithm' &&
+    entry.manifest.inputs.length === 0 &&
+    entry.manifest.outputs[0]?.type === 'Table' &&
+    document.operators.get(only ?? '')?.flow == null
   const at =
     gap?.at ??
     place.at ??
+    (isSource ? findTopmost([...document.operators.values()].flatMap((each) => each.at ?? [])) : undefined) ??
     (near === undefined
       ? middleOf(editor)
       : { x: near.x + step.x, y: near.y + (outputs.length > 1 ? branchStep : step.y) })
@@ -42,8 +50,7 @@ export function addEntry(editor: Editor, entry: PaletteEntry, place: Place = { a
     what,
     params: isPythonStep(what.algorithm ?? null) ? { code: starterCode } : {},
     title: editor.host.nameOf(entry),
-    at: freePlace(
-      gap?.document ?? document,
+    at: new FreeSpace(gap?.document ?? document).claim(
       place.at === null ? at : { x: at.x - operatorSize.width / 2, y: at.y },
     ),
   })
@@ -77,15 +84,4 @@ function gapIn(
 function middleOf(editor: Editor): Point {
   const middle = editor.host.view()?.middle() ?? { x: 200, y: 100 }
   return { x: middle.x - operatorSize.width / 2, y: middle.y - operatorSize.height / 2 }
-}
-
-/** Beside what lies there already. */
-function freePlace({ operators }: DagDocument, wish: Point): Point {
-  const { width, height } = operatorSize
-  const taken = [...operators.values()].flatMap(({ at }) => at ?? [])
-  let { x, y } = wish
-  const isTaken = (): boolean =>
-    taken.some((at) => Math.abs(at.x - x) < width + 10 && Math.abs(at.y - y) < height + 10)
-  for (let tries = 0; tries < 50 && isTaken(); tries += 1) x += width + 30
-  return { x, y }
 }

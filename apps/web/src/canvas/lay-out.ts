@@ -3,6 +3,7 @@ import type { DagDocument, Point } from '../document/document.ts'
 import { operatorSize } from '../graph/graph-data.ts'
 import { LayoutClient, type Places } from '../workers/layout-client.ts'
 import type { Editor } from './editor-state.ts'
+import { fitLayout, needsLayout, placeMissing } from './missing-places.ts'
 import { fitAll } from './navigate.ts'
 import { uncoverOperators } from './note-places.ts'
 
@@ -32,20 +33,15 @@ export function layOut(editor: Editor): void {
   )
 }
 
-/** For documents without coordinates: to look at, until somebody moves something or keeps the layout. */
+/** Gives operators without coordinates a place on the canvas, now and after each change. The document stays as it is. */
 export async function placeForViewing(editor: Editor): Promise<void> {
-  const { document } = editor.store.getState()
-  const missing = [...document.operators.values()].filter(({ at }) => at === null)
-  if (missing.length === 0) return
-  const isWhole = missing.length === document.operators.size
-  const laid = await layoutOf(
-    document,
-    (id) => document.operators.get(id)?.at ?? null,
-    missing.map(({ id }) => id),
-  )
-  if (laid === null) return
-  // Beside what has its place.
-  const right = isWhole ? 0 : Math.max(...[...document.operators.values()].map(({ at }) => at?.x ?? 0)) + 260
-  const left = isWhole ? 0 : Math.min(...[...laid.values()].map(({ x }) => x))
-  editor.set({ places: new Map([...laid].map(([id, { x, y }]) => [id, { x: x - left + right, y }])) })
+  const { document: opened } = editor.store.getState()
+  const laid = needsLayout(opened) ? await layoutOf(opened, () => null, opened.operators.keys()) : null
+  const known: Places = laid === null ? new Map() : fitLayout(opened, laid)
+  editor.set({ places: placeMissing(opened, known) })
+  editor.store.subscribe(({ document, places: shown }, previous) => {
+    if (document === previous.document) return
+    const places = placeMissing(document, known)
+    if (places !== shown) editor.set({ places })
+  })
 }

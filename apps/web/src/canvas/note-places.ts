@@ -8,7 +8,7 @@ const lineHeight = 20
 const frameHeight = 44
 
 /** Estimates the height from the text, because notes are not drawn in every view. Chinese letters are twice as wide. */
-function measureNote(note: CanvasNote): Rect {
+export function measureNote(note: CanvasNote): Rect {
   const lines = note.text
     .replaceAll(/[\u2e80-\uffff]/g, '..')
     .split('\n')

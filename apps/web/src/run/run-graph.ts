@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
 import { requests } from '../api/client.ts'
 import { useRead } from '../api/queries.ts'
+import { fitLayout, needsLayout, placeMissing } from '../canvas/missing-places.ts'
 import {
   manifestOf,
   emptyDocumentWith,
@@ -37,14 +38,16 @@ export function useRunGraph({ dag_id: dag, dag_version: version }: Pick<RunView,
   const nameOf = useAlgorithmName()
   const isChinese = useTranslation().i18n.language === 'zh'
   const view = read.data
-  const content = useMemo(
-    () =>
-      view === undefined
-        ? undefined
-        : withConditionEdges(readDocument(view.document as JsonObject, emptyDocumentWith(algorithms)), view),
+  const written = useMemo(
+    () => view && readDocument(view.document as JsonObject, emptyDocumentWith(algorithms)),
     [view, algorithms],
   )
-  const places = usePlaces(`${dag} ${version}`, content)
+  const content = useMemo(() => view && written && withConditionEdges(written, view), [view, written])
+  const laid = useLayout(`${dag} ${version}`, content)
+  const places = useMemo(
+    () => written && laid && placeMissing(written, fitLayout(written, laid)),
+    [written, laid],
+  )
   const graph = useMemo((): RunGraph | undefined => {
     // Edges end at ports, and these come with the algorithms.
     if (content === undefined || algorithms.size === 0) return undefined
@@ -88,10 +91,10 @@ function withConditionEdges(content: DagDocument, { operators }: DagView): DagDo
 
 const noPlaces: Places = new Map()
 
-/** Those that the document lacks, as the editor would lay it out; undefined while that is under way. */
-function usePlaces(version: string, content: DagDocument | undefined): Places | undefined {
+/** The layout of the whole graph, if it needs one. Undefined while that is under way. */
+function useLayout(version: string, content: DagDocument | undefined): Places | undefined {
   const operators = [...(content?.operators.values() ?? [])]
-  const isNeeded = operators.some(({ at }) => at === null)
+  const isNeeded = content !== undefined && needsLayout(content)
   const { data, error } = useQuery({
     queryKey: ['places', version],
     queryFn: () =>
