@@ -36,7 +36,7 @@ export function ConnectPopup({ popup }: { readonly popup: Extract<Popup, { kind:
               (fit.replaces === null ? 0 : 4) + (end.side === 'in' ? 0 : 2) + Number(fit.isFittedTable)
             const item: Found = {
               id: `${end.side}${end.index} ${id} ${other.side}${other.index}`,
-              label: `${end.side === 'out' ? '→' : '←'} ${titles.operator(id)}`,
+              label: `${end.side === 'out' ? '→' : '←'} ${titles.distinct(id)}`,
               detail: [
                 popup.end === null ? `${titles.port(end)} ${end.side === 'out' ? '→' : '←'}` : '',
                 titles.port(other),

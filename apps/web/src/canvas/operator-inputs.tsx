@@ -74,7 +74,7 @@ export function InputChoice({
   )
   const sources = feeding.map(({ source, sourcePort }) =>
     [
-      titles.operator(source),
+      titles.distinct(source),
       sourcePort === null ? '' : titles.port({ operator: source, side: 'out', index: sourcePort }),
     ].join(' · '),
   )

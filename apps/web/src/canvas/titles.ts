@@ -1,7 +1,7 @@
 import { useMemo } from 'react'
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../api/algorithms.ts'
-import { manifestOf } from '../document/document.ts'
+import { manifestOf, type DagDocument } from '../document/document.ts'
 import { labelPort, titleOf } from '../graph/graph-data.ts'
 import type { PortPlace } from '../graph/port.tsx'
 import { useEditor } from './editor-state.ts'
@@ -9,8 +9,16 @@ import { useEditor } from './editor-state.ts'
 export interface Titles {
   /** What its author calls it, else the algorithm, in the language of the page. */
   readonly operator: (id: string) => string
+  /** Adds the id if another operator has the same title. */
+  readonly distinct: (id: string) => string
   readonly port: (place: PortPlace) => string
 }
+
+/** Shared by all callers, because the list view has one for each input. */
+const titleCounts = new WeakMap<
+  DagDocument,
+  { readonly language: string; readonly counts: Map<string, number> }
+>()
 
 /** Names of what is in the open document, as of the moment of asking. */
 export function useTitles(): Titles {
@@ -23,10 +31,25 @@ export function useTitles(): Titles {
       const operator = store.getState().document.operators.get(id)
       return { operator, manifest: manifestOf(algorithms, operator) }
     }
+    const readTitle = (id: string): string => {
+      const { operator, manifest } = of(id)
+      return operator === undefined ? id : titleOf(operator, manifest, nameOf)
+    }
+    const countTitles = (): ReadonlyMap<string, number> => {
+      const { document } = store.getState()
+      const known = titleCounts.get(document)
+      if (known?.language === i18n.language) return known.counts
+      const counts = new Map<string, number>()
+      for (const title of [...document.operators.keys()].map(readTitle))
+        counts.set(title, (counts.get(title) ?? 0) + 1)
+      titleCounts.set(document, { language: i18n.language, counts })
+      return counts
+    }
     return {
-      operator(id) {
-        const { operator, manifest } = of(id)
-        return operator === undefined ? id : titleOf(operator, manifest, nameOf)
+      operator: readTitle,
+      distinct(id) {
+        const title = readTitle(id)
+        return (countTitles().get(title) ?? 0) > 1 ? `${title} (${id})` : title
       },
       port({ operator, side, index }) {
         const port = of(operator).manifest?.[side === 'in' ? 'inputs' : 'outputs'][index]
