@@ -115,6 +115,16 @@ test('a data set has the same viewer', async () => {
   expect(await firstCell()).toBe('Berlin')
   expect(await download('Excel')).toMatch(/^PK/)
   expect((await download('CSV for programs')).match(/Berlin|Paris|Rome/g)).toEqual(['Berlin', 'Paris'])
+
+  await page.route(/\/export\?/, (route) => route.abort())
+  await press('Download')
+  await page.getByRole('menuitem', { name: 'Parquet' }).click()
+  const failure = page.getByRole('alert').filter({ hasText: 'The server is not responding.' })
+  expect(await failure.innerText()).toContain('Try again')
+  await page.unrouteAll()
+  const [file] = await Promise.all([page.waitForEvent('download'), press('Try again')])
+  expect(file.suggestedFilename()).toMatch(/\.parquet$/)
+  await failure.waitFor({ state: 'detached' })
 })
 
 test('scores name the label of the evaluation, and a model repeats transforms from before a sort', async () => {

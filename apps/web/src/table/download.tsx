@@ -5,7 +5,7 @@ import { Header, Menu, MenuItem, MenuSection, MenuTrigger, Popover } from 'react
 import { useTranslation } from 'react-i18next'
 import { Button } from '../ui/button.tsx'
 import { Fault } from '../ui/fault.tsx'
-import type { TableSource } from './table-source.ts'
+import type { RowSelection, TableSource } from './table-source.ts'
 import type { TableRows } from './use-table-rows.ts'
 import styles from './viewer.module.css'
 
@@ -13,25 +13,32 @@ const formats = ['xlsx', 'spreadsheet', 'csv', 'parquet'] as const
 /** The header takes one of a sheet's 1,048,576 rows. */
 const mostExcelRows = 1_048_575
 
+interface Export {
+  readonly query: RowSelection & { readonly format: ExportFormat }
+  readonly stop: AbortController
+}
+
 /** Waits for the file, and lets the browser stream it to disk. A viewer that is reopened shows how it went. */
 export function useDownload(source: TableSource, { selection }: TableRows) {
   const mutationKey = ['export', source.key]
   const latest = useMutationState({ filters: { mutationKey } }).at(-1)
-  const waiting = (latest?.variables as { stop: AbortController } | undefined)?.stop
+  const asked = latest?.variables as Export | undefined
   const { mutate } = useMutation({
     mutationKey,
-    async mutationFn({ format, stop }: { format: ExportFormat; stop: AbortController }) {
+    async mutationFn({ query, stop }: Export) {
       const link = document.createElement('a')
-      link.href = await source.prepareFile({ ...selection, format }, stop.signal)
+      link.href = await source.prepareFile(query, stop.signal)
       link.download = ''
       link.click()
     },
   })
   return {
     isPending: latest?.status === 'pending',
-    error: waiting?.signal.aborted === true ? null : latest?.error,
-    start: (format: ExportFormat): void => mutate({ format, stop: new AbortController() }),
-    cancel: (): void => waiting?.abort(),
+    error: asked?.stop.signal.aborted === true ? null : latest?.error,
+    start: (format: ExportFormat): void =>
+      mutate({ query: { ...selection, format }, stop: new AbortController() }),
+    retry: (): void => asked && mutate({ ...asked, stop: new AbortController() }),
+    cancel: (): void => asked?.stop.abort(),
   }
 }
 
@@ -77,9 +84,9 @@ export function DownloadMenu({
   )
 }
 
-export function DownloadProgress({ download: { isPending, error, cancel } }: DownloadProps) {
+export function DownloadProgress({ download: { isPending, error, retry, cancel } }: DownloadProps) {
   const { t } = useTranslation('table')
-  if (!isPending) return <Fault error={error} />
+  if (!isPending) return <Fault error={error} onRetry={retry} />
   return (
     <div className={styles['line']}>
       <span role="status">{t('download.preparing')}</span>
