@@ -3,7 +3,7 @@ import { useContext, type ReactNode } from 'react'
 import { useTranslation } from 'react-i18next'
 import { isEqual, objectIn, textIn } from '../../document/json.ts'
 import { ChoiceSelect, type Choice } from '../choice-inputs.tsx'
-import { DraftScope, useDraft } from '../drafts.tsx'
+import { DraftScope, useDraft, useUnreadReport } from '../drafts.tsx'
 import { faultsBelow, type FieldFault } from '../field-frame.tsx'
 import { FormScopeContext } from '../form-scope.ts'
 import forms from '../forms.module.css'
@@ -66,6 +66,7 @@ export function MapRows(props: MapRowsProps) {
     const why = key === '' ? t('rows.noKey', { name: keyHeading }) : t('rows.repeated', { key })
     return [{ message: `${why} ${written === null ? t('rows.leftOut') : t('rows.keeps', { key: written })}` }]
   }
+  useUnreadReport(rows.flatMap(keyFaults)[0]?.message, label)
 
   return (
     <Rows
