@@ -1,3 +1,4 @@
+import type { DatasetView } from '@celeriac/contracts/http'
 import { Handle, NodeToolbar, Position, type Node, type NodeHandle, type NodeProps } from '@xyflow/react'
 import { CircleAlert, History, Pencil, TriangleAlert } from 'lucide-react'
 import { memo, useContext, useMemo, useState } from 'react'
@@ -56,11 +57,24 @@ export function handlesOf({ inputs, outputs }: GraphOperator): NodeHandle[] {
   ]
 }
 
-export const OperatorNode = memo(function OperatorNode({
+export const OperatorNode = memo(function OperatorNode(props: NodeProps<OperatorFlowNode>) {
+  const params = Object.values(props.data.operator.manifest?.params.properties ?? {})
+  const readsDataset = params.some((spec) => spec['format'] === 'dataset-id')
+  return readsDataset ? <DatasetReaderBox {...props} /> : <OperatorBox {...props} />
+})
+
+/** A separate component, because even a disabled query would cost an observer in each of thousands of nodes. */
+function DatasetReaderBox(props: NodeProps<OperatorFlowNode>) {
+  const { data } = useRead(requests.listDatasets({ limit: 200 }))
+  return <OperatorBox {...props} datasets={data?.items} />
+}
+
+function OperatorBox({
   data: { operator, isLast },
   selected,
   isConnectable,
-}: NodeProps<OperatorFlowNode>) {
+  datasets,
+}: NodeProps<OperatorFlowNode> & { readonly datasets?: readonly DatasetView[] | undefined }) {
   const { t, i18n } = useTranslation(['canvas', 'editor'])
   const { id, title, subtitle, category, inputs, outputs, written, manifest } = operator
   const state = useOperatorState(id)
@@ -69,10 +83,6 @@ export const OperatorNode = memo(function OperatorNode({
   const change = results?.get(id)?.change ?? null
   const mark = problems.get(id)
   const isChinese = i18n.language === 'zh'
-  const readsDataset = Object.values(manifest?.params.properties ?? {}).some(
-    (spec) => spec['format'] === 'dataset-id',
-  )
-  const datasets = useRead(requests.listDatasets({ limit: 200 }), { isOff: !readsDataset }).data?.items
   const summary = useMemo(
     () => written && summarizeOperator(written, manifest, { t, isChinese, datasets }),
     [written, manifest, t, isChinese, datasets],
@@ -153,4 +163,4 @@ export const OperatorNode = memo(function OperatorNode({
       <Handle {...order} type="source" position={Position.Right} />
     </div>
   )
-})
+}

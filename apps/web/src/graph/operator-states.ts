@@ -58,8 +58,6 @@ export const OperatorStatesContext = createContext(nothing)
 
 export function useOperatorState(id: string): OperatorProgress | undefined {
   const states = useContext(OperatorStatesContext)
-  return useSyncExternalStore(
-    (listener) => states.listen(id, listener),
-    () => states.get(id),
-  )
+  const read = () => states.get(id)
+  return useSyncExternalStore((listener) => states.listen(id, listener), read, read)
 }
