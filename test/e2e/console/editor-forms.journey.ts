@@ -144,3 +144,46 @@ test('the navigation is a rail in the editor until it is unfolded, and Python op
   expect(await console.findings()).toEqual([])
   await console.close()
 })
+
+test('a second source stands beside the first with its id, a nameless row is an error, and leaving too early asks', async () => {
+  const console = await openTrainer('sources')
+  const { page } = console
+  const button = (name: string | RegExp) => page.getByRole('button', { name, exact: true })
+  const node = (id: string) => page.locator(`.react-flow__node[data-id="${id}"]`)
+  const topOf = (id: string) => node(id).evaluate(({ style }) => new DOMMatrix(style.transform).f)
+  await button('Operators').click()
+  await button('Read file').click()
+  await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit (40)' })
+  expect(await topOf('read_file')).toBe(await topOf('read'))
+
+  await node('monthly').click()
+  await button(/^Python, .*: SQL/).click()
+  const sources = page.getByRole('option', { name: 'Read file' })
+  await sources.first().waitFor()
+  expect((await sources.allInnerTexts()).join()).toMatch(/\(read\).*\(read_file\)/s)
+  await page.keyboard.press('Escape')
+
+  const errors = button(/^Errors: 1/)
+  await button('Add to Parameters').click()
+  await errors.waitFor({ state: 'detached' })
+  await page.getByLabel('Parameters 1: Value').fill('3')
+  await page.getByText('Name is empty.').first().waitFor()
+  await errors.waitFor()
+  await button('Remove Parameters 1').click()
+  await errors.waitFor({ state: 'detached' })
+
+  const leaving = new Promise((resolve) => {
+    page.once('dialog', (dialog) => resolve(dialog.dismiss().then(() => 'asked')))
+    page.once('load', () => resolve('left'))
+  })
+  await button('Pivot').evaluate((entry: HTMLElement) => {
+    entry.click()
+    location.reload()
+  })
+  expect(await leaving).toBe('asked')
+  const mayLeave = () => page.evaluate(() => dispatchEvent(new Event('beforeunload', { cancelable: true })))
+  await expect.poll(mayLeave).toBe(true)
+  await page.reload()
+  await node('pivot').waitFor()
+  await console.close()
+})

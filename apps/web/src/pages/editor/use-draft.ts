@@ -24,9 +24,13 @@ export function useDraft(editor: Editor, publishing: Publishing, opened: KeptDra
   useEffect(() => {
     latest.current = publishing
   })
+  const changes = useRef({ made: 0, stored: 0 })
   const keep = useCallback(async (): Promise<void> => {
+    const { made } = changes.current
     const next = await writer.keep(latest.current)
-    if (next !== null) setState(next)
+    if (next === null) return
+    if (next !== 'unkept') changes.current.stored = made
+    setState(next)
   }, [writer])
   const reload = useCallback(async (): Promise<void> => {
     const draft = await readDraft(draftKey)
@@ -41,8 +45,16 @@ export function useDraft(editor: Editor, publishing: Publishing, opened: KeptDra
     const hide = (): void => {
       if (document.visibilityState === 'hidden') now()
     }
-    const end = editor.store.subscribe(({ typedText: text }, previous) => {
-      if (text === previous.typedText) return
+    // Storing is asynchronous, and a page that unloads does not wait for it.
+    const confirmLeaving = (event: BeforeUnloadEvent): void => {
+      if (changes.current.stored === changes.current.made) return
+      event.preventDefault()
+      now()
+    }
+    const end = editor.store.subscribe(({ typedText: text, document: edited }, previous) => {
+      // A change on the canvas reaches the text later.
+      if (text === previous.typedText && edited === previous.document) return
+      changes.current.made += 1
       setState((known) => (text === saved.text ? 'saved' : known === 'saved' ? 'draft' : known))
       clearTimeout(timer)
       timer = setTimeout(now, pauseMs)
@@ -50,14 +62,16 @@ export function useDraft(editor: Editor, publishing: Publishing, opened: KeptDra
     now()
     document.addEventListener('visibilitychange', hide)
     window.addEventListener('pagehide', now)
+    window.addEventListener('beforeunload', confirmLeaving)
     return () => {
       clearTimeout(timer)
       end()
       document.removeEventListener('visibilitychange', hide)
       window.removeEventListener('pagehide', now)
+      window.removeEventListener('beforeunload', confirmLeaving)
     }
   }, [editor, keep, saved, base])
-  // Leaving the page within the pause loses nothing.
+  // Opening another page of the console within the pause loses nothing.
   useEffect(() => () => void keep(), [keep])
   return { state, keep, reload, keepCopy: () => writer.keepCopy(publishing) }
 }
