@@ -72,7 +72,7 @@ export async function runDraft(old: ApiClient, now: ApiClient): Promise<string[]
   await expectNightly([old, now], 5, 5)
   await register(now, 2)
   const sketch =
-    'name: sketch\ndag: { operator_details: { read: { algo_name: algo_local_read_file, params: { data_id: 7 } } } }'
+    'name: sketch\ndag: { operator_list: [read], operator_details: { read: { algo_name: algo_local_read_file, params: { data_id: 7 } } } }'
   const tried = await now.json<{ id: string }>(
     'POST',
     '/api/v1/runs?draft=true&numbered=false',
