@@ -46,3 +46,16 @@ $$;
 
 CREATE TRIGGER first_version_numbered BEFORE INSERT ON "dag_versions" FOR EACH ROW
 	WHEN (NEW.version < 1 AND NEW.content_hash NOT LIKE 'draft-%') EXECUTE FUNCTION number_first_version();
+
+-- Release 0.2 counts in the same way, but stores the number in "latest_version" first.
+CREATE FUNCTION point_to_first_version() RETURNS trigger
+LANGUAGE plpgsql
+AS $$
+BEGIN
+	NEW.latest_version := 1;
+	RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER dag_first_version BEFORE UPDATE OF "latest_version" ON "dags" FOR EACH ROW
+	WHEN (NEW.latest_version < 1 AND NEW.latest_at <> OLD.latest_at) EXECUTE FUNCTION point_to_first_version();
