@@ -153,13 +153,13 @@ const answers = (route: Route): Json =>
     ]),
   )
 
-function answerContent({ schema, contentType, binaryType, events }: AnswerSpec): Json {
+function answerContent({ schema, contentType, otherTypes = [], events }: AnswerSpec): Json {
   if (schema === undefined && contentType === undefined) return {}
   const described = schema === undefined ? { type: 'string' } : reference(schema)
   return {
     content: {
       [contentType ?? 'application/json']: { schema: events === undefined ? described : eventSchema(events) },
-      ...(binaryType === undefined ? {} : { [binaryType]: {} }),
+      ...Object.fromEntries(otherTypes.map((type) => [type, {}])),
     },
   }
 }

@@ -10,7 +10,13 @@ import type { Store } from '@celeriac/core'
 import { exportTable, openDatasetTable, queryTable, type MaterializeDeps } from '@celeriac/workflows'
 import { datasetParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
-import { exportDescription, nameExport, sendExport, tableQueryErrors } from '../http/table-answers.ts'
+import {
+  exportDescription,
+  exportTypes,
+  nameExport,
+  sendExport,
+  tableQueryErrors,
+} from '../http/table-answers.ts'
 import { findDataset } from './routes.ts'
 
 type Deps = MaterializeDeps & { readonly store: Store }
@@ -66,7 +72,9 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
     operationId: 'downloadDataset',
     summary: 'A data set as a CSV, Excel or Parquet file, optionally sorted and filtered.',
     query: tableExportQuerySchema,
-    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    answers: {
+      200: { description: 'The file', contentType: 'application/octet-stream', otherTypes: exportTypes },
+    },
     errors: [...errors, 'VALIDATION_EXCEL_LIMIT'],
     async handle({ params, query }, deps) {
       const { table, name } = await openDataset(params.id, deps)

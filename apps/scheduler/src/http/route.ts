@@ -59,8 +59,8 @@ export interface AnswerSpec {
   readonly schema?: z.ZodType
   /** Content type of answers that are not JSON. */
   readonly contentType?: string
-  /** Content type of the same answer with parts of it in binary, where clients can ask for that. */
-  readonly binaryType?: string
+  /** Other content types that the answer can have, depending on the request. */
+  readonly otherTypes?: readonly string[]
   /** Of an answer that is a stream of events: what the data of each kind holds. */
   readonly events?: Readonly<Record<string, z.ZodType>>
   /** What `Location` names, where the answer has one. */

@@ -22,6 +22,8 @@ const contentTypes = {
   parquet: 'application/vnd.apache.parquet',
 } as const
 
+export const exportTypes: readonly string[] = Object.values(contentTypes)
+
 export function nameExport(name: string, format: ExportFormat): string {
   const stem = Array.from(name.replaceAll(/[^\p{L}\p{M}\p{N} ._-]|^\./gu, '_')).slice(0, 60)
   return `${stem.join('') || 'table'}.${format === 'spreadsheet' ? 'csv' : format}`

@@ -157,7 +157,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
         200: {
           description: 'The outputs, one row per row of the inputs',
           schema: v2InferAnswerSchema,
-          binaryType: 'application/octet-stream',
+          otherTypes: ['application/octet-stream'],
         },
       },
       errors: scoringErrors,

@@ -24,7 +24,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 import { describeMissingOutput, findOutputTask, findTable } from './operator-task.ts'
 import { sendStoredOutput } from './stored-output.ts'
 import { isWholeTable, prepareDownload } from './table-download.ts'
-import { exportDescription, tableQueryErrors } from '../http/table-answers.ts'
+import { exportDescription, exportTypes, tableQueryErrors } from '../http/table-answers.ts'
 import { outputParams } from '../http/path-params.ts'
 
 const previewSchema = z.object({ columns: z.array(z.string()), rows: z.array(z.array(z.unknown())) })
@@ -128,7 +128,13 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     access: 'viewer',
     params: outputParams,
     query: downloadQuerySchema,
-    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    answers: {
+      200: {
+        description: 'The file',
+        contentType: 'application/octet-stream',
+        otherTypes: [...exportTypes, 'application/zstd'],
+      },
+    },
     errors: [...tableErrors, 'VALIDATION_EXCEL_LIMIT'],
     async handle({ params, query: { format, ...selection }, caller }, deps) {
       const { store, artifacts } = deps

@@ -54,7 +54,9 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
     summary: 'A file or figure that a Python operator has kept.',
     description: 'Images, HTML and text have their own content types. A browser shows them in a sandbox.',
     query: trackedFileQuerySchema,
-    answers: { 200: { description: 'The file', contentType: 'application/octet-stream' } },
+    answers: {
+      200: { description: 'The file', contentType: 'application/octet-stream', otherTypes: ['*/*'] },
+    },
     async handle(input, deps) {
       const { name } = input.query
       const { bytes, content } = await readTracked(input, deps, (each) => openTrackedFile(each, name))
