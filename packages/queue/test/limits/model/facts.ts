@@ -17,6 +17,8 @@ export interface Call extends CallSpec {
   isFiled: boolean
   /** When it was first seen there. */
   filedTurn?: number
+  /** Until this turn, a stopping worker may have sent it to the end of its queue. */
+  returnedTurn?: number
   /** A later call of its burst was in the line before this one could start. */
   isSuperseded: boolean
   /** How often a worker died or was aborted while it may have held the call. Each time may repeat a run. */

@@ -39,7 +39,8 @@ export const findAhead = (call: Call, calls: readonly Call[], workers: number): 
       hasPlace(other) &&
       laneOf(other, 'concurrency') === laneOf(call, 'concurrency') &&
       laneOf(other, 'rate') === laneOf(call, 'rate') &&
-      (other.urgency - call.urgency || call.madeTurn - (workers > 1 ? other.filedTurn : other.madeTurn)) > 0,
+      (other.urgency - call.urgency ||
+        call.madeTurn - (workers > 1 ? other.filedTurn : (other.returnedTurn ?? other.madeTurn))) > 0,
   )
 
 /** Among the runs that could not start before some time, the nth starts at least n - 1 intervals after it, however busy the machine is. */

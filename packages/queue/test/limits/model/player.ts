@@ -142,7 +142,7 @@ export class Player {
     this.#stopping.add(worker)
     for (const run of model.runs) if (run.worker === worker && isOpen(run)) this.#release(run)
     await this.#await(`${worker} must end`, ended)
-    model.workers.delete(worker)
+    model.removeWorker(worker)
     this.#note(`${worker} has ended`)
   }
 

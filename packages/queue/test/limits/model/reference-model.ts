@@ -93,6 +93,13 @@ export class ReferenceModel {
     this.workers.delete(name)
   }
 
+  /** On RabbitMQ, the calls that the worker had not stored go to the end of their queue. */
+  removeWorker(name: string): void {
+    this.workers.delete(name)
+    if (this.#scenario.broker !== 'RabbitMQ') return
+    for (const call of this.calls) if (!call.isFiled) call.returnedTurn = ++this.#turn
+  }
+
   /** Every waiting call has been seen in its line. */
   file(now: number): void {
     for (const call of this.calls.filter(({ runs }) => !runs.some(isOpen))) {
