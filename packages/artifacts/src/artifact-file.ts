@@ -10,6 +10,11 @@ export interface ArtifactFile {
   readonly bytes: number
   /** Opened when it is read. Exactly `bytes` long, or it throws. */
   readonly content: AsyncIterable<Uint8Array>
+  /**
+   * The same bytes, for a reader that is done with each chunk before it asks for the next. The chunks may share a buffer,
+   * which spares the garbage collector seconds of work on a large file.
+   */
+  readonly transientContent?: AsyncIterable<Uint8Array>
 }
 
 export function locateFile(uri: string, name: string, artifacts: ArtifactRoot): StoredObject {
@@ -20,12 +25,21 @@ export function locateFile(uri: string, name: string, artifacts: ArtifactRoot): 
 export async function openFile(file: StoredObject): Promise<ArtifactFile> {
   const found = await file.store.head(file.key)
   if (found?.isFolder !== false) throw missingObject(file.key)
-  return { bytes: found.bytes, content: contentOf(file, found.bytes) }
+  const { bytes } = found
+  return {
+    bytes,
+    content: contentOf(file, bytes),
+    transientContent: contentOf(file, bytes, { reuseBuffer: true }),
+  }
 }
 
-async function* contentOf({ store, key }: StoredObject, bytes: number): AsyncGenerator<Uint8Array> {
+async function* contentOf(
+  { store, key }: StoredObject,
+  bytes: number,
+  { reuseBuffer = false } = {},
+): AsyncGenerator<Uint8Array> {
   let sent = 0
-  for await (const chunk of store.stream(key)) {
+  for await (const chunk of store.stream(key, { reuseBuffer })) {
     sent += chunk.length
     yield chunk
   }

@@ -45,8 +45,11 @@ export interface ArtifactStore {
   head(key: string): Promise<ObjectHead | null>
   /** Returns null if the object is missing, and fewer bytes if the range reaches past its end. */
   get(key: string, range?: ByteRange): Promise<Buffer | null>
-  /** Reads a large object. Throws TASK_ARTIFACT_NOT_FOUND if it is missing. */
-  stream(key: string): AsyncIterable<Uint8Array>
+  /**
+   * Reads a large object. Throws TASK_ARTIFACT_NOT_FOUND if it is missing. With `reuseBuffer`, a chunk may be overwritten
+   * as soon as the next one is asked for.
+   */
+  stream(key: string, options?: { readonly reuseBuffer?: boolean }): AsyncIterable<Uint8Array>
   /** A local file with the object's content, for decoders that need one. Throws TASK_ARTIFACT_NOT_FOUND. */
   localPath(key: string): Promise<string>
   /** The direct children of a folder, in any order. Pages are fetched as the caller iterates. `''` is the root. */

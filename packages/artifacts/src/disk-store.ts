@@ -63,9 +63,20 @@ export class DiskStore implements ArtifactStore {
     }
   }
 
-  async *stream(key: string): AsyncGenerator<Uint8Array> {
+  async *stream(key: string, { reuseBuffer = false } = {}): AsyncGenerator<Uint8Array> {
     const file = await fs.open(await this.localPath(key), O_RDONLY | O_NOFOLLOW)
-    yield* file.createReadStream({ highWaterMark: chunkBytes }) as AsyncIterable<Buffer>
+    if (!reuseBuffer)
+      return yield* file.createReadStream({ highWaterMark: chunkBytes }) as AsyncIterable<Buffer>
+    try {
+      const buffer = Buffer.allocUnsafe(chunkBytes)
+      for (;;) {
+        const { bytesRead } = await file.read(buffer)
+        if (bytesRead === 0) return
+        yield buffer.subarray(0, bytesRead)
+      }
+    } finally {
+      await file.close()
+    }
   }
 
   async localPath(key: string): Promise<string> {

@@ -84,6 +84,9 @@ function exerciseObjects(use: () => ArtifactStore): void {
     ] as const)
       expect(await store.get('a', { start, length })).toEqual(content.subarray(start, start + length))
     expect((await buffer(store.stream('a'))).equals(content)).toBe(true)
+    const copies: Buffer[] = []
+    for await (const chunk of store.stream('a', { reuseBuffer: true })) copies.push(Buffer.from(chunk))
+    expect(Buffer.concat(copies).equals(content)).toBe(true)
   })
 
   test('of writers that race to create an object exactly one wins', async () => {

@@ -31,8 +31,8 @@ export async function* eventStreamText(
 }
 
 /**
- * Sends the chunks as fast as the client reads: the next one is asked for when the last one has left. A client that reads
- * nothing for `stallMs` is cut off, because what it was sent last is held for it.
+ * Sends the chunks as fast as the client reads: the next one is asked for when the last one has left, so they may share
+ * a buffer. A client that reads nothing for `stallMs` is cut off, because what it was sent last is held for it.
  */
 export async function sendStream(
   response: ServerResponse,
@@ -42,24 +42,27 @@ export async function sendStream(
   response.flushHeaders()
   for await (const chunk of chunks) {
     if (options.signal.aborted) return
-    if (response.write(chunk) || (await hasDrained(response, options.stallMs))) continue
+    if (await writeChunk(response, chunk, options.stallMs)) continue
     response.destroy()
     return
   }
   response.end()
 }
 
-/** False when the client has left, or has read nothing for so long. */
-function hasDrained(response: ServerResponse, timeoutMs: number): Promise<boolean> {
+/** Resolves with true once the system has the chunk, or with false if the client has left or has read nothing for so long. */
+function writeChunk(
+  response: ServerResponse,
+  chunk: string | Uint8Array,
+  timeoutMs: number,
+): Promise<boolean> {
   return new Promise((resolve) => {
-    const settle = (outcome: boolean) => (): void => {
+    const settle = (isWritten: boolean): void => {
       clearTimeout(timer)
-      response.off('drain', onDrain).off('close', onClose)
-      resolve(outcome)
+      response.off('close', giveUp)
+      resolve(isWritten)
     }
-    const onDrain = settle(true)
-    const onClose = settle(false)
-    const timer = setTimeout(onClose, timeoutMs)
-    response.on('drain', onDrain).on('close', onClose)
+    const giveUp = (): void => settle(false)
+    const timer = setTimeout(giveUp, timeoutMs)
+    response.on('close', giveUp).write(chunk, (error) => settle(!error))
   })
 }

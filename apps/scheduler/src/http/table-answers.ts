@@ -30,7 +30,7 @@ export function nameExport(name: string, format: ExportFormat): string {
 }
 
 export const sendExport = (
-  { bytes, content }: ArtifactFile,
+  { bytes, content, transientContent = content }: ArtifactFile,
   name: string,
   format: ExportFormat,
 ): RouteAnswer => ({
@@ -41,5 +41,5 @@ export const sendExport = (
     'content-disposition': attachment(nameExport(name, format)),
     'x-content-type-options': 'nosniff',
   },
-  stream: content,
+  stream: transientContent,
 })

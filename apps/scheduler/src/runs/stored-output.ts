@@ -23,14 +23,14 @@ export async function sendStoredOutput(
     })
   try {
     const sidecar = await readSidecar(artifact.uri, artifacts)
-    const { bytes, content } = await artifactFile(artifact.uri, 'content', artifacts)
+    const { bytes, content, transientContent } = await artifactFile(artifact.uri, 'content', artifacts)
     const headers = {
       'content-type': 'application/octet-stream',
       'content-length': String(bytes),
       'content-disposition': attachment(storedFileName(sidecar)),
       'x-content-type-options': 'nosniff',
     }
-    return { status: 200, headers, stream: content } as const
+    return { status: 200, headers, stream: transientContent ?? content } as const
   } catch (cause) {
     if (isStoreFailure(cause)) throw cause
     throw new AppError('NOT_FOUND_OUTPUT', 'the file of the output is gone', { cause, details })

@@ -46,7 +46,7 @@ async function openStored(
   const isForPeople = format === 'spreadsheet'
   const { file, type } = stored[isForPeople ? 'csv' : format]
   try {
-    const { bytes, content } =
+    const { bytes, content, transientContent } =
       format === 'parquet'
         ? await joinParquet(await tableParts(uri, deps.artifacts))
         : await artifactFile(uri, file, deps.artifacts)
@@ -60,7 +60,11 @@ async function openStored(
     }
     return {
       fileName,
-      answer: { status: 200, headers, stream: isForPeople ? forSpreadsheets(content) : content },
+      answer: {
+        status: 200,
+        headers,
+        stream: isForPeople ? forSpreadsheets(content) : (transientContent ?? content),
+      },
     }
   } catch (cause) {
     if (isDecoderLimit(cause) || isStoreFailure(cause)) throw cause

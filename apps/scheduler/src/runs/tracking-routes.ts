@@ -59,8 +59,10 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
     },
     async handle(input, deps) {
       const { name } = input.query
-      const { bytes, content } = await readTracked(input, deps, (each) => openTrackedFile(each, name))
-      return { status: 200, headers: buildUserFileHeaders(name, bytes), stream: content }
+      const { bytes, content, transientContent } = await readTracked(input, deps, (each) =>
+        openTrackedFile(each, name),
+      )
+      return { status: 200, headers: buildUserFileHeaders(name, bytes), stream: transientContent ?? content }
     },
   }),
 ]

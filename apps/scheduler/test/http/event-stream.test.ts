@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { eventStreamText, sendStream } from '../../src/http/event-stream.ts'
 
 /** A server that streams these chunks to whoever connects, and what became of the last stream. */
-async function serve(chunks: () => AsyncIterable<string>, stallMs: number) {
+async function serve(chunks: () => AsyncIterable<string | Uint8Array>, stallMs: number) {
   const ended: ServerResponse[] = []
   const server = createServer((_request, response) => {
     const left = new AbortController()
@@ -58,6 +58,17 @@ test('a slow client gets all of it', async () => {
   let size = 0
   for await (const chunk of response.body!) size += (chunk as Uint8Array).length
   expect(size).toBe(32 * 1_048_576)
+})
+
+test.each([100, 262_144])('a source may refill its buffer of %i bytes for each chunk', async (size) => {
+  const chunks = Array.from({ length: 64 }, (_, index) => Buffer.alloc(size, index))
+  async function* refill() {
+    const buffer = Buffer.alloc(size)
+    for (const chunk of chunks) yield buffer.fill(chunk)
+  }
+  const { url } = await serve(refill, 30_000)
+  const received = Buffer.from(await (await fetch(url)).arrayBuffer())
+  expect(received.equals(Buffer.concat(chunks))).toBe(true)
 })
 
 test('events are text with their JSON on one line', async () => {

@@ -43,12 +43,13 @@ export async function tableParts(
   const { root } = artifacts
   async function openPart(name: string): Promise<TablePart> {
     const file = locateFile(uri, name, artifacts)
-    const { bytes, content } = await openFile(file)
+    const opened = await openFile(file)
+    const { bytes } = opened
     // A page needs few of a table's parts, so those are never downloaded whole.
     const isRanged = isObjectStore(root) && (bytes > maxCachedBytes || listed.length > 1)
     const source = async (): Promise<FileSource> =>
       isRanged ? { root, key: file.key, bytes } : file.store.localPath(file.key)
-    return { bytes, content, source }
+    return { ...opened, source }
   }
   const names = listed.length > 0 ? [...listed] : ['table.parquet']
   const parts: TablePart[] = []
