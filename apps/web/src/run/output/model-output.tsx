@@ -1,7 +1,7 @@
 import { useTranslation } from 'react-i18next'
 import { useAlgorithmName, useAlgorithms } from '../../api/algorithms.ts'
 import { useFormats } from '../../ui/format.tsx'
-import { Facts } from '../../ui/page.tsx'
+import { Facts, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { ReportCharts } from '../../report/report-chart.tsx'
@@ -16,7 +16,7 @@ export function ModelOutput({ sidecar }: { readonly sidecar: Sidecar }) {
   const { algorithm = '', library = '', library_version: version = '', features = [], target } = sidecar
   const manifest = algorithms.get(algorithm)
   return (
-    <>
+    <Stack>
       <Facts
         facts={[
           [t('model.algorithm'), manifest === undefined ? algorithm : nameOf(manifest)],
@@ -41,6 +41,6 @@ export function ModelOutput({ sidecar }: { readonly sidecar: Sidecar }) {
           { title: t('output.type'), cell: ({ dtype }) => dtype },
         ]}
       />
-    </>
+    </Stack>
   )
 }

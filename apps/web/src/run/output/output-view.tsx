@@ -6,7 +6,7 @@ import { createOutputSource } from '../../table/table-source.ts'
 import { TableViewer } from '../../table/table-viewer.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Loaded } from '../../ui/loaded.tsx'
-import { Facts } from '../../ui/page.tsx'
+import { Facts, Stack } from '../../ui/page.tsx'
 import { ColumnsTable } from './columns-table.tsx'
 import { Measures } from '../../report/measure-list.tsx'
 import { ModelOutput } from './model-output.tsx'
@@ -51,10 +51,10 @@ function ReportOutput({ sidecar }: { readonly sidecar: Sidecar }) {
   const { metrics = {}, charts = [] } = sidecar
   if (charts.length === 0 && Object.keys(metrics).length === 0) return <Plain value={sidecar} />
   return (
-    <>
+    <Stack>
       <Measures positive={sidecar.positive} metrics={metrics} />
       <ReportCharts charts={charts} />
-    </>
+    </Stack>
   )
 }
 

@@ -3,7 +3,7 @@ import { useTranslation } from 'react-i18next'
 import { api, requests } from '../../api/client.ts'
 import { Small } from '../../learn/tag.tsx'
 import { useFormats } from '../../ui/format.tsx'
-import { Facts } from '../../ui/page.tsx'
+import { Facts, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 
 /** A Files or an Object output. Its content is never shown, only offered as a download. */
@@ -21,7 +21,7 @@ export function StoredOutput({ run, output }: { readonly run: string; readonly o
   )
   const libraries = Object.entries(versions).map((pair) => pair.join(' '))
   return (
-    <>
+    <Stack>
       <Facts
         facts={[
           isObject ? [t('output.className'), sidecar.class_name] : [t('output.fileCount'), number(count)],
@@ -42,6 +42,6 @@ export function StoredOutput({ run, output }: { readonly run: string; readonly o
         />
       )}
       {count > listing.length && <Small>{t('output.firstFiles', { count: listing.length })}</Small>}
-    </>
+    </Stack>
   )
 }
