@@ -28,6 +28,7 @@ export const errorCodes = {
     'The request does not match its schema; the invalid fields are listed.',
   ),
   VALIDATION_BODY_TOO_LARGE: code(413, false, 'The request body is larger than the limit.'),
+  VALIDATION_HEADERS_TOO_LARGE: code(431, false, 'The URL and headers are larger than the limit.'),
   VALIDATION_BODY_TIMEOUT: code(408, true, 'The request body did not arrive in time.'),
   VALIDATION_CONTENT_TYPE: code(415, false, 'The content type is not one that this route accepts.'),
   VALIDATION_DATASET_MALFORMED: code(422, false, 'The data set file cannot be read in its declared format.'),

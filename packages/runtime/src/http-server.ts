@@ -1,5 +1,12 @@
-import { AppError } from '@celeriac/core'
-import { createServer, type RequestListener } from 'node:http'
+import { AppError, errorCodes } from '@celeriac/core'
+import { randomUUID } from 'node:crypto'
+import {
+  createServer,
+  maxHeaderSize,
+  STATUS_CODES,
+  type RequestListener,
+  type ServerResponse,
+} from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 export interface HttpServerOptions {
@@ -66,12 +73,23 @@ export async function startHttpServer(
     server.listen({ port, host, backlog }, resolve)
   })
   let stopped: Promise<void> | null = null
-  // A connection that served its last request would otherwise be kept alive, and the stop with it.
-  const closeLeftOver = (): void => {
+  const open = new Set<ServerResponse>()
+  function closeLeftOver(this: ServerResponse): void {
+    open.delete(this)
+    // A connection that served its last request would otherwise be kept alive, and the stop with it.
     if (stopped !== null) setImmediate(() => server.closeIdleConnections())
   }
   server.on('request', (_request, response) => {
     response.on('close', closeLeftOver)
+    // A pipelined response waits without a socket, and never closes if the client leaves meanwhile.
+    if (response.socket === null) response.once('socket', () => open.add(response))
+    else open.add(response)
+  })
+  server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+    // In the middle of an answer, the client would take the refusal for a part of it.
+    if (socket.writable && ![...open].some((each) => each.socket === socket && each.headersSent))
+      socket.write(formatRefusal(error.code ?? ''))
+    socket.destroy()
   })
   const close = (): Promise<void> =>
     new Promise((resolve) => {
@@ -88,6 +106,30 @@ export async function startHttpServer(
     url: urlOf(host, address.port),
     stop: () => (stopped ??= close()),
   }
+}
+
+const refusalStatuses: Readonly<Record<string, number>> = {
+  ERR_HTTP_REQUEST_TIMEOUT: 408,
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
+  HPE_HEADER_OVERFLOW: 431,
+}
+
+/** Answers an unreadable request as Node.js does, but explains a 431, which a long filter or many cookies can cause. */
+function formatRefusal(reason: string): string {
+  const status = refusalStatuses[reason] ?? 400
+  const head = `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nconnection: close\r\n`
+  if (status !== 431) return `${head}\r\n`
+  const code = 'VALIDATION_HEADERS_TOO_LARGE'
+  const id = randomUUID()
+  const body = JSON.stringify({
+    type: `urn:celeriac:error:${code}`,
+    title: errorCodes[code].meaning,
+    status,
+    detail: `the URL and headers exceed ${maxHeaderSize / 1024} KiB; shorten the filter or query, or clear this site's cookies`,
+    code,
+    instance: `urn:celeriac:request:${id}`,
+  })
+  return `${head}x-request-id: ${id}\r\ncontent-type: application/problem+json\r\ncontent-length: ${body.length}\r\n\r\n${body}`
 }
 
 function urlOf(host: string, port: number): string {

@@ -1,5 +1,6 @@
 import { startHttpServer } from '@celeriac/runtime'
 import type { RequestListener } from 'node:http'
+import { connect } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 
 const hello: RequestListener = (_request, response) => void response.end('hello')
@@ -23,6 +24,21 @@ test('a port that is taken is a fault of the configuration', async () => {
     code: 'CONFIG_INVALID',
     details: { host: '127.0.0.1', port, reason: 'EADDRINUSE' },
   })
+})
+
+test.each([
+  ['after an answer', 'end', /helloHTTP\/1.1 400 Bad Request\r\n/],
+  ['in the middle of an answer', 'write', /hello\r\n$/],
+] as const)('an unreadable request %s leaves that answer uncorrupted', async (_when, method, expected) => {
+  const { port } = await serve((_request, response) => void response[method]('hello'))
+  const socket = connect(port, '127.0.0.1')
+  socket.write('GET / HTTP/1.1\r\nhost: x\r\n\r\n')
+  let received = ''
+  for await (const chunk of socket) {
+    if (received === '') socket.write('nonsense\r\n')
+    received += chunk
+  }
+  expect(received).toMatch(expected)
 })
 
 test('a stop lets the request in progress end, and takes no more', async () => {

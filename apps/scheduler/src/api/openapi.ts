@@ -27,7 +27,7 @@ const description = [
   'protocols that define their own errors. Every response carries',
   '`X-Request-Id`, copied from the request or generated. Lists are newest first, with a cursor. An existing path returns',
   '405 with `Allow` for other methods. Protected paths, including unknown ones, return 401 without a token and 403 with',
-  'a token that lacks permission.',
+  'a token that lacks permission. Any path returns 431 if the URL and headers exceed 16 KiB.',
 ].join('\n')
 
 /** The OpenAPI 3.1 document of the route table. Schemas are the ones that check requests and (in tests) answers. */

@@ -7,6 +7,7 @@ import type { RouteAnswer } from './route.ts'
 export const tableQueryErrors = [
   'NOT_FOUND_OUTPUT',
   'VALIDATION_TABLE_QUERY',
+  'VALIDATION_HEADERS_TOO_LARGE',
   'TABLE_PREPARING',
   'EXECUTOR_UNAVAILABLE',
   'BROKER_UNAVAILABLE',

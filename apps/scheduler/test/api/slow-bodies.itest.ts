@@ -1,3 +1,4 @@
+import { problemDetailsSchema } from '@celeriac/contracts'
 import { readdir } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { join } from 'node:path'
@@ -113,6 +114,18 @@ test('headers without end are refused', async () => {
     authorization: `Bearer ${token}`,
   })
   expect(long.status).toBe(431)
+})
+
+test('a filter that is too long for a URL is refused with the limit and the remedy', async () => {
+  const values = Array.from({ length: 200 }, (_, index) => `北京市朝阳区第${index}号门店仓库`)
+  const filter = encodeURIComponent(JSON.stringify([{ column: 'shop', op: 'in', values }]))
+  const answer = await fetch(`${api.url}/api/v1/datasets/1/rows?filter=${filter}`)
+  expect([answer.status, answer.headers.get('content-type')]).toEqual([431, 'application/problem+json'])
+  expect(problemDetailsSchema.parse(await answer.json())).toMatchObject({
+    code: 'VALIDATION_HEADERS_TOO_LARGE',
+    detail: expect.stringMatching(/16 KiB; shorten/),
+    instance: `urn:celeriac:request:${answer.headers.get('x-request-id')}`,
+  })
 })
 
 async function filesBelow(directory: string): Promise<string[]> {
