@@ -7,7 +7,7 @@ import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
 import { optionalPrograms } from './tools.mjs'
 
 /** On two cores, with every server installed. */
-const minutes = { default: 25, ci: 60, full: 150 }
+const minutes = { default: 25, ci: 60, full: 210 }
 
 const usage = `npm test -- [options] [PATH…]   the default tests; with paths, every test in those files
 npm run test:slow               the tests that npm test does not run
