@@ -1,5 +1,6 @@
 import type { TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
+import { StoredCall } from '../../limits/stored-call.ts'
 import { madeAt, replacesHeader } from '../../revocation/call-time.ts'
 import { Reservations } from '../delivery/reservations.ts'
 import type { RevokedIds } from '../node/revoked-ids.ts'
@@ -22,6 +23,15 @@ const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boo
   held.call.eta === call.eta &&
   Buffer.compare(held.deliveries[0].body, delivery.body) === 0
 
+/**
+ * A task from the broker may be acknowledged without a run, because the limit store has it. A claim that was acknowledged
+ * with it would delete the call from that store.
+ */
+const canSettle = (held: PlainTask, delivery: Delivery): boolean =>
+  StoredCall.of(delivery) === undefined ||
+  StoredCall.of(held.deliveries[0]) !== undefined ||
+  held.startedAt !== null
+
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
   ended?.task === call.task &&
   ended.queue === queue &&
@@ -43,7 +53,8 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   isRepeated(delivery: Delivery, call: TaskCall, key = attemptOf(delivery, call)): boolean {
     const held = this.findMatching(
       key,
-      (each) => isSameMessage(each, delivery, call) && !this.#succeeds(each, call),
+      (each) =>
+        isSameMessage(each, delivery, call) && canSettle(each, delivery) && !this.#succeeds(each, call),
     )
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {

@@ -1,0 +1,44 @@
+import { expect, test, vi } from 'vitest'
+import { z } from 'zod'
+import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
+import { limitedApp } from './limited-app.ts'
+
+const key = () => 'key'
+
+// A worker that dies between storing a call and acknowledging it leaves the call both in the store and at the broker.
+test.for([
+  ['concurrency', { concurrency: { key, max: 1 } }],
+  ['ordered concurrency', { concurrency: { key, max: 1, ordered: true } }],
+  ['rate', { rate: { key, limit: '1/s' } }],
+  ['unique', { unique: { key, for: 60 } }],
+  ['debounce', { debounce: { key, wait: 1 } }],
+] as const)(
+  '%s: a call is answered if the broker repeats it while it is being claimed',
+  async ([, limits], { onTestFinished }) => {
+    const { app, createApp, pass, work, startWorker } = await limitedApp()
+    app.task('job', z.tuple([]), () => work(1_000).then(() => 'done'), limits)
+    const caller = await createApp()
+    const send = (taskId: string) => caller.sendTask('job', [], {}, { taskId })
+    let isRepeated = false
+    const exchange = Reflect.get(MemoryLimitStore.prototype, 'exchangeCalls')
+    const spy = vi
+      .spyOn(MemoryLimitStore.prototype, 'exchangeCalls')
+      .mockImplementation(async function (request) {
+        const answer = await exchange.call(this, request)
+        if (!isRepeated && answer.claims.some(({ message }) => message?.includes('"second"'))) {
+          isRepeated = true
+          await send('second')
+          await work(100)
+        }
+        return answer
+      })
+    onTestFinished(() => spy.mockRestore())
+    await startWorker()
+    await send('first')
+    await pass(100)
+    const second = await send('second')
+    await pass(10_000)
+    expect([isRepeated, await second.ready()]).toEqual([true, true])
+    expect(await second.get()).toBe('done')
+  },
+)
