@@ -42,3 +42,26 @@ test.for([
     expect(await second.get()).toBe('done')
   },
 )
+
+test.each([
+  ['its rate limit', 'job'],
+  ['a newer worker', 'unknown'],
+])('a call that waits for %s is answered if its copy is back before the confirm', async (_reason, name) => {
+  const { app, pass, work, startWorker } = await limitedApp({ waitForNewerWorker: 20 })
+  const job = app.task('job', z.tuple([]), () => 'done', { rateLimit: '1/m' })
+  const { broker } = await startWorker()
+  await job.delay()
+  await pass(100)
+  const publish = broker.publish.bind(broker)
+  const spy = vi.spyOn(broker, 'publish').mockImplementation(async (...args) => {
+    const report = await publish(...args)
+    await work(90_000)
+    return report
+  })
+  const result = await app.sendTask(name)
+  await pass(100)
+  expect(spy).toHaveBeenCalled()
+  spy.mockRestore()
+  await pass(200_000, 1_000)
+  expect(await result.ready()).toBe(true)
+})

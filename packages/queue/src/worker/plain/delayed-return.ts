@@ -39,6 +39,17 @@ export class DelayedReturn {
     return route === null ? 'unroutable' : publisher.deliver({ ...copyOf(delivery, noted), ...route })
   }
 
+  /** Like `send`, for a task that the worker holds until the copy is confirmed. */
+  async sendHeld(task: PlainTask, delayMs: number, noted = {}): Promise<DeliveryReport> {
+    const { clock } = this.#node
+    // Delays are rounded down, but never by more than half.
+    const earliest = clock.now() + delayMs / 2
+    task.mayCopyBeBack = () => clock.now() >= earliest
+    const report = await this.send(task.deliveries[0], delayMs, noted)
+    if (report === 'unroutable') task.mayCopyBeBack = null
+    return report
+  }
+
   /** A task that has rejected itself returns at once, then after 1, 2, 4 … seconds. The copies count, so the queue need not. */
   async returnRejected(received: PlainTask): Promise<void> {
     const { returns, deliveries } = received

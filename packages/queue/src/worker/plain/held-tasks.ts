@@ -24,13 +24,14 @@ const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boo
   Buffer.compare(held.deliveries[0].body, delivery.body) === 0
 
 /**
- * A task from the broker may be acknowledged without a run, because the limit store has it. A claim that was acknowledged
- * with it would delete the call from that store.
+ * A task is acknowledged without a run once a delay queue or the limit store has it. A delivery that comes from there must
+ * not be acknowledged with it, or the call would be lost.
  */
-const canSettle = (held: PlainTask, delivery: Delivery): boolean =>
-  StoredCall.of(delivery) === undefined ||
-  StoredCall.of(held.deliveries[0]) !== undefined ||
-  held.startedAt !== null
+function canSettle(held: PlainTask, delivery: Delivery): boolean {
+  if (held.mayCopyBeBack?.() === true) return false
+  if (StoredCall.of(delivery) === undefined) return true
+  return StoredCall.of(held.deliveries[0]) !== undefined || held.startedAt !== null
+}
 
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
   ended?.task === call.task &&

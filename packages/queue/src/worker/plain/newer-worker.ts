@@ -19,9 +19,10 @@ export function mayNeedNewerWorker({ task, call }: PlainTask, end: TaskEnd): boo
 
 /** Sends the call back to wait. Resolves with null if its time is over or it cannot wait, so that it has to fail. */
 export async function waitForNewerWorker(
-  { call, deliveries }: PlainTask,
+  task: PlainTask,
   { app, clock, delays, logger }: StepDeps,
 ): Promise<'ack' | 'requeue' | null> {
+  const { call } = task
   const noted = Number(call.headers[sinceHeader])
   const since = noted > 0 ? noted : clock.now()
   if (clock.now() >= since + (app.waitForNewerWorkerMs ?? 0)) return null
@@ -30,7 +31,7 @@ export async function waitForNewerWorker(
       { task: call.task, task_id: call.id },
       'a call is unknown or invalid here; it waits for a newer worker',
     )
-  const report = await delays.send(deliveries[0], pauseMs, { [sinceHeader]: String(since) })
+  const report = await delays.sendHeld(task, pauseMs, { [sinceHeader]: String(since) })
   if (report === 'unroutable') return null
   return report === 'confirmed' ? 'ack' : 'requeue'
 }

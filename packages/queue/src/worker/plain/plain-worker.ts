@@ -324,7 +324,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       this.#postponed.add(received.id, clock.now() + waitMs, received.scheduledInfo())
       this.options.history.recordWaiting(received)
     }
-    const report = await this.#deps.delays.send(received.deliveries[0], waitMs)
+    const report = await this.#deps.delays.sendHeld(received, waitMs)
     if (report === 'confirmed') metrics.delayed.inc({ reason })
     else this.#postponed.delete(received.id)
     if (report === 'unroutable') return this.#schedule(received, waitMs, () => this.#admit(received))
