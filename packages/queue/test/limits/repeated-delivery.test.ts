@@ -1,3 +1,4 @@
+import { Reject } from '@celeriac/tasks'
 import { expect, test, vi } from 'vitest'
 import { z } from 'zod'
 import { MemoryLimitStore } from '../../src/limits/memory-limit-store.ts'
@@ -65,3 +66,25 @@ test.each([
   await pass(200_000, 1_000)
   expect(await result.ready()).toBe(true)
 })
+
+test.each([false, true])(
+  'a redelivered call is not taken for an ended one with its id (replace: %s)',
+  async (replace) => {
+    const { app, pass, startWorker } = await limitedApp()
+    let runs = 0
+    const job = app.task(
+      'job',
+      z.tuple([]),
+      () => {
+        if (++runs === 2) throw new Reject('not now', true)
+      },
+      { ignoreResult: true },
+    )
+    await startWorker()
+    await job.applyAsync({ taskId: 'reminder' })
+    await pass(1_000)
+    await job.applyAsync({ taskId: 'reminder', replace })
+    await pass(5_000)
+    expect(runs).toBe(3)
+  },
+)

@@ -41,12 +41,9 @@ export class DelayedReturn {
 
   /** Like `send`, for a task that the worker holds until the copy is confirmed. */
   async sendHeld(task: PlainTask, delayMs: number, noted = {}): Promise<DeliveryReport> {
-    const { clock } = this.#node
-    // Delays are rounded down, but never by more than half.
-    const earliest = clock.now() + delayMs / 2
-    task.mayCopyBeBack = () => clock.now() >= earliest
+    task.isSentBack = true
     const report = await this.send(task.deliveries[0], delayMs, noted)
-    if (report === 'unroutable') task.mayCopyBeBack = null
+    task.isSentBack = report !== 'unroutable'
     return report
   }
 

@@ -13,6 +13,8 @@ const rememberedEnds = 1_024
 interface EndedCall {
   readonly task: string
   readonly queue: string
+  readonly madeAt: number
+  readonly eta: string | null
   readonly argsrepr: string | null | undefined
   readonly kwargsrepr: string | null | undefined
 }
@@ -28,7 +30,7 @@ const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boo
  * not be acknowledged with it, or the call would be lost.
  */
 function canSettle(held: PlainTask, delivery: Delivery): boolean {
-  if (held.mayCopyBeBack?.() === true) return false
+  if (held.isSentBack) return false
   if (StoredCall.of(delivery) === undefined) return true
   return StoredCall.of(held.deliveries[0]) !== undefined || held.startedAt !== null
 }
@@ -36,6 +38,8 @@ function canSettle(held: PlainTask, delivery: Delivery): boolean {
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
   ended?.task === call.task &&
   ended.queue === queue &&
+  ended.madeAt === madeAt(call) &&
+  ended.eta === call.eta &&
   ended.argsrepr === call.argsrepr &&
   ended.kwargsrepr === call.kwargsrepr
 
@@ -79,7 +83,8 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
     return isReplacing || this.#revoked?.has(call.id) === true
   }
 
-  remember({ key, queue, call: { task, argsrepr, kwargsrepr } }: PlainTask): void {
-    this.ends.set(key, { task, queue, argsrepr, kwargsrepr })
+  remember({ key, queue, call }: PlainTask): void {
+    const { task, eta, argsrepr, kwargsrepr } = call
+    this.ends.set(key, { task, queue, madeAt: madeAt(call), eta, argsrepr, kwargsrepr })
   }
 }

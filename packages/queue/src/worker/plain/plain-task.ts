@@ -30,8 +30,8 @@ export class PlainTask extends ReceivedTask {
   limited: TaskLimitState | null = null
   /** Its outcome comes from another run, and may repeat secrets that its own arguments do not hold. */
   hasPrivateOutcome = false
-  /** Set once a delayed copy is sent in its place. That copy can arrive before the broker has confirmed it. */
-  mayCopyBeBack: (() => boolean) | null = null
+  /** A delayed copy was sent in its place. That copy can arrive before the broker has confirmed it. */
+  isSentBack = false
 
   constructor(call: TaskCall, task: RegisteredTask, delivery: Delivery, worker: string, key: string) {
     super(key, delivery, worker)
