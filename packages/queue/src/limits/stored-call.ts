@@ -63,6 +63,7 @@ export class StoredCall {
   readonly #host: ClaimHost
   readonly #deps: LeaseDeps
   readonly #lease: Lease
+  #expired: StoredCall | undefined
   #state: 'open' | 'held' | 'acknowledged' | 'settled' = 'open'
 
   constructor(
@@ -108,6 +109,13 @@ export class StoredCall {
     return stored?.delivery === delivery ? stored : undefined
   }
 
+  /** The store ignores the end of an expired claim, so the next claim of that call reports it instead. */
+  takeOver(earlier: Delivery): void {
+    const stored = StoredCall.of(earlier)
+    if (stored?.claim.id === this.claim.id && stored.claim.generation === this.claim.generation)
+      this.#expired = stored
+  }
+
   /** Lets the call wait in another place. */
   move(place: CallPlace): void {
     this.#settle({ outcome: 'returned', place })
@@ -126,7 +134,7 @@ export class StoredCall {
 
   #acknowledge(): void {
     if (this.#state === 'held') this.#state = 'acknowledged'
-    else if (this.#state === 'open') this.#settle(this.ending)
+    else if (this.#state === 'open') this.#settle((this.#expired ?? this).ending)
   }
 
   #reject(): void {

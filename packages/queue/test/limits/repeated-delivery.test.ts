@@ -88,3 +88,32 @@ test.each([false, true])(
     expect(runs).toBe(3)
   },
 )
+
+test('an ordered call keeps its place if it is claimed again while its retry is being sent', async () => {
+  const { app, store, pass, work, startWorker } = await limitedApp({ limitLease: 60 })
+  const started: string[] = []
+  const job = app.task(
+    'job',
+    z.tuple([z.int()]),
+    ([n], context) => {
+      started.push(`${n}/${context.request.retries}`)
+      return started.length === 1 ? context.retry({ countdown: 5 }) : n
+    },
+    { concurrency: { key, max: 1, ordered: true } },
+  )
+  const { broker } = await startWorker()
+  const publish = broker.publish.bind(broker)
+  const spy = vi
+    .spyOn(broker, 'publish')
+    .mockImplementation((...args) => work(80_000).then(() => publish(...args)))
+  await job.delay(1)
+  await job.delay(2)
+  await pass(1_000)
+  spy.mockRestore()
+  store.isDown = true
+  await job.delay(3)
+  await pass(66_000, 500)
+  store.isDown = false
+  await pass(60_000, 500)
+  expect(started).toEqual(['1/0', '1/1', '2/0', '3/0'])
+})

@@ -63,6 +63,7 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
     )
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {
+      StoredCall.of(delivery)?.takeOver(held.deliveries[0])
       held.attach(delivery)
       return true
     }
