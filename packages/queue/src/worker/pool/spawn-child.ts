@@ -67,10 +67,7 @@ export const spawnProcess =
 export const spawnThread =
   ({ execArgv = process.execArgv, env }: SpawnOptions = {}): SpawnChild =>
   (listener) => {
-    const thread = new Worker(entry(), {
-      execArgv: [...execArgv],
-      ...(env === undefined ? {} : { env }),
-    })
+    const thread = startThread(execArgv, env)
     const exited = once((detail) => listener.onExit(detail))
     thread.on('message', passFrames(listener))
     thread.once('error', (error: Error) => exited(error.message))
@@ -81,6 +78,23 @@ export const spawnThread =
       kill: () => void thread.terminate(),
     }
   }
+
+/**
+ * Node.js refuses to give a thread options of the whole process, such as `--max-old-space-size`, which apply to it anyway.
+ * Only the refusal says which those are.
+ */
+function startThread(execArgv: readonly string[], env: SpawnOptions['env']): Worker {
+  try {
+    return new Worker(entry(), { execArgv: [...execArgv], ...(env === undefined ? {} : { env }) })
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException
+    if (code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error
+    const isRefused = (option = ''): boolean => `${message},`.includes(` ${option},`)
+    const accepted = execArgv.filter((arg, at) => !isRefused(arg.startsWith('-') ? arg : execArgv[at - 1]))
+    if (accepted.length === execArgv.length) throw error
+    return startThread(accepted, env)
+  }
+}
 
 /** Our frames are strings. Under `node --watch`, Node.js reports each loaded file as an object on the same channel. */
 const passFrames =
