@@ -70,7 +70,7 @@ test('a DAG from a file is edited, rolled back, renamed, archived and deleted', 
   await page.getByRole('link', { name: 'untagged', exact: true }).waitFor({ state: 'detached' })
   await page.getByText('Scores <b>new</b> loans.').waitFor()
   expect(await console.findings()).toEqual([])
-  await page.getByRole('link', { name: 'credit', exact: true }).click()
+  await page.getByRole('region', { name: 'DAGs' }).getByRole('link', { name: 'credit', exact: true }).click()
   await page.getByRole('tab', { name: 'Versions' }).click()
   async function manage(action: string, name?: string): Promise<void> {
     await press('Manage the DAG')

@@ -342,3 +342,20 @@ test('the upload dialog renames a column of a file with a title and a repeated n
   expect(console.faults).toEqual([])
   await console.close()
 })
+
+test('a draft is no longer listed if its tab was left just after publishing', async () => {
+  const { id } = await registerDag(platform.api, 'left', `name: left\n${pause}`)
+  const console = await open(id)
+  const { page } = console
+  await page.getByRole('textbox', { name: 'Owner' }).fill('risk-desk')
+  await expect.poll(() => keptDrafts(page)).toBe(1)
+  // The server publishes, but the page never gets the answer.
+  await page.route(/base_version=/, (route) => route.fetch())
+  await press(page, 'Publish')
+  await page.getByRole('dialog').getByRole('button', { name: 'Publish', exact: true }).click()
+  await expect.poll(async () => (await newestOf(platform.api, id)).version).toBe(2)
+  await console.goto('/dags')
+  await expect.poll(() => keptDrafts(page)).toBe(0)
+  await page.getByRole('region', { name: 'Your drafts' }).waitFor({ state: 'detached' })
+  await console.close()
+})

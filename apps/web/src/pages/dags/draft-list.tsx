@@ -1,9 +1,10 @@
-import { useMutation, useQuery } from '@tanstack/react-query'
+import { useMutation, useQueries, useQuery } from '@tanstack/react-query'
 import { Link } from '@tanstack/react-router'
 import { Download, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
-import { dropDraft, listDrafts, type ListedDraft } from '../../canvas/drafts.ts'
+import { api } from '../../api/client.ts'
+import { dropDraft, keepDraft, listDrafts, type ListedDraft } from '../../canvas/drafts.ts'
 import { applyEdits } from '../../document/text-edits.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -30,6 +31,22 @@ export function DraftList({ user, dags }: DraftListProps) {
   })
   const [asked, ask] = useState<ListedDraft | null>(null)
   const dagOf = ({ address }: ListedDraft) => dags.find(({ id }) => id === address.dag)
+  // A tab that is closed just after publishing has no time to delete its draft.
+  useQueries({
+    queries: drafts.flatMap((draft) => {
+      const { key, at, content, address, name, baseVersion } = draft
+      const dag = address.dag === 'new' ? dags.find((each) => each.name === name) : dagOf(draft)
+      if (dag === undefined || dag.version === baseVersion) return []
+      return {
+        queryKey: ['published draft', key, at, dag.version],
+        async queryFn() {
+          const isPublished = (await api.getDag(dag.id)).source === applyEdits(content.text, content.typed)
+          if (isPublished && (await keepDraft(key, null, new Set([at])))) await refetch()
+          return isPublished
+        },
+      }
+    }),
+  })
   const nameOf = (draft: ListedDraft): string =>
     dagOf(draft)?.name ??
     draft.name ??
