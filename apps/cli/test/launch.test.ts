@@ -28,6 +28,12 @@ test('client commands and services start from their bundles, with a cache for ea
   expect(chooseBundle(['../typo'], {}, [])).toEqual({ bundle: 'full', cache: 'other' })
 })
 
+test('a service with its own heap size has its own cache', () => {
+  const flag = '--max-old-space-size=4096'
+  expect(chooseBundle(['worker'], { NODE_OPTIONS: flag }, [])?.cache).toBe('other-sized')
+  expect(chooseBundle(['standalone'], {}, [flag])?.cache).toBe('standalone-sized')
+})
+
 test.for(['import', 'executor'] as const)(
   'a service that may load modules by --%s uses no bundle',
   (name) => {

@@ -10,6 +10,9 @@ export interface BundleChoice {
 const moduleOptions =
   /(^|\s)(-r|-C|--(import|require|conditions|(experimental-)?loader|enable-source-maps|inspect))/
 
+/** The V8 flags that services are usually given. */
+const heapOptions = /space[-_]size/
+
 /** A user's modules import `celeriac`, and must get the same classes and state as the worker that runs them. */
 const userModuleFlags = /^--(import|executor|config)(=|$)/
 const userModuleVariables = /^CELERIAC_(IMPORT|EXECUTOR_MODULES|CONFIG)(_FILE)?$/
@@ -24,7 +27,8 @@ export function chooseBundle(
   nodeOptions: readonly string[],
   installedIn = '',
 ): BundleChoice | null {
-  if (moduleOptions.test([...nodeOptions, env['NODE_OPTIONS'] ?? ''].join(' '))) return null
+  const options = [...nodeOptions, env['NODE_OPTIONS'] ?? ''].join(' ')
+  if (moduleOptions.test(options)) return null
   const [command = ''] = args
   const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')
   if (findClientCommands(args) !== null) return { bundle: 'client', cache: isHelp ? 'help' : command }
@@ -32,5 +36,7 @@ export function chooseBundle(
     args.some((arg) => userModuleFlags.test(arg)) ||
     Object.keys(env).some((name) => userModuleVariables.test(name))
   if (mayLoadUserModules || urlSyntax.test(installedIn)) return null
-  return { bundle: 'full', cache: command === 'standalone' && !isHelp ? command : 'other' }
+  const cache = command === 'standalone' && !isHelp ? command : 'other'
+  // V8 rejects code that was compiled under other flags, so services with and without them would replace each other's.
+  return { bundle: 'full', cache: heapOptions.test(options) ? `${cache}-sized` : cache }
 }
