@@ -6,6 +6,15 @@ import { findTests } from './scripts/test/selection.mjs'
 // Unit tests never touch a service. Integration, end-to-end and chaos tests get their services' URLs from
 // scripts/test.mjs through the environment.
 const conditions = ['@celeriac/source']
+// V8 is tuned for programs that run for hours. In a test, optimizing and collecting early cost more than they save.
+const shortRunFlags = [
+  '--liftoff-only',
+  '--initial-old-space-size=512',
+  '--min-semi-space-size=16',
+  '--no-memory-reducer',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
+]
+const nodeFlags = process.env['TEST_NODE_FLAGS'] ?? shortRunFlags.join(' ')
 const shared = {
   clearMocks: true,
   runner: join(import.meta.dirname, 'scripts/test/vitest-runner.mjs'),
@@ -14,8 +23,7 @@ const shared = {
   // Files that run in one process share what they import, which is half of the processor time otherwise. No module of ours
   // has a state that one test could leave to another (style: no work at top level), and none is mocked.
   isolate: false,
-  // V8 would optimize PGlite's WebAssembly, which takes longer than the queries of a test.
-  execArgv: ['--liftoff-only'],
+  execArgv: shortRunFlags,
   // What a test waits for comes when the machine gets to it; the times only end the wait for what never comes.
   expect: { poll: { timeout: 120_000 } },
   testTimeout: 300_000,
@@ -24,6 +32,7 @@ const shared = {
   // The example of an own executor runs operators behind `nice -n 19`: beside other tests they would get next to nothing.
   env: {
     COMMAND_EXECUTOR_PREFIX: 'nice -n 1',
+    TEST_NODE_FLAGS: nodeFlags,
     // A test that opens an s3:// URL by mistake must not ask the machine's metadata service for credentials.
     AWS_EC2_METADATA_DISABLED: 'true',
     // Where the command line keeps contexts and logins: not those of whoever runs the tests.
@@ -81,7 +90,12 @@ export default defineConfig({
       project('interop', 1, sideBySide),
       project('chaos', 2, long),
       project('journey', 2, { ...long, ...ofPlatform }),
-      project('slow', 2, long),
+      // These measure memory and handle large inputs, so their services run as users start them.
+      project('slow', 2, {
+        ...long,
+        execArgv: ['--liftoff-only'],
+        env: { ...shared.env, TEST_NODE_FLAGS: '' },
+      }),
       // A cluster takes every core at times, which tests that depend on heartbeats would not bear beside them.
       project('compute', 3, { ...long, ...ofPlatform, maxWorkers: 1 }),
     ],

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { createTestDatabase, useTestRabbit } from '@celeriac/testkit'
+import { createTestDatabase, testNodeFlags, useTestRabbit } from '@celeriac/testkit'
 import pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
 
@@ -14,7 +14,9 @@ test('while callers and four workers are killed, exactly the committed calls run
   const program = join(import.meta.dirname, 'shop-program.mjs')
   const start = (role: string) => {
     const args = [program, role, rabbit.url, rabbit.topology.prefix, database.url]
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'inherit'] })
+    const child = spawn(process.execPath, [...testNodeFlags(), ...args], {
+      stdio: ['ignore', 'ignore', 'inherit'],
+    })
     const exited = once(child, 'exit')
     return () => (child.kill('SIGKILL'), exited)
   }
