@@ -14,6 +14,7 @@ const shortRunFlags = [
   '--no-memory-reducer',
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
 ]
+// oxlint-disable-next-line node/no-process-env -- a setting of the tests, not of the product
 const nodeFlags = process.env['TEST_NODE_FLAGS'] ?? shortRunFlags.join(' ')
 const shared = {
   clearMocks: true,
