@@ -109,8 +109,11 @@ test('rows that end every worker which scores them end three, and are answered b
   })
   expect(await broker.publish([call('beside', [[7]], deadline)])).toEqual(['confirmed'])
   await expect.poll(() => answers.get('beside')).toMatchObject({ status: 'SUCCESS' })
-  expect(workers.filter(({ child }) => child.signalCode === 'SIGKILL')).toHaveLength(3)
-  expect(workers.map(({ said }) => said.filter((word) => word === 'taken').length)).toEqual([1, 1, 1, 1])
+  // The answer comes through the broker, and can overtake what the processes report.
+  await expect.poll(() => workers.filter(({ child }) => child.signalCode === 'SIGKILL')).toHaveLength(3)
+  await expect
+    .poll(() => workers.map(({ said }) => said.filter((word) => word === 'taken').length))
+    .toEqual([1, 1, 1, 1])
   await expect.poll(() => broker.depths([queue])).toMatchObject([{ messages: 0 }])
 })
 
