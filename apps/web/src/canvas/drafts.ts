@@ -94,6 +94,16 @@ export const keepDraft = (
 
 export const dropDraft = (key: string): Promise<void> => withStorage(() => del(key, open()), undefined)
 
+/** Deletes a listed draft, unless a tab has changed it since. */
+export const dropUnchangedDraft = ({ key, at }: ListedDraft): Promise<void> =>
+  open()('readwrite', (drafts) => {
+    const reading = drafts.get(key) as IDBRequest<KeptDraft | undefined>
+    reading.addEventListener('success', () => {
+      if (reading.result?.at === at) drafts.delete(key)
+    })
+    return promisifyRequest(drafts.transaction)
+  })
+
 /** Stores a text as the draft of a new DAG. Returns its id, or null if it cannot be stored. */
 export async function openAsNew(user: string, text: string): Promise<string | null> {
   const draft = createDraftId()

@@ -4,7 +4,7 @@ import { Download, Trash2 } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
-import { dropDraft, keepDraft, listDrafts, type ListedDraft } from '../../canvas/drafts.ts'
+import { dropDraft, dropUnchangedDraft, listDrafts, type ListedDraft } from '../../canvas/drafts.ts'
 import { applyEdits } from '../../document/text-edits.ts'
 import { IconButton } from '../../ui/button.tsx'
 import { Dialog } from '../../ui/dialog.tsx'
@@ -41,7 +41,7 @@ export function DraftList({ user, dags }: DraftListProps) {
         queryKey: ['published draft', key, at, dag.version],
         async queryFn() {
           const isPublished = (await api.getDag(dag.id)).source === applyEdits(content.text, content.typed)
-          if (isPublished && (await keepDraft(key, null, new Set([at])))) await refetch()
+          if (isPublished) await dropUnchangedDraft(draft).then(() => refetch())
           return isPublished
         },
       }
