@@ -52,8 +52,12 @@ const python = await ensurePython({ root, log: console.error, test: true })
 const { openTestRun } = await import('./test/leftovers.mjs')
 const { runPytest } = await import('./test/run-pytest.mjs')
 const { createTemplateDatabase } = await import('./test/template-database.mjs')
+const { ensureEmbeddedTemplate } = await import('../packages/testkit/dist/embedded-database.js')
 const wanted = parts.some((part) => part !== 'unit') ? serverNames : []
-const servers = await openServers(wanted.filter((name) => !missing.includes(name)))
+const [servers] = await Promise.all([
+  openServers(wanted.filter((name) => !missing.includes(name))),
+  has('integration', 'e2e', 'journey') && ensureEmbeddedTemplate(),
+])
 const testRun = openTestRun(servers.env)
 const databaseUrl = servers.env.TEST_DATABASE_URL
 const template = databaseUrl && (await createTemplateDatabase(databaseUrl, testRun.env.TEST_RUN_ID))

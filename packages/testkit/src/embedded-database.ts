@@ -17,13 +17,14 @@ let template: Promise<string> | null = null
  * whoever needs it first, and kept.
  */
 export async function copyEmbeddedDatabase(dataDir: string): Promise<void> {
-  template ??= ensureTemplate()
+  template ??= ensureEmbeddedTemplate()
   await mkdir(dirname(dataDir), { recursive: true })
   // Node's own takes three times as long.
   await execute('cp', ['-a', await template, dataDir])
 }
 
-async function ensureTemplate(): Promise<string> {
+/** A test run calls this first, or each of its processes would make the original at the same time. */
+export async function ensureEmbeddedTemplate(): Promise<string> {
   const path = join(templates, await versionOf())
   if (existsSync(path)) return path
   const draft = `${path}.${randomUUID()}`
