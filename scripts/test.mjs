@@ -9,7 +9,7 @@ import { isGiven, openServers, serverNames } from './services.mjs'
 import { requireOperatorSystem } from './system.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { planOf } from './test/plan.mjs'
-import { checks, runChecks } from './test/run-checks.mjs'
+import { runChecks } from './test/run-checks.mjs'
 import { runVitest } from './test/run-vitest.mjs'
 import { classify } from './test/selection.mjs'
 import { adviseOn, summarize } from './test/summary.mjs'
@@ -46,7 +46,7 @@ build()
 /** Each with its name, its counts, what failed, and how long it took. */
 const steps = []
 let isInterrupted = false
-const earlyChecks = check('early')
+const checks = withChecks ? run('checks, beside the tests', runChecks) : null
 const python = await ensurePython({ root, log: console.error, test: true })
 // These import packages, so they can be loaded only now.
 const { openTestRun } = await import('./test/leftovers.mjs')
@@ -86,16 +86,14 @@ await vitest(inParts('integration', 'e2e', 'interop'), standIn)
 // The clusters leave a third of the processor time unused, whereas the journeys fill two cores by themselves.
 await Promise.all([pytest('python', python.python, 2), vitest(inParts('compute'))])
 // The checks read the compiled files, which the test of packing rewrites.
-await earlyChecks
+await checks
 await vitest(inParts('journey', 'slow'))
 // Beside other work, one-second heartbeats would fail and add faults that these tests did not plan.
-// The checks take only the time in which these tests wait.
-const lateChecks = check('late')
 await vitest(inParts('chaos'))
 const spark = pytest('spark', env.TEST_COMPUTE_PYTHON, 1)
 const onOtherNode = inParts('other-node').map(({ path }) => classify(path))
 for (const node of tools.otherNodes) if (node !== standIn) await vitest(onOtherNode, node)
-await Promise.all([spark, lateChecks])
+await spark
 await template?.drop()
 const leftovers = await testRun.close()
 await servers.stop()
@@ -127,10 +125,6 @@ async function pytest(name, interpreter, processes) {
   const report = join(reports, `${name}.xml`)
   const options = { python: interpreter, processes, files: inParts(name), seed, report }
   await run(name, () => runPytest({ ...options, env: { ...env, ...python.env } }))
-}
-
-async function check(when) {
-  if (withChecks) await run(`${when} checks, beside the tests`, () => runChecks({ scripts: checks[when] }))
 }
 
 async function run(name, work) {

@@ -4,21 +4,25 @@ import { once } from 'node:events'
 import { root } from '../install.mjs'
 
 /** Arguments of `npm run`. The site's build fails on a dead link. */
-export const checks = {
-  early: [['lint'], ['typecheck']],
-  late: [['lint:python'], ['lint:unused'], ['format'], ['docs', '--', '--build']],
-}
+const checks = [
+  ['lint'],
+  ['typecheck'],
+  ['lint:python'],
+  ['lint:unused'],
+  ['format'],
+  ['docs', '--', '--build'],
+]
 
 /**
  * Runs one check after the other. A failure is printed at once, and the remaining checks still run.
  *
- * @param {{ scripts: readonly (readonly string[])[], cwd?: string, log?: (text: string) => void }} options
+ * @param {{ scripts?: readonly (readonly string[])[], cwd?: string, log?: (text: string) => void }} [options]
  */
-export async function runChecks({ scripts, cwd = root, log = console.log }) {
+export async function runChecks({ scripts = checks, cwd = root, log = console.log } = {}) {
   const failures = []
   for (const script of scripts) {
     const name = `npm run ${script.join(' ')}`
-    const child = spawn('nice', ['-n', '19', 'npm', 'run', '--silent', ...script], {
+    const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
       cwd,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
