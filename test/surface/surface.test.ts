@@ -3,9 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { releases } from '../upgrade/releases.ts'
-import { describeSurface, findBreaks } from './surface.ts'
+import { describeSurface, findBreaks, omitPrivateExports } from './surface.ts'
 
-const current = await describeSurface(join(import.meta.dirname, '..', '..'))
+const root = join(import.meta.dirname, '..', '..')
+const current = await describeSurface(root)
 const folder = join(import.meta.dirname, 'released')
 const readSurface = (version) =>
   readFileSync(join(folder, `${version}.txt`), 'utf8')
@@ -49,6 +50,26 @@ test.each([
 ])('removing "%s" is a break', (line) => {
   const without = current.filter((each) => each !== line)
   expect(findBreaks(current, without)).toEqual([`removed: ${line}`])
+})
+
+test('a release records the entry points of the package, without workspaces and internal names', () => {
+  const offered = [
+    'export celeriac Celeriac#task',
+    'export celeriac TaskOptions',
+    'export celeriac/client createClient',
+    'export celeriac/contracts runSchema',
+    'export celeriac/executors ExecutorContext',
+    'export celeriac/testing createTestQueue',
+    'route GET /api/v1/runs',
+  ]
+  const hidden = [
+    'export @celeriac/broker ExecutorName',
+    'export @celeriac/tasks Celeriac',
+    'export celeriac createTaskWorker',
+    'export celeriac QueueHandle#purgeLimited',
+  ]
+  expect(current).toEqual(expect.arrayContaining([...offered, ...hidden]))
+  expect(omitPrivateExports(root, [...offered, ...hidden])).toEqual(offered)
 })
 
 test('a new required field is a break, unless it is inside a new object', () => {

@@ -3,6 +3,9 @@
  * every line, and requires no request field that the earlier one did not. The lines about Python come from
  * packages/operators/tests/python_surface.py, and pytest checks them.
  *
+ * A release records only the exports that `omitPrivateExports` keeps. Releases up to 0.3.0 recorded those of every
+ * workspace, so `describeSurface` still lists them all.
+ *
  *   npm run surface -- CHECKOUT > test/surface/released/VERSION.txt
  */
 import { execFileSync } from 'node:child_process'
@@ -10,6 +13,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { listInternalMembers, readComments } from './export-comments.ts'
 
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))
 const load = (...path) => import(pathToFileURL(join(...path)).href)
@@ -39,6 +43,24 @@ export async function describeSurface(root: string): Promise<string[]> {
     ...listAlgorithms(await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])),
   ]
   return [...new Set<string>(lines)].toSorted()
+}
+
+/** Keeps an export only if it belongs to an entry point of the package `celeriac` and is not marked `@internal`. */
+export function omitPrivateExports(root: string, lines: readonly string[]): string[] {
+  const { name: shipped, exports } = readJson(join(root, 'package.json'))
+  const commentsByEntry = new Map<string, ReturnType<typeof readComments>>()
+  for (const [subpath, { '@celeriac/source': source }] of Object.entries(exports))
+    if (source !== undefined)
+      commentsByEntry.set(`${shipped}${subpath.slice(1)}`, readComments(root, join(root, source)))
+  const internalMembers = new Set(listInternalMembers(join(root, 'packages/queue/src')))
+  return lines.filter((line) => {
+    const [kind, entry, name, member] = line.split(/[ #]/)
+    if (kind !== 'export') return true
+    const comments = commentsByEntry.get(entry)
+    return (
+      comments !== undefined && !comments.get(name)?.includes('@internal') && !internalMembers.has(member)
+    )
+  })
 }
 
 async function listExports(root) {
@@ -209,5 +231,6 @@ if (process.argv[1] === import.meta.filename) {
       encoding: 'utf8',
     },
   )
-  process.stdout.write(`${(await describeSurface(root)).join('\n')}\n${python}`)
+  const lines = omitPrivateExports(root, await describeSurface(root))
+  process.stdout.write(`${lines.join('\n')}\n${python}`)
 }

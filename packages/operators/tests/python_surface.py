@@ -7,6 +7,7 @@ import re
 import sys
 import textwrap
 from importlib.util import find_spec
+from pathlib import Path
 
 import celeriac
 
@@ -28,11 +29,15 @@ RECEIVED = {
     "ctx": "celeriac.context.Context",
     "ctx.table()": "celeriac.context.TableArtifact",
     "ctx.model()": "celeriac.context.ModelArtifact",
+    "celeriac.StepContext.checkpoint": "celeriac.tracking.checkpoint.Checkpoint",
     "find_connection()": "celeriac.connections.Connection",
+    "load_dag()": "celeriac.sdk.dag_files.DagFile",
     "operator()": "celeriac.sdk.operators.Operator",
+    "run.files()": "celeriac.sdk.tracked.RunFile",
     **{f"celeriac.{name}": f"celeriac.{name}" for name in ("Approval", "Dag", "Model", "Output", "Run", "Step")},
 }
 PROTOCOLS = ("__call__", "__getitem__", "__iter__")
+MANUAL = ("getting-started", "guide", "operations", "reference")
 
 
 def describe_package():
@@ -45,6 +50,14 @@ def describe_package():
     for name in filter(is_public, dir(celeriac.ops)):
         lines += describe_call(f"celeriac.ops.{name}", getattr(celeriac.ops, name))
     return sorted({f"python {line}" for line in lines})
+
+
+def omit_undocumented(lines):
+    """Drops the names that the manual never mentions, such as the attributes of `ctx` that only our own code uses."""
+    pages = (page for folder in MANUAL for page in (Path(__file__).parents[3] / "docs" / folder).rglob("*.md"))
+    words = {*PROTOCOLS, *(word for page in pages for word in re.findall(r"\w+", page.read_text(encoding="utf-8")))}
+    words |= {name.rpartition(".")[2] for name in DOCUMENTED}
+    return [line for line in lines if line.split()[1].rpartition(".")[2] in words]
 
 
 def is_public(name):
@@ -114,4 +127,4 @@ def find_breaks(released, current):
 
 
 if __name__ == "__main__":
-    print("\n".join(describe_package()))
+    print("\n".join(omit_undocumented(describe_package())))

@@ -15,7 +15,7 @@ from celeriac.data.files.file_set import FileSet
 from celeriac.serving.deployments import Deployment
 
 PACKAGE = Path(moved.__file__).parent
-# Each line has a released module and the public names that it defined.
+# Each line has a module of a release up to 0.3.0 and its public names. Later releases promise only documented names.
 RELEASED = Path(__file__).parents[3] / "test/surface/python-modules.txt"
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from celeriac import Client
 from celeriac.context import Context
-from python_surface import describe, describe_package, find_breaks
+from python_surface import describe, describe_package, find_breaks, omit_undocumented
 
 ROOT = Path(__file__).parents[3]
 
@@ -29,6 +29,11 @@ def test_a_removed_method_and_a_property_that_became_a_method_are_breaks(monkeyp
         "removed: python celeriac.Client.approvals is callable",
         "removed: python ctx.due_at is an attribute",
     ]
+
+
+def test_a_release_records_only_the_names_in_the_manual():
+    offered, hidden = "python ctx.due_at is an attribute", "python ctx.after_commit is callable"
+    assert omit_undocumented([offered, hidden]) == [offered]
 
 
 def test_every_import_in_the_manual_is_part_of_the_surface():
