@@ -129,6 +129,10 @@ export const writtenInFull = {
       ),
       'celeriac.local',
     ),
+    'dry task': contracts.encodeTaskMessage(
+      contracts.operatorTaskMessage({ ...attempt, isDryRun: true }, sender),
+      'celeriac.local',
+    ),
     assignment: contracts.encodeAssignment(task, 'w', { id: 'as1', executor: 'local', wait_ms: 50 }),
     'plain task': contracts.encodeTaskMessage(
       contracts.plainTaskMessage(
@@ -147,6 +151,8 @@ export const writtenInFull = {
           rows: 3,
           held: { worker: runner.worker, host: 'host', zone: 'a', bytes: 9 },
         },
+        1: { type: 'Files', uri: 'file:///f' },
+        2: { type: 'Object', uri: 'file:///p' },
       },
       reuse,
       warnings: [{ code: 'leakage', message: 'm' }],
@@ -259,6 +265,23 @@ export const writtenInFull = {
         wait_s: 5,
       },
       { state: 'done', answer: '{}' },
+    ),
+    ...command(
+      'table export',
+      contracts.tableQueryCommand,
+      {
+        source: { uri: 'file:///t' },
+        query: { kind: 'export', format: 'xlsx', target: 'file:///e' },
+        artifact_root: 'file:///',
+        wait_s: 5,
+      },
+      { state: 'working' },
+    ),
+    ...command(
+      'table chart',
+      contracts.tableQueryCommand,
+      { source: { uri: 'file:///t' }, query: { kind: 'chart' }, artifact_root: 'file:///', wait_s: 5 },
+      { state: 'failed', code: 'TASK_FAILED', message: 'no' },
     ),
     ...command(
       'connection check',

@@ -3,7 +3,7 @@ import type { Delivery, JsonObject } from '@celeriac/core'
 import * as contracts from '../../src/index.ts'
 
 /** Messages as earlier versions wrote them, by commit: what lies in the queues while an installation is upgraded. */
-export const commits = ['9cd8366', '9afefee', 'e50da97', 'd37ee63', '304f33d8'] as const
+export const commits = ['9cd8366', '9afefee', 'e50da97', 'd37ee63', '304f33d8', '85b453b2'] as const
 export type GoldenMessage = JsonObject & { readonly body: JsonObject }
 
 export const golden = (commit: string): Readonly<Record<string, GoldenMessage>> =>
@@ -33,7 +33,6 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   failed: contracts.decodeResultMessage,
   revoked: contracts.decodeResultMessage,
   'operator task': decodeAttempt,
-  'writing task': decodeAttempt,
   'worker heartbeat': contracts.decodeWorkerEvent,
   revoke: contracts.decodeControlMessage,
   // These came with e50da97.
@@ -61,15 +60,21 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'predict answer': contracts.decodePredictAnswer,
   'models wanted': (delivery) => ({ replyTo: contracts.wantsModels(delivery) }),
   'run changes': (delivery) => contracts.decodeRunChanges(delivery, () => true),
-  'table query request': requestOf(contracts.tableQueryRequestSchema),
-  'table query reply': replyOf(contracts.tableQueryReplySchema),
   'materialize request': requestOf(contracts.materializeRequestSchema),
   'materialize reply': replyOf(contracts.materializeReplySchema),
   'connection check request': requestOf(contracts.connectionCheckRequestSchema),
   'connection check reply': replyOf(contracts.connectionCheckReplySchema),
   'preview request': requestOf(contracts.previewRequestSchema),
   'preview reply': replyOf(contracts.previewReplySchema),
-  // These came after 304f33d8.
+  // These were first recorded for 85b453b2.
+  'table query request': requestOf(contracts.tableQueryRequestSchema),
+  'table query reply': replyOf(contracts.tableQueryReplySchema),
+  'table export request': requestOf(contracts.tableQueryRequestSchema),
+  'table export reply': replyOf(contracts.tableQueryReplySchema),
+  'table chart request': requestOf(contracts.tableQueryRequestSchema),
+  'table chart reply': replyOf(contracts.tableQueryReplySchema),
+  'writing task': decodeAttempt,
+  'dry task': decodeAttempt,
   'operator task with forms': decodeAttempt,
   'sensitive task failed': contracts.decodeTaskCallback,
   'sensitive result': (delivery) => contracts.decodeResultMessage(delivery, () => true),

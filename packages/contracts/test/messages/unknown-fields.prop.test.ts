@@ -4,7 +4,17 @@ import { expect, test } from 'vitest'
 import { commits, decoders, deliveryOf, golden, type GoldenMessage } from './golden-messages.ts'
 
 /** Keys whose values are maps: their keys are data, no fields. */
-const maps = new Set(['inputs', 'outputs', 'metrics', 'slots', 'labels', 'conf', 'connections', 'counts'])
+const maps = new Set([
+  'inputs',
+  'outputs',
+  'metrics',
+  'slots',
+  'labels',
+  'conf',
+  'connections',
+  'allow_lists',
+  'counts',
+])
 type Fields = Record<string, JsonValue>
 
 /** Every object of the message that has fields: the message's headers, its body, and what is in them. */
@@ -35,7 +45,11 @@ test.each(cases)('$name of $commit says the same with unknown fields at any dept
     fc.property(additions, (added) => {
       const later = structuredClone(message) as GoldenMessage & { headers?: JsonValue; body: JsonValue }
       later.headers ??= {}
-      const objects = [...objectsOf(later.headers), ...objectsOf(later.body)]
+      // A plain task's result is the user's value, so a new key in it changes what is read.
+      const value = new Set(name === 'sensitive result' ? objectsOf(later.body['result']!) : [])
+      const objects = [...objectsOf(later.headers), ...objectsOf(later.body)].filter(
+        (each) => !value.has(each),
+      )
       for (const [index, key, value] of added) objects[index % objects.length]![key] = value as JsonValue
       // What is the user's own (params, a traceback) is handed on with whatever is in it.
       expect(decode(deliveryOf(later))).toMatchObject(read as object)
