@@ -1,5 +1,7 @@
 import { deepStrictEqual, ok } from 'node:assert/strict'
 import { ApiClient } from '../support/api-client.ts'
+import { until } from '../support/until.ts'
+import { hasTeams, type Version } from './version.ts'
 import { checkRefusal } from './workflows.ts'
 
 interface OpenApi {
@@ -60,7 +62,18 @@ export async function leaveTokens(old: ApiClient): Promise<(scheduler: ApiClient
   return check
 }
 
-/** The old scheduler cannot limit a token to models, so it must refuse the token on every route that needs a role. */
+/** Has the old release issue a token for one model. The returned function checks that a scheduler keeps it to that. */
+export async function leavePredictionToken(old: ApiClient): Promise<(scheduler: ApiClient) => Promise<void>> {
+  const token = await createToken(old, { name: 'shop', models: ['upgrade-own'] })
+  return async ({ url }) => {
+    const shop = new ApiClient(url, token)
+    await until(() => shop.json('POST', '/api/v1/models/upgrade-own/predict', '{"rows":[{"age":20}]}'))
+    deepStrictEqual(await fetchStatus(shop, 'POST', '/api/v1/models/served/predict'), 403)
+    deepStrictEqual(await fetchStatus(shop, 'GET', '/api/v1/runs'), 403)
+  }
+}
+
+/** A scheduler before 0.4.0 cannot limit a token to models, so it must refuse the token on every route that needs a role. */
 export async function refusePredictionToken(old: ApiClient, now: ApiClient): Promise<void> {
   const token = await createToken(now, { name: 'shop', models: ['served'] })
   deepStrictEqual(await fetchStatus(new ApiClient(now.url, token), 'GET', '/api/v1/auth/me'), 200)
@@ -81,17 +94,21 @@ export async function registerSensitiveDag(now: ApiClient): Promise<void> {
 }
 
 /**
- * Starts that DAG while the old scheduler owns every partition, and checks that it sets the run aside. The returned
- * function checks that a new scheduler finishes the run and hides its value, and returns the run's id.
+ * Starts that DAG while the old scheduler owns every partition. A scheduler before 0.4.0 must set the run aside. The returned
+ * function checks that the run has ended and that a new scheduler hides its value, and returns the run's id.
  */
 export async function leaveSensitiveRun(
   old: ApiClient,
+  version: Version,
   output: () => string,
 ): Promise<(now: ApiClient) => Promise<string>> {
   const viewerToken = await createToken(old, { name: 'viewer', role: 'viewer', scopes: ['read'] })
   const { id } = await old.json<{ id: string }>('POST', '/api/v1/dags/upgrade-sensitive/runs', '{}')
-  await checkRefusal(old, id, output)
-  deepStrictEqual((await old.run(id)).operators[0]?.attempt, 0)
+  if (hasTeams(version)) await old.waitFor(id, ['succeeded'])
+  else {
+    await checkRefusal(old, id, output)
+    deepStrictEqual((await old.run(id)).operators[0]?.attempt, 0)
+  }
   return async (now) => {
     await now.waitFor(id, ['succeeded'])
     const read = (api: ApiClient) =>

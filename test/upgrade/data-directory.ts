@@ -4,8 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { leaveCatalog } from './catalog.ts'
+import { leaveOwnTraining } from './own-training.ts'
 import { cacheOldData } from './scheduling.ts'
-import { hasWorkflows, Service, thisVersion, type Version } from './version.ts'
+import { hasTeams, hasWorkflows, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
 import { checkDefaultTeam } from './teams.ts'
@@ -77,7 +79,9 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     const { id } = await before.api.submit(document)
     await before.api.waitFor(id, ['succeeded'])
     const written = await contentsOf(before.api, id)
-    const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api) : null
+    const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api, old) : null
+    const finishTraining = hasTeams(old) ? await leaveOwnTraining(before.api) : null
+    const checkCatalog = hasTeams(old) ? await leaveCatalog(before.api) : null
     await running.stop()
     await rename(directory, moved)
     env.CELERIAC_DATA_DIR = moved
@@ -87,7 +91,8 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
       await contentsOf(api, id),
       JSON.parse(JSON.stringify(written).replaceAll(directory, moved)),
     )
-    await checkDefaultTeam(api, name)
+    await (checkCatalog ? checkCatalog(api) : checkDefaultTeam(api, name))
+    await finishTraining?.(api)
     await finishWaitingRun?.(api)
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')

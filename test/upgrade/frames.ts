@@ -1,6 +1,7 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
+import { hasTeams, type Version } from './version.ts'
 
 const document = `
 name: upgrade-frames
@@ -25,7 +26,10 @@ dag:
 `
 
 /** Has an old Python operator write a table. The returned function lets a new one read it, and returns the run's id. */
-export async function leaveFrame(old: ApiClient): Promise<(now: ApiClient) => Promise<string>> {
+export async function leaveFrame(
+  old: ApiClient,
+  version: Version,
+): Promise<(now: ApiClient) => Promise<string>> {
   const { id } = await old.submit(document)
   const operators = `/api/v1/runs/${id}/operators`
   await until(async () => deepStrictEqual((await old.json('GET', `${operators}/ask`)).state, 'waiting'))
@@ -33,7 +37,11 @@ export async function leaveFrame(old: ApiClient): Promise<(now: ApiClient) => Pr
     await now.json('POST', `${operators}/ask/approve`, '{}')
     await now.waitFor(id, ['succeeded'])
     const { values } = await now.json('GET', `${operators}/show`)
-    deepStrictEqual(values.seen, [',index,stock,grade', '0,x,1,b', '1,y,,a'])
+    // Releases before 0.4.0 stored the index as a column.
+    const expected = hasTeams(version)
+      ? [',stock,grade', 'x,1,b', 'y,,a']
+      : [',index,stock,grade', '0,x,1,b', '1,y,,a']
+    deepStrictEqual(values.seen, expected)
     return id
   }
 }

@@ -1,5 +1,6 @@
 import { deepStrictEqual } from 'node:assert/strict'
 import type { ApiClient } from '../support/api-client.ts'
+import { hasTeams, type Version } from './version.ts'
 
 const documentOf = (model: string): string => `
 name: tries-${model}
@@ -30,13 +31,17 @@ async function findServedVersion(api: ApiClient, model: string): Promise<number 
   return primary?.version
 }
 
-/** The old release serves the only version of a model although it is held. Returns the check for after the upgrade. */
-export async function leaveHeldModel(old: ApiClient): Promise<(now: ApiClient) => Promise<string[]>> {
+/** Releases before 0.4.0 serve the only version of a model although it is held. Returns the check for after the upgrade. */
+export async function leaveHeldModel(
+  old: ApiClient,
+  version: Version,
+): Promise<(now: ApiClient) => Promise<string[]>> {
   const first = await deployInDraft(old, 'served')
-  deepStrictEqual(await findServedVersion(old, 'served'), 1)
+  const served = hasTeams(version) ? undefined : 1
+  deepStrictEqual(await findServedVersion(old, 'served'), served)
   return async (now) => {
     const later = [await deployInDraft(now, 'served'), await deployInDraft(now, 'tried')]
-    deepStrictEqual(await findServedVersion(now, 'served'), 1, 'the version that served goes on serving')
+    deepStrictEqual(await findServedVersion(now, 'served'), served, 'the upgrade keeps what is served')
     deepStrictEqual(await findServedVersion(now, 'tried'), undefined, 'a new held version does not serve')
     return [first, ...later]
   }

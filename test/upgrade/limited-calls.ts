@@ -12,7 +12,10 @@ function placeModule({ folder }: Version): string {
   return file
 }
 
-/** An old caller and worker leave limited calls waiting in the broker's delay queues. A new worker must end them all. */
+/**
+ * An old caller and worker leave limited calls waiting: in the limit store, or before 0.4.0 in the broker's delay queues.
+ * A new worker must end them all.
+ */
 export async function takeOverLimitedCalls(
   old: Version,
   env: Readonly<Record<string, string>>,

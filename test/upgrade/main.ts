@@ -19,14 +19,21 @@ import amqp from 'amqplib'
 import pg from 'pg'
 import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
-import { leaveSensitiveRun, leaveTokens, refusePredictionToken, registerSensitiveDag } from './access.ts'
+import {
+  leavePredictionToken,
+  leaveSensitiveRun,
+  leaveTokens,
+  refusePredictionToken,
+  registerSensitiveDag,
+} from './access.ts'
 import { openOldDirectory } from './data-directory.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
 import { leaveHeldModel } from './held-models.ts'
 import { takeOverLimitedCalls } from './limited-calls.ts'
+import { leaveOwnTraining } from './own-training.ts'
 import { leaveAppendedRows } from './receipts.ts'
-import { command, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
+import { command, hasTeams, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews, runWithoutViews } from './views.ts'
 import { leaveWaitingRun } from './waiting-run.ts'
 import { leaveTaskCall, takeOverWaitingTask } from './waiting-task.ts'
@@ -123,10 +130,12 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await apiOf(oldScheduler).json('POST', '/api/v1/datasets?id=7&name=numbers', table, 'text/csv')
   await untilOwned(oldScheduler, (owned) => owned === 8)
   const checkTaskCall = hasWorkflows(old) ? await leaveTaskCall(old, apiOf(oldScheduler), start) : null
-  const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler)) : null
-  const checkHeldModel = hasWorkflows(old) ? await leaveHeldModel(apiOf(oldScheduler)) : null
+  const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(apiOf(oldScheduler), old) : null
+  const checkHeldModel = hasWorkflows(old) ? await leaveHeldModel(apiOf(oldScheduler), old) : null
   const checkReceipts = hasWorkflows(old) ? await leaveAppendedRows(apiOf(oldScheduler), sql) : null
   const checkTokens = hasWorkflows(old) ? await leaveTokens(apiOf(oldScheduler)) : null
+  const finishTraining = hasTeams(old) ? await leaveOwnTraining(apiOf(oldScheduler)) : null
+  const checkPredictionToken = hasTeams(old) ? await leavePredictionToken(apiOf(oldScheduler)) : null
   await submit(oldScheduler, 3)
   await makeSchedules(apiOf(oldScheduler))
 
@@ -147,8 +156,9 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   if (checkTokens) {
     await checkTokens(apiOf(oldScheduler))
     await checkTokens(apiOf(newScheduler))
-    await refusePredictionToken(apiOf(oldScheduler), apiOf(newScheduler))
-    log('old tokens keep their rights, and the old scheduler refuses a prediction token')
+    if (checkPredictionToken) await checkPredictionToken(apiOf(newScheduler))
+    else await refusePredictionToken(apiOf(oldScheduler), apiOf(newScheduler))
+    log('old tokens keep their rights, and a prediction token gains none')
     await registerSensitiveDag(apiOf(newScheduler))
   }
 
@@ -163,7 +173,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     log('the old scheduler refuses documents and runs that wait, fan out or pass values')
   }
   const finishSensitiveRun = hasWorkflows(old)
-    ? await leaveSensitiveRun(apiOf(oldScheduler), () => oldScheduler.output)
+    ? await leaveSensitiveRun(apiOf(oldScheduler), old, () => oldScheduler.output)
     : null
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
@@ -175,7 +185,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   await checkFanOut(apiOf(secondScheduler), fanOut)
   if (finishSensitiveRun) {
     submitted.push(await finishSensitiveRun(apiOf(secondScheduler)))
-    log('the sensitive run that the old scheduler set aside has ended, and its value is hidden')
+    log('the sensitive run of the old scheduler has ended, and its value is hidden')
   }
   // The old scheduler may have parked the announcement of the run that it refused.
   await command(thisVersion, ['parked', 'replay', '--all', '--reason', 'INTERNAL_ERROR'], env)
@@ -191,6 +201,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   if (finishWaitingRun) submitted.push(...(await finishWaitingRun(apiOf(secondScheduler))))
   if (checkHeldModel) submitted.push(...(await checkHeldModel(apiOf(secondScheduler))))
   if (checkReceipts) submitted.push(...(await checkReceipts(apiOf(secondScheduler))))
+  if (finishTraining) submitted.push(await finishTraining(apiOf(secondScheduler)))
   const fired = await endSchedules(apiOf(secondScheduler))
   log(`${fired} due times of a schedule, each fired once`)
 

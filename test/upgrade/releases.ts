@@ -3,4 +3,5 @@ export const releases = [
   { version: '0.1.0', commit: 'd37ee63' },
   { version: '0.2.0', commit: 'cfd8826' },
   { version: '0.3.0', commit: '304f33d8' },
+  { version: '0.4.0', commit: '85b453b2' },
 ] as const

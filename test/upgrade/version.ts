@@ -17,6 +17,10 @@ export const thisVersion: Version = { name: 'new', folder: root }
 export const hasWorkflows = ({ folder }: Version): boolean =>
   existsSync(join(folder, 'packages/store/migrations/0034_run_annotations.sql'))
 
+/** Whether it has teams, sensitive operators, exact values and models from users' code, as releases from 0.4.0 do. */
+export const hasTeams = ({ folder }: Version): boolean =>
+  existsSync(join(folder, 'packages/store/migrations/0051_acknowledgements.sql'))
+
 const worktrees = join(root, '.cache', 'upgrade')
 
 /** Checks the commit out beside the project, installs and builds it. What is there already is used again. */

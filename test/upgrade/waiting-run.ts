@@ -4,6 +4,7 @@ import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { leaveFrame } from './frames.ts'
 import { leaveFloats } from './values.ts'
+import type { Version } from './version.ts'
 
 const child = `
 name: upgrade-child
@@ -33,7 +34,10 @@ dag:
  * Has a user leave an annotated run whose child waits for approval, beside items, a written data set, a pool and a schedule
  * on an event. The returned function checks that another version shows all this, finishes both runs and returns their ids.
  */
-export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) => Promise<string[]>> {
+export async function leaveWaitingRun(
+  old: ApiClient,
+  version: Version,
+): Promise<(now: ApiClient) => Promise<string[]>> {
   const account = { username: 'analyst', password: 'a long enough phrase' }
   await old.json('POST', '/api/v1/users', JSON.stringify({ ...account, role: 'editor' }))
   await old.json('PATCH', '/api/v1/pools/research', '{"weight":2}')
@@ -51,7 +55,7 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
     )
     return (await user.json('GET', '/api/v1/approvals')).items[0].run_id
   })
-  const checkFrame = await leaveFrame(old)
+  const checkFrame = await leaveFrame(old, version)
   const paths = [
     'approvals',
     'datasets/8/preview',
@@ -61,7 +65,7 @@ export async function leaveWaitingRun(old: ApiClient): Promise<(now: ApiClient) 
   ]
   const read = (api: ApiClient) => Promise.all(paths.map((path) => api.json('GET', `/api/v1/${path}`)))
   const written = await read(user)
-  const checkFloats = await leaveFloats(old)
+  const checkFloats = await leaveFloats(old, version)
 
   return async ({ url }) => {
     const now = new ApiClient(url, token)

@@ -76,6 +76,20 @@ def run(ctx):
     model.trained_on_ = data  # The pickle now names the module of TrainingSet.
     ctx.write_model(0, model, model_facts(ctx, data, task="regression", classes=None, positive=None, metrics={}))
 """
+OWN_TRAINING = """
+import pandas as pd
+from celeriac import Model
+
+class Rule:
+    def __init__(self, factor):
+        self.factor = factor
+    def predict(self, rows):
+        return rows.amount * self.factor
+
+def run(inputs, params):
+    return Model.from_object(Rule(1.5), sample=inputs[0][["amount"]]), Rule(3)
+"""
+APPLY_RULE = "def run(inputs, params): return inputs[0].assign(cost=inputs[1].predict(inputs[0]))"
 
 
 def import_first(*names):
@@ -158,6 +172,13 @@ def write(root):
         train(case, name, params, table)
     install_custom_trainer(root / "algorithms")
     train("custom", "custom", {"y_col": "spent"}, scaled)
+    if (PACKAGE / "steps/objects.py").exists():
+        ports = [{"name": "model", "type": "Model"}, {"name": "rule", "type": "Object"}]
+        model, rule = run(root, "python", {"code": OWN_TRAINING, "outputs": ports}, raw)
+        written["returned scores"] = ["run", "model_predict", unseen, model]
+        written["returned served"] = ["serve", run(root, "model_deploy", {"name": "m"}, model)[0]]
+        written["returned deployed again"] = ["deploy", model]
+        written["object applied"] = ["object", unseen, rule]
 
     for case, name, params in list_cases(TRANSFORMS):
         table, *others = run(root, name, params, raw)
@@ -179,6 +200,9 @@ def use(root, action, *given):
         return use(root, "table", run(root, given[0], {}, *given[1:])[0])
     if action == "deploy":
         return use(root, "serve", run(root, "model_deploy", {"name": "m"}, *given)[0])
+    if action == "object":
+        params = {"code": APPLY_RULE, "inputs": ["rows", {"name": "rule", "type": "Object"}]}
+        return use(root, "table", run(root, "python", params, *given)[0])
     if action == "table":
         return TableArtifact(given[0]["uri"]).read().to_pylist()
     deployment = import_first("serving.deployments", "artifacts.deployments").Deployment.load(given[0]["uri"])

@@ -74,9 +74,7 @@ def test_the_latest_release_reads_what_this_code_writes(tmp_path):
     kinds = {json.loads(file.read_text())["kind"] for file in tmp_path.rglob("transform.json")}
     assert kinds == set(transforms.KINDS) - {"as_trained"}  # That one is stored in a deployment's sidecar.
     answers, errors = read_with(unpack_release(LATEST, tmp_path), tmp_path)
-    # A pickle names a class by its current module, which the release cannot know if the class has moved since.
-    assert set(errors) == (CUSTOM_CASES if LATEST == "0.3.0" else set())
-    assert all("No module named 'celeriac.learning.training'" in error for error in errors.values())
+    assert errors == {}
     assert list_differences(answers, expected) == {}
 
 
