@@ -3,9 +3,9 @@ description: Installs the command and the Python SDK from git, because Celeriac 
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v4
+    - uses: actions/setup-node@v7
       with: { node-version: 22 }
-    - uses: actions/setup-python@v5
+    - uses: actions/setup-python@v7
       with: { python-version: '3.12' }
     - shell: bash
       run: |

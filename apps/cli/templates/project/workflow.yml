@@ -16,7 +16,7 @@ jobs:
   check:
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/celeriac
       - run: celeriac validate . --strict
       - run: python -m pytest
@@ -26,7 +26,7 @@ jobs:
     runs-on: ubuntu-latest
     environment: staging
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/celeriac
       - run: celeriac apply . --target staging --prune --strict
         env:
@@ -38,7 +38,7 @@ jobs:
     runs-on: ubuntu-latest
     environment: production
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/celeriac
       - run: celeriac apply . --target production --prune --strict
         env:
