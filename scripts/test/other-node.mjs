@@ -1,22 +1,26 @@
-// The ends of the range of Node.js that is supported, which the tests also run on where they are not started with them. From
-// the npm registry, kept below .cache. `node scripts/test/other-node.mjs` prints where they are, a line each.
+// Fetches the other versions of Node.js that the tests run on from the npm registry, and keeps them in .cache.
+// `node scripts/test/other-node.mjs [ci|full]` prints the path of each.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { root } from '../install.mjs'
 
-const supported = ['20.19.0', '24.24.0']
+/** CI has the oldest supported version and a current one. The full tier adds the newest. */
+const ciVersions = ['20.19.0', '24.24.0']
+const versionsByTier = { ci: ciVersions, full: [...ciVersions, '26.15.1'] }
 
 /**
  * @typedef {{ version: string, program: string, isNear: boolean }} OtherNode
  *   `isNear`: of the same major version as this one, so that little can differ
+ * @param {{ tier?: keyof typeof versionsByTier, log?: (line: string) => void }} [options]
  * @returns {OtherNode[]} all but the version that this process has; ends the process where one cannot be fetched
  */
-export function ensureOtherNodes({ log = console.error } = {}) {
+export function ensureOtherNodes({ tier = 'ci', log = console.error } = {}) {
+  if (!Object.hasOwn(versionsByTier, tier)) throw new Error(`the tier must be ci or full, not ${tier}`)
   const lineOf = (version) => version.split('.', 2).join('.')
   const majorOf = (version) => version.split('.', 1)[0]
-  return supported
+  return versionsByTier[tier]
     .filter((version) => lineOf(version) !== lineOf(process.versions.node))
     .map((version) => ({
       version,
@@ -55,5 +59,5 @@ function ensureNode(version, log) {
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
-  for (const { program } of ensureOtherNodes()) console.log(program)
+  for (const { program } of ensureOtherNodes({ tier: process.argv[2] })) console.log(program)
 }
