@@ -40,4 +40,28 @@ export function shippedDependencies(root) {
   return Object.fromEntries([...found].sort(([a], [b]) => (a < b ? -1 : 1)))
 }
 
+/**
+ * The lock's entries of all npm packages that the package needs, directly or not.
+ * @param {string} root
+ * @returns {Map<string, any>} by their folders in the checkout
+ */
+export function lockedDependencies(root) {
+  const { packages } = readJson(join(root, 'package-lock.json'))
+  const locate = (name, from) => {
+    const folder = `${from}node_modules/${name}`
+    if (folder in packages || from === '') return folder
+    return locate(name, from.slice(0, from.lastIndexOf('node_modules/')))
+  }
+  const folders = new Set(Object.keys(packages[''].dependencies).map((name) => locate(name, '')))
+  for (const folder of folders) {
+    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta } = packages[folder]
+    const peers = Object.keys(peerDependencies ?? {}).filter(
+      (name) => !peerDependenciesMeta?.[name]?.optional,
+    )
+    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
+      folders.add(locate(name, `${folder}/`))
+  }
+  return new Map([...folders].map((folder) => [folder, packages[folder]]))
+}
+
 const readJson = (file) => JSON.parse(readFileSync(file, 'utf8'))

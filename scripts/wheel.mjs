@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './install.mjs'
+import { lockedDependencies } from './shipped-workspaces.mjs'
 
 const platform = 'celeriac_platform'
 const tag = 'py3-none-any'
@@ -25,8 +26,11 @@ export function writeWheel(directory, manifest, destination) {
   add(join(directory, 'packages/operators/src/celeriac'), 'celeriac')
   add(join(root, 'apps/cli/wheel', platform), platform)
   add(directory, platform, (path) => !path.endsWith('.d.ts'))
-  for (const folder of listDependencies(manifest))
+  for (const [folder, { os, cpu }] of lockedDependencies(root)) {
+    if (os || cpu)
+      throw new Error(`${folder} runs only on some systems, so the wheel cannot have the tag ${tag}`)
     add(join(root, folder), `${platform}/${folder}`, (path) => !unused.test(path))
+  }
   const native = [...files.keys()].find((path) => path.endsWith('.node'))
   if (native !== undefined)
     throw new Error(`${native} is native code, so the wheel cannot have the tag ${tag}`)
@@ -58,29 +62,6 @@ function listFiles(folder) {
         : entry.name,
     )
     .toSorted((a, b) => (a < b ? -1 : 1))
-}
-
-/** The checkout's folders of all packages that the platform needs, so the wheel has the locked versions. */
-function listDependencies(manifest) {
-  const { packages } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'))
-  const locate = (name, from) => {
-    const folder = `${from}node_modules/${name}`
-    if (folder in packages || from === '') return folder
-    return locate(name, from.slice(0, from.lastIndexOf('node_modules/')))
-  }
-  const folders = new Set(Object.keys(manifest.dependencies).map((name) => locate(name, '')))
-  for (const folder of folders) {
-    const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta, os, cpu } =
-      packages[folder]
-    if (os || cpu)
-      throw new Error(`${folder} runs only on some systems, so the wheel cannot have the tag ${tag}`)
-    const peers = Object.keys(peerDependencies ?? {}).filter(
-      (name) => !peerDependenciesMeta?.[name]?.optional,
-    )
-    for (const name of [...Object.keys({ ...dependencies, ...optionalDependencies }), ...peers])
-      folders.add(locate(name, `${folder}/`))
-  }
-  return folders
 }
 
 function describeWheel({ version, description, license }) {

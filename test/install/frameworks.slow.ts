@@ -160,7 +160,10 @@ describe.each(['tasks', 'full'] as const)('the %s package', (kind) => {
 
   test('reloads the TypeScript tasks of a CommonJS project on each version of Node.js', async () => {
     const env = { ...(await redisEnvironment()), NODE_OPTIONS: '--import tsx' }
-    for (const program of [process.execPath, ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program)])
+    for (const program of [
+      process.execPath,
+      ...ensureOtherNodes({ tier: 'full' }).map((other) => other.program),
+    ])
       await checkWatching(projects, project, env, program)
   }, 900_000)
 })
