@@ -1,24 +1,26 @@
 // `npm test`: installs the packages, starts private servers, runs the tests and says how many passed. Its options are in
 // test/plan.mjs; `--help` prints them.
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, delimiter, join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
 import { findMissing, findProgram } from './requirements.mjs'
 import { isGiven, openServers, serverNames } from './services.mjs'
 import { requireOperatorSystem } from './system.mjs'
+import { readMachineSeconds, startMeter, takeChildSeconds } from './test/cpu-time.mjs'
 import { environmentOf, seedOf } from './test/environment.mjs'
 import { planOf } from './test/plan.mjs'
 import { runChecks } from './test/run-checks.mjs'
 import { runVitest } from './test/run-vitest.mjs'
 import { classify } from './test/selection.mjs'
-import { adviseOn, summarize } from './test/summary.mjs'
+import { adviseOn, rankFiles, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
 requireOperatorSystem('npm test')
 const { files, without, isStrict, isLarge, withChecks, minutes } = await planOf(process.argv.slice(2))
 const parts = [...new Set(files.map(({ part }) => part))]
 const has = (...names) => names.some((name) => parts.includes(name))
+const takeMachineSeconds = startMeter(readMachineSeconds)
 const seed = seedOf(process.env)
 const howLong = minutes
   ? `; up to about ${minutes} minutes on two cores, plus installing what is missing`
@@ -42,6 +44,7 @@ const reports = mkdtempSync(join(root, '.cache', 'reports-'))
 process.on('exit', () => rmSync(reports, { recursive: true, force: true }))
 ensurePackages()
 build()
+takeChildSeconds() // Installing and building belong to no part.
 
 /** Each with its name, its counts, what failed, and how long it took. */
 const steps = []
@@ -101,7 +104,13 @@ if (isInterrupted) process.exit(130)
 process.off('exit', noteEarlyEnd)
 // A test that found one server and lacked the next was stopped before it could clean up.
 const hadAllServers = !serverNames.some((name) => missing.includes(name))
-const { text, hasPassed } = summarize(steps, { isStrict, leftovers: hadAllServers ? leftovers : [] })
+const costs = rankFiles(steps).map(([file, seconds]) => `${seconds.toFixed(1)}\t${file}\n`)
+writeFileSync(join(root, '.cache', 'test-costs.tsv'), costs.join(''))
+const { text, hasPassed } = summarize(steps, {
+  isStrict,
+  leftovers: hadAllServers ? leftovers : [],
+  total: { seconds: process.uptime(), cpuSeconds: takeMachineSeconds() },
+})
 console.log(text)
 process.exitCode = hasPassed ? 0 : 1
 

@@ -1,7 +1,7 @@
 // Runs the static checks beside the tests. They have a low priority, so they mostly use the time in which tests wait.
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { root } from '../install.mjs'
+import { waitForExit } from './cpu-time.mjs'
 
 /** Arguments of `npm run`. The site's build fails on a dead link. */
 const checks = [
@@ -20,6 +20,7 @@ const checks = [
  */
 export async function runChecks({ scripts = checks, cwd = root, log = console.log } = {}) {
   const failures = []
+  const costs = {}
   for (const script of scripts) {
     const name = `npm run ${script.join(' ')}`
     const child = spawn('nice', ['-n', '10', 'npm', 'run', '--silent', ...script], {
@@ -29,9 +30,11 @@ export async function runChecks({ scripts = checks, cwd = root, log = console.lo
     let output = ''
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text) => (output += text))
-    const [status] = await once(child, 'close')
+    const { status, cpuSeconds } = await waitForExit(child)
+    costs[name] = cpuSeconds
     log(status === 0 ? `passed: ${name}` : `FAILED ${name}\n${output}`)
     if (status !== 0) failures.push({ name, message: output.trim().split('\n').slice(-30).join('\n') })
   }
-  return { passed: scripts.length - failures.length, failures, skipped: [], leftOut: [] }
+  const cpuSeconds = Object.values(costs).reduce((sum, seconds) => sum + seconds, 0)
+  return { passed: scripts.length - failures.length, failures, skipped: [], leftOut: [], costs, cpuSeconds }
 }

@@ -1,9 +1,9 @@
 // Runs the tests of the Python operators and reads the report.
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import sax from 'sax'
 import { root } from '../install.mjs'
+import { waitForExit } from './cpu-time.mjs'
 import { failIfUnexplained } from './summary.mjs'
 
 /**
@@ -15,23 +15,23 @@ export async function runPytest({ python, processes, files, seed, report, env })
   if (processes > 1) options.push(`--numprocesses=${processes}`, '--dist=loadfile')
   const paths = files.map(({ path }) => path)
   const pytest = spawn(python, ['-m', 'pytest', ...options, ...paths], { cwd: root, stdio: 'inherit', env })
-  const [status] = await once(pytest, 'close')
-  return failIfUnexplained(
-    'pytest',
-    status,
-    existsSync(report) ? readJunit(readFileSync(report, 'utf8')) : null,
-  )
+  const { status, cpuSeconds } = await waitForExit(pytest)
+  const outcome = existsSync(report) ? readJunit(readFileSync(report, 'utf8')) : null
+  return { ...failIfUnexplained('pytest', status, outcome), cpuSeconds }
 }
 
 /** A test that is skipped with the reason `needs NAME` counts as left out. */
 export function readJunit(xml) {
-  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [] }
+  const outcome = { passed: 0, failures: [], skipped: [], leftOut: [], costs: {} }
   const parser = sax.parser(true)
-  let name, hasPassed, message, text
+  let name, file, hasPassed, message, text
   parser.ontext = (more) => (text += more)
   parser.onopentag = ({ name: tag, attributes }) => {
     if (tag === 'testcase')
       [name, hasPassed] = [[attributes.classname, attributes.name].map(String).join(' > '), true]
+    if (tag === 'property' && attributes.name === 'file') file = attributes.value
+    if (tag === 'property' && attributes.name === 'cpu_seconds')
+      outcome.costs[file] = (outcome.costs[file] ?? 0) + Number(attributes.value)
     message = attributes.message ?? ''
     text = ''
   }

@@ -1,9 +1,9 @@
 // Runs vitest and reads its report.
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../install.mjs'
+import { waitForExit } from './cpu-time.mjs'
 import { failIfUnexplained } from './summary.mjs'
 
 /**
@@ -24,10 +24,7 @@ export async function runVitest({ files, report, env, node = process.execPath })
     ],
     { cwd: root, stdio: 'inherit', env: { ...env, CELERIAC_TEST_REPORT: report } },
   )
-  const [status] = await once(vitest, 'close')
-  return failIfUnexplained(
-    'vitest',
-    status,
-    existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null,
-  )
+  const { status, cpuSeconds } = await waitForExit(vitest)
+  const outcome = existsSync(report) ? JSON.parse(readFileSync(report, 'utf8')) : null
+  return { ...failIfUnexplained('vitest', status, outcome), cpuSeconds }
 }

@@ -2,8 +2,9 @@
 import { installCommand } from '../requirements.mjs'
 
 /**
- * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[] }} Outcome
- *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked.
+ * @typedef {{ passed: number, failures: { name: string, message: string }[], skipped: string[], leftOut: string[], costs?: Record<string, number>, cpuSeconds?: number }} Outcome
+ *   `skipped` has the names of tests. `leftOut` has, for each test, the requirement that it lacked. `costs` has the
+ *   CPU seconds of each file.
  */
 
 /** @param {Outcome | null} outcome null if the program wrote no report @returns {Outcome} */
@@ -23,10 +24,11 @@ export function adviseOn(missing) {
 
 /**
  * @param {readonly (Outcome & { name: string, seconds: number })[]} steps
- * @param {{ isStrict: boolean, leftovers: readonly string[] }} run `isStrict`: a test that is left out has failed
+ * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number } }} run
+ *   `isStrict`: a test that is left out has failed
  * @returns {{ text: string, hasPassed: boolean }}
  */
-export function summarize(steps, { isStrict, leftovers }) {
+export function summarize(steps, { isStrict, leftovers, total }) {
   const leftOut = steps.flatMap((step) => step.leftOut)
   const missing = [...new Set(leftOut)].toSorted()
   const failures = steps.flatMap((step) => [
@@ -41,7 +43,10 @@ export function summarize(steps, { isStrict, leftovers }) {
     // Failures are repeated here, because people read only the end of a log.
     ...failures.map((failure) => `FAILED ${failure}`),
     '',
-    ...steps.map((step) => `${formatTime(step.seconds)}  ${step.name}: ${step.passed} tests`),
+    ...listCostliestFiles(steps),
+    '  time   CPU s',
+    ...steps.map((step) => formatRow(step, `${step.name}: ${step.passed} tests`)),
+    ...(total ? [formatRow(total, 'in all, with the servers and other work on this machine')] : []),
     ...(leftOut.length === 0
       ? []
       : ['', `${isStrict ? 'FAILED' : 'Left out'}: the tests that need ${counts.join(', ')}.`]),
@@ -50,6 +55,28 @@ export function summarize(steps, { isStrict, leftovers }) {
   ]
   return { text: lines.join('\n'), hasPassed: failed === 0 && passed > 0 }
 }
+
+/** @returns {[file: string, cpuSeconds: number][]} the costliest first. A file that ran twice has the sum. */
+export function rankFiles(steps) {
+  const sums = new Map()
+  for (const [file, seconds] of steps.flatMap(({ costs = {} }) => Object.entries(costs)))
+    sums.set(file, (sums.get(file) ?? 0) + seconds)
+  return [...sums].toSorted(([, a], [, b]) => b - a)
+}
+
+function listCostliestFiles(steps) {
+  const rows = rankFiles(steps)
+    .filter(([, seconds]) => seconds >= 10)
+    .slice(0, 20)
+    .map(([file, seconds]) => `${formatCpu(seconds)}  ${file}`)
+  return rows.length === 0
+    ? []
+    : ['   CPU s  costliest files (all are in .cache/test-costs.tsv)', ...rows, '']
+}
+
+const formatRow = ({ seconds, cpuSeconds }, label) =>
+  `${formatTime(seconds)}${formatCpu(cpuSeconds)}  ${label}`
+const formatCpu = (seconds) => (seconds ? seconds.toFixed(0) : '-').padStart(8)
 
 function formatTime(seconds) {
   const whole = Math.round(seconds)

@@ -40,12 +40,13 @@ test('vitest reports as left out only the tests that a missing program stopped',
   writeFileSync(join(cwd, 'b.test.mjs'), 'throw new Error("does not load")')
   const env = { ...process.env, TEST_MISSING: 'RabbitMQ,Redis', CELERIAC_TEST_REPORT: join(cwd, 'report') }
   spawnSync(process.execPath, [join(root, 'node_modules/vitest/vitest.mjs'), 'run'], { cwd, env })
-  const { failures, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
+  const { failures, costs, ...rest } = JSON.parse(readFileSync(env.CELERIAC_TEST_REPORT, 'utf8'))
   expect(rest).toEqual({
     passed: 2,
     leftOut: ['Redis', 'RabbitMQ', 'RabbitMQ'],
     skipped: ['a.test.mjs > is skipped'],
   })
+  expect(costs['a.test.mjs']).toBeGreaterThan(0)
   expect(new Set(failures.map(({ name }) => name))).toEqual(
     new Set(['a.test.mjs > a broken hook', 'a.test.mjs > a failure > stays one', 'b.test.mjs']),
   )
@@ -53,7 +54,7 @@ test('vitest reports as left out only the tests that a missing program stopped',
 
 test("pytest's report tells left-out tests from skipped and failed ones", () => {
   const cases = [
-    '',
+    '<properties><property name="file" value="t.py"/><property name="cpu_seconds" value="1.5"/></properties>',
     '<skipped message="needs MariaDB"/>',
     '<skipped message="later"/>',
     '<error message="a &lt; b"/>',
@@ -64,6 +65,7 @@ test("pytest's report tells left-out tests from skipped and failed ones", () => 
     passed: 1,
     leftOut: ['MariaDB', 'OpenMP'],
     skipped: ['t > 2'],
+    costs: { 't.py': 1.5 },
     failures: [{ name: 't > 3', message: 'a < b' }],
   })
 })
@@ -94,4 +96,13 @@ test.each([
 ])('a run fails if %s', (_, outcome, run, failed) => {
   const { text, hasPassed } = summarize([outcome], { isStrict: false, leftovers: [], ...run })
   expect([text.split('\n').at(-1), hasPassed]).toEqual([`5 passed, ${failed} failed`, false])
+})
+
+test('the summary has the CPU time of each part, and the costliest files of all parts', () => {
+  const steps = [
+    { ...step, leftOut: [], seconds: 61, cpuSeconds: 70, costs: { cheap: 1, twice: 20, once: 30 } },
+    { ...step, leftOut: [], name: 'again', costs: { twice: 20 } },
+  ]
+  const { text } = summarize(steps, { isStrict: false, leftovers: [] })
+  expect(text).toMatch(/ 40 {2}twice\n +30 {2}once\n\n.*\n +1:01 +70 {2}unit: 5 tests\n +0:01 +- {2}again/)
 })
