@@ -1,10 +1,11 @@
-// `npm run bench:engine [-- options]`, `bench:tasks`, `bench:predict`, `bench:overload`, `bench:responsiveness`: prepares everything and runs one benchmark program; one JSON line per measurement.
+// `npm run bench NAME [-- options]`: prepares everything and runs one benchmark, which prints one JSON line per measurement.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ensureSideEnvironment } from './side-environment.mjs'
 import { openVhost } from './celery-suite/services.mjs'
 import { ensureChromium } from './requirements.mjs'
+import { ensureComputePlatforms } from './compute-platforms.mjs'
 import { ensureCondaPackages } from './conda-packages.mjs'
 import { build, ensurePackages, root } from './install.mjs'
 import { ensurePython } from './python-env.mjs'
@@ -28,24 +29,37 @@ const programs = [
   'sql',
   'storage',
   'masking',
+  'growth',
+  'compute',
+  'label-encoding',
 ]
-// These use the tests' MinIO or a worker's own modules, so they run from source.
-const fromSource = { storage: 'storage/main.ts', locality: 'storage/locality.ts', masking: 'masking/main.ts' }
+// These use the tests' helpers or a worker's own modules, so they run from source.
+const fromSource = {
+  storage: 'storage/main.ts',
+  locality: 'storage/locality.ts',
+  masking: 'masking/main.ts',
+  growth: 'growth/main.ts',
+  compute: 'compute/overhead.ts',
+  'label-encoding': 'python/label_encoding.py',
+}
 const [name = '', ...args] = process.argv.slice(2)
-if (!programs.includes(name)) fail(`there is no benchmark "${name}"; there are ${programs.join(', ')}`)
-if (args.includes('--help')) {
+if (!programs.includes(name))
+  fail(`usage: npm run bench NAME [-- options]\nNAME is one of: ${programs.toSorted().join(', ')}`)
+// These two print their own usage.
+if (args.includes('--help') && !['growth', 'label-encoding'].includes(name)) {
   console.log(usageOf(name))
   process.exit(0)
 }
 ensurePackages()
 build()
+if (name === 'compute' || name === 'label-encoding') runOnClusters()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices } = await import('./services.mjs')
 const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking'].includes(name)
 const services = isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
-  ['chain', 'engine', 'sql', 'workflows'].includes(name) || isEmbedded
+  ['chain', 'engine', 'growth', 'sql', 'workflows'].includes(name) || isEmbedded
     ? null
     : openVhost(services.TEST_AMQP_URL, 'bench')
 const otherVhost = name === 'compare' ? openVhost(services.TEST_AMQP_URL, 'bench-other') : null
@@ -76,6 +90,19 @@ process.exit(status ?? 1)
 function fail(problem) {
   console.error(problem)
   process.exit(2)
+}
+
+/** These start Spark and Ray themselves. Ends the process. */
+function runOnClusters() {
+  const env = { ...process.env, ...ensureComputePlatforms() }
+  const [interpreter, ...options] =
+    name === 'compute' ? [process.execPath, '--import', 'tsx'] : [env.TEST_COMPUTE_PYTHON, '-W', 'ignore']
+  const run = spawnSync(interpreter, [...options, sourceOf(name), ...args], {
+    cwd: root,
+    stdio: 'inherit',
+    env,
+  })
+  process.exit(run.status ?? 1)
 }
 
 function sourceOf(benchmark) {

@@ -1,5 +1,5 @@
 /**
- * The benchmark of masking: `node scripts/bench.mjs masking [options]`. A Python operator prints lines of 100 bytes, and
+ * The benchmark of masking: `npm run bench masking [options]`. A Python operator prints lines of 100 bytes, and
  * the worker's executor writes them to a log on disk, with and without masking. The worker knows 30 secrets, and one line
  * in 1,000 holds one. Each JSON line has the CPU seconds of the worker and Python together.
  *

@@ -1,4 +1,4 @@
-"""The peer of `bench:compute`'s pipeline: read, fill, one-hot, train, predict and evaluate in one PySpark script.
+"""The peer of the compute benchmark's pipeline: read, fill, one-hot, train, predict and evaluate in one PySpark script.
 
     spark_pipeline.py FILE [sc://HOST:PORT]
 

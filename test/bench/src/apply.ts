@@ -1,5 +1,5 @@
 /**
- * Applying an unchanged folder: `npm run bench:apply [-- --dags 200 --rounds 5]`. One JSON line.
+ * Applying an unchanged folder: `npm run bench apply [-- --dags 200 --rounds 5]`. One JSON line.
  *
  * Times `celeriac apply` on `--dags` DAGs and on a tenth of them, in turns, against the embedded platform. In each group of
  * five, one DAG calls another and one follows another. It fails if a repeated apply makes a version, or if the large folder

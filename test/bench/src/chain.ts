@@ -1,5 +1,5 @@
 /**
- * The chain benchmark: `node scripts/bench.mjs chain [options]`. Python steps run one after the other, and each writes a
+ * The chain benchmark: `npm run bench chain [-- options]`. Python steps run one after the other, and each writes a
  * line to its log. One JSON line per subject has the seconds from submit to finished, and their ratio to Celeriac's.
  *
  * - celeriac: the engine on RabbitMQ and PostgreSQL, logging at level info, and a worker process with its Python pool. Each

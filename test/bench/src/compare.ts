@@ -1,6 +1,6 @@
 /**
  * Compares this checkout's speed with that of another built one:
- * `npm run bench:compare -- --checkout PATH`. It prints one JSON line per figure.
+ * `npm run bench compare -- --checkout PATH`. It prints one JSON line per figure.
  *
  *   --only wide,…   of wide, chain, large_dag, tasks, rpc, redis, predict
  *   --starts 4      how often the processes of each subject are started anew

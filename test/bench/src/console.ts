@@ -1,5 +1,5 @@
 /**
- * The console benchmark: `npm run bench:console [-- options]`. The processor time that Chromium's renderer needs to
+ * The console benchmark: `npm run bench console [-- options]`. The processor time that Chromium's renderer needs to
  * open a large DAG in the editor, and for each step of a pan, seen whole and at a scale of 1; and the time to open
  * the grid of a DAG's runs and the list of tasks. JSON lines on standard output, bars on standard error.
  *

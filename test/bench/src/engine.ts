@@ -1,5 +1,5 @@
 /**
- * The engine benchmark: `npm run bench:engine [-- --scale 0.1]`. One JSON line per measurement.
+ * The engine benchmark: `npm run bench engine [-- --scale 0.1]`. One JSON line per measurement.
  *
  * - wide: 100 runs of 100 no-op operators on RabbitMQ and PostgreSQL, engine and worker in a process each, beside the bare
  *   message-and-commit pattern in the same arrangement, measured in turns;

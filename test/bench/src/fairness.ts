@@ -3,7 +3,7 @@
  * every slot. Prints its share of the slot time, how soon it starts and how busy the slots are, without pools and with them.
  * The rates of operators that do nothing show what pools cost.
  *
- *   npm run bench:fairness -- [--seconds 5] [--operator-ms 100] [--schedulers 2]
+ *   npm run bench fairness -- [--seconds 5] [--operator-ms 100] [--schedulers 2]
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'

@@ -1,5 +1,5 @@
 /**
- * The overload benchmark: `npm run bench:overload [-- options]`. Measures what a model can do, sends ten times as much
+ * The overload benchmark: `npm run bench overload [-- options]`. Measures what a model can do, sends ten times as much
  * for a minute, then half of it again; and the same requests to a bare server that answers 503 at once. JSON lines on
  * standard output, bars on standard error.
  *

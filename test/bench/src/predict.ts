@@ -1,5 +1,5 @@
 /**
- * The predict benchmark: `npm run bench:predict [-- options]`. One JSON line per subject and model on standard output,
+ * The predict benchmark: `npm run bench predict [-- options]`. One JSON line per subject and model on standard output,
  * progress and a table with the bars of the design on standard error.
  *
  *   --rounds 3          rounds; in each every subject has its turn, figures are medians

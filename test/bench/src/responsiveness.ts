@@ -1,5 +1,5 @@
 /**
- * The responsiveness benchmark: `npm run bench:responsiveness [-- options]`. How long `GET /healthz` and a prediction of one
+ * The responsiveness benchmark: `npm run bench responsiveness [-- options]`. How long `GET /healthz` and a prediction of one
  * row take, at first alone, then while requests for 250 rows of 2,000 columns and documents of 95,000 edges to be
  * validated come one after the other. JSON lines on standard output, bars on standard error.
  *

@@ -1,5 +1,5 @@
 /**
- * The SQL benchmark: `node scripts/bench.mjs sql [options]`. The embedded platform reads a PostgreSQL table of 8 columns
+ * The SQL benchmark: `npm run bench sql [-- options]`. The embedded platform reads a PostgreSQL table of 8 columns
  * and writes it to another. One JSON line has the seconds of both operators and the peak memory of the largest Python
  * process, beside COPY through psql and pyarrow. It needs psql.
  *

@@ -1,5 +1,5 @@
 /**
- * The benchmark of starts: `npm run bench:start [-- options]`. It prints one JSON line for each checkout: the time of
+ * The benchmark of starts: `npm run bench start [-- options]`. It prints one JSON line for each checkout: the time of
  * `celeriac runs` beside `node -e 0`, the time until `celeriac standalone` is ready and has finished a run, and its idle
  * memory in MiB. With two checkouts, they take turns, and a third line has the medians of each turn's ratios.
  * `PYTHONDONTWRITEBYTECODE` makes Python compile Celeriac's modules at every start; unset it to measure a usual installation.

@@ -1,5 +1,5 @@
 /**
- * The benchmark of Python steps: `npm run bench:steps [-- options]`. The embedded platform runs chains of operators that
+ * The benchmark of Python steps: `npm run bench steps [-- options]`. The embedded platform runs chains of operators that
  * pass a table of 1,000 rows on. One JSON line has the milliseconds that a step adds to a built-in operator, beside
  * `uv run --with`, which starts a Python process in a cached environment for each step.
  *

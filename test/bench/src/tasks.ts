@@ -1,5 +1,5 @@
 /**
- * The task benchmark: `npm run bench:tasks [-- options]`. One JSON line per measurement on standard output, progress and a
+ * The task benchmark: `npm run bench tasks [-- options]`. One JSON line per measurement on standard output, progress and a
  * table with the bars of the design on standard error.
  *
  *   --rounds 5          rounds; in each every subject has its turn, figures are medians

@@ -1,5 +1,5 @@
 /**
- * The training benchmark: `node scripts/bench.mjs training [options]`. A CSV file of 10 columns is uploaded to the
+ * The training benchmark: `npm run bench training [-- options]`. A CSV file of 10 columns is uploaded to the
  * embedded platform, then split, prepared, trained on, evaluated and deployed. One JSON line per round has the time, memory
  * and disk space, and their ratios to pandas with scikit-learn, to DuckDB and to the file.
  *

@@ -1,5 +1,5 @@
 /**
- * The workflow benchmark: `npm run bench:workflows [-- --items 1000 --rounds 1 --seconds 5 --only child_runs]`. One JSON line per measurement.
+ * The workflow benchmark: `npm run bench workflows [-- --items 1000 --rounds 1 --seconds 5 --only child_runs]`. One JSON line per measurement.
  *
  * - for_each: one no-op operator repeated for each item, beside as many plain no-op operators in runs of 100, in turns;
  * - child_runs: the same, but each item is a run of another DAG with one no-op operator;

@@ -1,5 +1,5 @@
 /**
- * The locality benchmark: `npm run bench:locality [-- --operators 40 --megabytes 200 --latency 20 --bandwidth 50]`.
+ * The locality benchmark: `npm run bench locality [-- --operators 40 --megabytes 200 --latency 20 --bandwidth 50]`.
  *
  * A chain of operators rewrites one table on four workers, each of which stands for a host: first as they are, then each
  * with a directory of local copies. One JSON line for each gives the bytes read from and written to the artifact store, and

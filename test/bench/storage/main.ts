@@ -1,5 +1,5 @@
 /**
- * The benchmark of object storage: `npm run bench:storage [-- options]`, on a MinIO of its own. A Parquet file is uploaded
+ * The benchmark of object storage: `npm run bench storage [-- options]`, on a MinIO of its own. A Parquet file is uploaded
  * to a scheduler, rewritten by `read_file` on a worker, and downloaded, beside the AWS SDK alone. A proxy then counts the
  * store requests of a chain of trivial operators.
  *

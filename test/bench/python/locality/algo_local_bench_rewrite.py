@@ -1,4 +1,4 @@
-"""One link of the chain of bench:locality: it reads a table and writes it with other content."""
+"""One link of the chain in the locality benchmark: it reads a table and writes it with other content."""
 
 import json
 import time

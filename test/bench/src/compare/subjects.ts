@@ -1,4 +1,4 @@
-/** The workloads of `bench:engine`, `bench:tasks` and `bench:predict`, cut into short turns and taken from any checkout. */
+/** The workloads of the benchmarks `engine`, `tasks` and `predict`, cut into short turns and taken from any checkout. */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
