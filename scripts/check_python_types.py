@@ -6,7 +6,7 @@ from collections import defaultdict
 from pathlib import Path
 
 CONFIG = Path(__file__).resolve().parents[1] / "mypy.ini"
-EXEMPT = Path("mypy-exempt.txt")
+EXEMPT = Path("packages/operators/mypy-exempt.txt")
 TEST_FOLDERS = {"test", "tests", "tests_spark"}
 
 
@@ -23,7 +23,7 @@ def find_import_root(path: Path) -> Path:
 
 def main() -> int:
     sources = list_sources()
-    exempt = {Path(line) for line in EXEMPT.read_text().splitlines() if line and not line.startswith("#")}
+    exempt = {EXEMPT.parent / line for line in EXEMPT.read_text().splitlines() if line and not line.startswith("#")}
     stale = sorted(exempt - sources)
     for path in stale:
         print(f"{EXEMPT}: {path} is not a source file; remove its line")
