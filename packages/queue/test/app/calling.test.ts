@@ -1,4 +1,5 @@
 import { refuseForGood } from '@celeriac/broker'
+import { maxTaskBytes } from '@celeriac/core'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
@@ -258,6 +259,16 @@ test('a call that no queue takes rejects when the time is over', async () => {
   void rejected.then(() => (isOver = true))
   await expect.poll(() => (clock.advance(500), isOver)).toBe(true)
   await rejected
+})
+
+test('a call over the size limit is not sent, and what is chained to it counts', async () => {
+  const { app, broker, add, pay } = await withTasks()
+  const to = 'x'.repeat(maxTaskBytes)
+  const tooLarge = { code: 'BROKER_MESSAGE_TOO_LARGE', details: { limit: maxTaskBytes } }
+  await add.delay(1)
+  await expect(pay.delay({ to })).rejects.toMatchObject(tooLarge)
+  await expect(app.apply(chain(add.si(1), pay.si({ to })))).rejects.toMatchObject(tooLarge)
+  expect(await broker.depths(['celery'])).toMatchObject([{ messages: 1 }])
 })
 
 test('a call that the broker refuses for good rejects at once, with its words', async () => {

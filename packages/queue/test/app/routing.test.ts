@@ -109,6 +109,28 @@ test('different calls with one id all run, also while the first is still running
   end.open()
 })
 
+test.each([
+  [true, 'first'],
+  [false, 'second'],
+])(
+  'with deduplicate: %s, a redelivered call under an id that has a result leaves the %s run as the last',
+  async (deduplicate, last) => {
+    const { app, startWorker } = await servedApp()
+    const ran: string[] = []
+    const note = app.task('note', z.tuple([z.string()]), ([text]) => void ran.push(text), { deduplicate })
+    const later = app.task('later', none, () => null)
+    const earlier = await startWorker()
+    await (await note.applyAsync({ args: ['first'], taskId: 'order' })).get()
+    await earlier.stop()
+    const worker = await startWorker()
+    await note.applyAsync({ args: ['second'], taskId: 'order', headers: { celeriac_returns: 1 } })
+    // Once a later call has ended, the worker has taken this one, and its stop waits for it.
+    await (await later.delay()).get()
+    await worker.stop()
+    expect(ran.at(-1)).toBe(last)
+  },
+)
+
 test('a delayed task stays revoked for a worker that starts hours after the revocation', async () => {
   const { app, clock, startWorker } = await servedApp()
   const result = await app.task('remind', none, () => 'sent').applyAsync({ countdown: 4 * 3_600 })

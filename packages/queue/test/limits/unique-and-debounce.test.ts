@@ -1,4 +1,4 @@
-import { chain, chord } from '@celeriac/tasks'
+import { chain, chord, Ignore } from '@celeriac/tasks'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { sentHeader } from '../../src/limits/call-note.ts'
@@ -88,6 +88,18 @@ describe('a unique task', () => {
     await first.revoke({ terminate: true })
     await pass(4_000)
     expect([await first.status(), await duplicate.result()]).toEqual(['REVOKED', 2])
+  })
+
+  it.each(['Ignore', 'replace'])('lets a duplicate run in place of a call that ends with %s', async (end) => {
+    const { app, ran, call, pass } = await setUp(unique, (context) => {
+      if (ran.length > 1) return
+      if (end === 'Ignore') throw new Ignore()
+      context.replace(app.signature('other'))
+    })
+    await call(1)
+    const duplicate = await call(2)
+    await pass(4_000)
+    expect(await duplicate.result()).toBe(2)
   })
 
   it('lets a duplicate run in place of a call whose message is lost', async () => {

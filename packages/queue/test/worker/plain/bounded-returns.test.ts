@@ -2,7 +2,7 @@ import { maxTaskBytes } from '@celeriac/core'
 import { Reject } from '@celeriac/tasks'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
-import { chord, signature } from '../../../src/canvas/signature.ts'
+import { chain, chord, signature } from '../../../src/canvas/signature.ts'
 import { mostRejections } from '../../../src/worker/delivery/redelivery.ts'
 import { gate, inMemory, plainSetup } from './plain-setup.ts'
 
@@ -50,6 +50,15 @@ test('a body that no message can carry ends with a ChordError; its members have 
   expect(await depth()).toMatchObject({ messages: 0 })
   expect(runs).toHaveLength(5)
   for (const member of runs) expect(await metaOf(member)).toMatchObject({ status: 'SUCCESS' })
+})
+
+test('a result that no message can carry fails its task and the rest of its chain', async () => {
+  const { send, startWorker, metaOf, runs } = await setup()
+  await startWorker()
+  const last = await send(chain(signature('big', [maxTaskBytes]), signature('length')))
+  await expect.poll(() => metaOf(last)).toMatchObject({ status: 'FAILURE' })
+  expect(runs).toHaveLength(1)
+  expect(await metaOf(runs[0]!)).toMatchObject({ status: 'FAILURE' })
 })
 
 test('what follows a task and is no canvas fails the task, which runs once', async () => {
