@@ -35,20 +35,25 @@ function findPageFaults(markdown, { promises, advice }) {
   ]
 }
 
-/** A title follows `test(`, or the table of `test.each`. */
-const titlePattern = /(?:^ *test(?:\.concurrent)?|\))\(\s*(['"`])(?<title>.+?)\1,|^def (?<name>test_\w+)\(/gm
+/** A title follows `test(`, `it(`, `describe(`, or the table of `test.each`. */
+const titlePattern =
+  /(?:^ *(?:test|it|describe)(?:\.concurrent)?|\))\(\s*(['"`])(?<title>.+?)\1,|^def (?<name>test_\w+)\(/gm
 
 function findTestFaults(reference) {
-  const [, file, title] = /^(\S+) > (.+)$/.exec(reference)
+  const [, file, title] = /^(\S+)(?: > (.+))?$/.exec(reference)
   if (!['default', 'ci'].includes(classify(file)?.tier)) return [`does not run in CI: ${file}`]
   if (!existsSync(join(root, file))) return [`does not exist: ${file}`]
+  if (title === undefined) return []
   const titles = [...read(file).matchAll(titlePattern)].map(({ groups }) => groups.title ?? groups.name)
   return titles.includes(title) ? [] : [`is not a test: ${reference}`]
 }
 
-test.each(['docs/guarantees.md', 'docs/operations/security.md'])('promises.yaml covers all of %s', (page) => {
-  expect(findPageFaults(read(page), pages[page])).toEqual([])
-})
+test.each(['docs/guarantees.md', 'docs/operations/security.md', 'docs/reference/task-behavior.md'])(
+  'promises.yaml covers all of %s',
+  (page) => {
+    expect(findPageFaults(read(page), pages[page])).toEqual([])
+  },
+)
 
 test('every test in promises.yaml exists and runs in CI', () => {
   const entries = [...Object.values(pages).flatMap(({ promises }) => promises), ...elsewhere]
@@ -73,7 +78,9 @@ test('the check finds promises without tests, and entries without promises', () 
 test.each([
   ['test/e2e/large.slow.ts > a title', 'does not run in CI'],
   ['packages/operators/tests_spark/test_read_slow.py > test_it', 'does not run in CI'],
+  ['test/e2e/large.slow.ts', 'does not run in CI'],
   ['test/docs/absent.test.ts > a title', 'does not exist'],
+  ['test/docs/absent.test.ts', 'does not exist'],
   ['test/docs/promises.test.ts > the check finds', 'is not a test'],
 ])('the check says that "%s" %s', (reference, fault) => {
   expect(findTestFaults(reference)).toEqual([expect.stringContaining(fault)])

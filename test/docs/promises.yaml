@@ -2,7 +2,9 @@
 #
 # Every paragraph, list item and table row of these pages is named by its opening words, without markup. It stands under
 # `says` with its tests (FILE > TITLE), or under `advice` if it only advises or warns. When you add a promise to an
-# existing passage, add its test too.
+# existing passage, add its test too. A FILE without a title stands for all of its tests, as for a conformance suite.
+#
+# Name the cheapest tests that catch the fault, because every test that is named here must stay in CI.
 pages:
   docs/guarantees.md:
     promises:
@@ -513,6 +515,373 @@ pages:
       - several accounts
       - Custom algorithms and Python operators
 
+  docs/reference/task-behavior.md:
+    promises:
+      # Calls
+      - says: [Arguments |, Invalid arguments |]
+        tests:
+          - 'packages/queue/test/app/declarations.test.ts > arguments %#: by position and by name fit the parameters'
+          - 'packages/queue/test/app/declarations.test.ts > arguments that do not fit are refused in the words of Python: %#'
+          - packages/queue/test/app/own-worker.test.ts > invalid values are rejected by name, in the caller and in the worker
+      - says: [Conversion |, Instances |]
+        tests:
+          - packages/queue/test/app/handler-inputs-and-errors.test.ts > %s reaches the handler in the type of its schema
+          - packages/queue/test/app/handler-inputs-and-errors.test.ts > %s carries instances as JSON.stringify does
+          - packages/queue/test/app/handler-inputs-and-errors.test.ts > a None for a required value is reported as what it is
+      - says: [Precedence |]
+        tests:
+          - packages/queue/test/app/calling.test.ts > what a task is declared with goes before its route, and after what the call says
+      - says: [Queues |]
+        tests:
+          - packages/queue/test/app/calling.test.ts > a queue that does not exist is made, and one behind an exchange is reached through it
+          - packages/queue/test/app/routing.test.ts > existing queues, exchanges and delay queues are used as they are
+      - says: [Resending |]
+        tests:
+          - packages/queue/test/app/calling.test.ts > a call that the broker did not confirm is sent again under its id
+          - packages/queue/test/worker/plain/held-tasks.test.ts > a second message of a task that is acknowledged late is settled with the first
+          - packages/queue/test/app/connection.itest.ts > of calls that are made while the connection is cut again and again none is lost
+      - says: [Reused ids |]
+        tests:
+          - packages/queue/test/app/routing.test.ts > different calls with one id all run, also while the first is still running
+          - 'packages/queue/test/app/routing.test.ts > with deduplicate: %s, a redelivered call under an id that has a result leaves the %s run as the last'
+          - packages/queue/test/result/redis-keys.itest.ts > a state that a SUCCESS keeps out is not published
+      - says: [Delays |]
+        tests:
+          - packages/queue/test/app/routing.test.ts > a delayed call is routed by its %s exchange when it is due
+      - says: [Children |]
+        tests:
+          - packages/queue/test/app/own-worker.test.ts > what a handler calls is a child of its task
+          - packages/queue/test/app/routing.test.ts > a second application that a handler uses publishes to its own broker
+      - says: [Ignored results |]
+        tests:
+          - packages/queue/test/app/calling.test.ts > what nobody stores is not waited for
+      - says: [limits.maxBytes, a call |]
+        tests:
+          - packages/queue/test/app/calling.test.ts > a call over the size limit is not sent, and what is chained to it counts
+      - says: [a result over rpc://]
+        tests:
+          - packages/queue/test/result/rpc.test.ts > a result may be larger than a message of a DAG; one that no message carries says so
+          - packages/queue/test/worker/plain/task-ends.test.ts > a result that cannot be written fails the task instead of repeating it
+      - says: [a result passed along a chain]
+        tests:
+          - packages/queue/test/worker/plain/bounded-returns.test.ts > a result that no message can carry fails its task and the rest of its chain
+      - says: [the combined results]
+        tests:
+          - packages/queue/test/worker/plain/bounded-returns.test.ts > a body that no message can carry ends with a ChordError; its members have succeeded, and run once
+      # Workers
+      - says: [An unhandled rejection]
+        tests:
+          - test/e2e/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
+      - says: [If retryFor throws]
+        tests:
+          - packages/queue/test/app/handler-inputs-and-errors.test.ts > when a handler %s and retryFor throws too, the task fails with both errors
+      - says: [While a handler blocks]
+        tests:
+          - packages/broker/test/background-threads.test.ts > threads reach the broker while the event loop is blocked, from %s
+          - packages/broker/test/redis-faults.itest.ts > a thread renews the lease while the event loop is blocked
+          - 'packages/broker/test/fallbacks.test.ts > a worker logs that it has no heartbeat thread only with TLS: %s'
+      - says: [app.worker() runs only tasks]
+        tests:
+          - packages/queue/test/app/embedded-worker.test.ts > isolated tasks without a module, and invalid options, are refused
+      - says: [its worker stops or loses]
+        tests:
+          - packages/queue/test/worker/plain/stopping.test.ts > a soft shutdown ends what still runs after its time; it is run again elsewhere
+          - 'packages/queue/test/worker/plain/on-rabbit.itest.ts > a connection that is cut again and again costs nothing: running tasks end once, waiting ones are run'
+      - says: [the handler throws new Reject]
+        tests:
+          - packages/queue/test/worker/plain/bounded-returns.test.ts > a task that sends itself back for ever fails in the end
+      - says: [its process dies]
+        tests:
+          - 'packages/queue/test/worker/plain/worker-death.journey.ts > the process of a task is killed: the task fails as WorkerLostError, or is run again if it asks for it'
+      - says: [the whole worker dies]
+        tests:
+          - 'packages/queue/test/worker/plain/worker-death.journey.ts > a worker is killed: what it ran is delivered to another one, and no child of it stays'
+      - says: [A worker waits for an unreachable]
+        tests:
+          - 'packages/queue/test/worker/plain/on-rabbit.itest.ts > a connection that is cut again and again costs nothing: running tasks end once, waiting ones are run'
+          - packages/queue/test/worker/plain/task-ends.test.ts > a result that cannot be written fails the task instead of repeating it
+      - says:
+          [
+            When a worker dies,
+            it was already redelivered,
+            it has been redelivered,
+            it has reached the deliveryLimit,
+            A call that kills the child,
+          ]
+        tests:
+          - packages/queue/test/worker/plain/quarantine.test.ts > a task that kills its workers is found by a marker in the result backend
+          - packages/queue/test/worker/plain/quarantine.test.ts > without a shared backend, its copies count the deaths
+          - packages/queue/test/history/history-outcomes.test.ts > a task that kills the process that it is quarantined in is recorded as poison, and parked
+          - packages/queue/test/history/history-outcomes.test.ts > a task at its delivery limit waits for a child process if its rescue is %s
+          - test/e2e/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
+      - says: [Every parked call]
+        tests:
+          - packages/queue/test/worker/plain/lasting-state.itest.ts > a large call that Redis has delivered too often fails, and is parked whole
+          - packages/queue/test/worker/plain/lasting-state.itest.ts > on %s with a %s queue, clean stops are no deliveries
+      - says: [A revocation is stored, result.revoke()]
+        tests:
+          - packages/queue/test/revocation/revoked-calls.test.ts > a revocation outlasts the results and the worker that heard it
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, calls are revoked and replaced while no worker runs
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > a worker that was disconnected during a revocation does not run the call
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > without a store, the caller is warned once and workers hand a replacement on
+      - says: [celeriac task revoke]
+        tests:
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a revocation is stored and broadcast, also for an unknown id, until a worker reports the end
+          - packages/task-history/test/revocation-keeper.test.ts > a call that was revoked while no worker was up does not run when %i start
+      - says: [Celery's revoke]
+        tests:
+          - packages/queue/test/revocation/revoked-calls.test.ts > a revocation that was only broadcast is stored by the worker that hears it
+      - says: [Stamped headers]
+        tests:
+          - packages/queue/test/worker/plain/limits-and-revocation.test.ts > stamped headers revoke all tasks that carry one of the stamps
+      - says: [Python workers do not read]
+        tests:
+          - packages/tasks/test/worker/joining.test.ts > a Celery worker that joins gets one whole answer, and all learn what it knows
+      - says: [A revocation covers]
+        tests:
+          - packages/queue/test/revocation/revoked-calls.test.ts > a revocation covers the calls before it and not those after it, within one millisecond
+      - says: ['applyAsync({ taskId']
+        tests:
+          - packages/queue/test/revocation/revoked-calls.test.ts > a call that was due in %i seconds leaves no trace once replaced
+          - packages/queue/test/revocation/revoked-calls.test.ts > a replacing call has its own result after the id has ended, and can be revoked
+          - packages/queue/test/revocation/revoked-calls.test.ts > replace is refused without an id, for a chain, and in a transaction
+      - says: [A call fails if its worker]
+        tests:
+          - packages/queue/test/testing/rolling-deploys.test.ts > a call with arguments of a newer version waits for it, and fails when its time is over
+          - packages/queue/test/testing/rolling-deploys.test.ts > an unknown call runs once a worker declares its task
+          - packages/queue/test/worker/plain/task-ends.test.ts > a task that no worker knows fails as NotRegistered
+      - says: [The later tasks of a chain]
+        tests:
+          - packages/queue/test/testing/rolling-deploys.test.ts > later steps, callbacks and chord bodies carry their declared queue
+      - says: [You can bundle]
+        tests:
+          - test/e2e/task-faults.e2e.ts > a caller that is bundled into one CommonJS file sends tasks
+          - packages/broker/test/fallbacks.test.ts > a bundle without the files of the drivers logs what it cannot do
+      # Middleware
+      - says: [call | task, A canvas passes through]
+        tests:
+          - packages/queue/test/app/middleware.test.ts > nothing is sent, and the caller is told, if a middleware %s
+          - packages/queue/test/app/middleware.test.ts > a header reaches every task of a canvas, and whatever those tasks call or are replaced with
+          - packages/queue/test/app/middleware.test.ts > a call of a handler passes the middleware once, and names its parent
+      - says: [run | task]
+        tests:
+          - packages/queue/test/app/middleware.test.ts > the outcome of a task whose middleware %s
+          - packages/queue/test/app/middleware.test.ts > middleware sees invalid arguments and each retry
+      - says: [onWorkerStart, onWorkerStop]
+        tests:
+          - packages/queue/test/app/middleware.test.ts > hooks run before the first task, and in reverse order after the last
+          - packages/queue/test/app/middleware.test.ts > a worker whose start hook fails takes no task, and undoes the hooks before it
+      # The outbox
+      - says: ['applyAsync, sendTask']
+        tests:
+          - packages/queue/test/outbox/outbox.itest.ts > a call is sent when its transaction commits, and never after a rollback
+          - packages/queue/test/outbox/outbox.itest.ts > a drizzle transaction carries a chord and a batch
+          - packages/queue/test/outbox/outbox.itest.ts > what is no transaction is refused, and so is a transaction without an outbox
+          - packages/queue/test/outbox/outbox.itest.ts > a transaction on another database is refused, and can go on
+      - says: [Every worker runs a relay, A relay sends every row]
+        tests:
+          - packages/queue/test/outbox/outbox.itest.ts > a call is made while the broker is unreachable, and another process sends it
+          - packages/queue/test/outbox/outbox.itest.ts > a program that stops right after its commit sends the call first
+      - says: [A row is deleted after]
+        tests:
+          - packages/queue/test/outbox/outbox-kills.journey.ts > while callers and four workers are killed, exactly the committed calls run
+      - says: [Calls wait in the table]
+        tests:
+          - packages/queue/test/outbox/outbox.itest.ts > a delayed call waits in the table until it is due, on %s
+          - packages/queue/test/outbox/outbox.itest.ts > a call is made while the broker is unreachable, and another process sends it
+      - says: [A call that the broker refuses]
+        tests:
+          - packages/queue/test/outbox/outbox.itest.ts > a row that cannot be published stays, with its reason, and holds up no other
+      # Task limits
+      - says: [Keys |]
+        tests:
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > holds per key across workers, and across the tasks that share its name
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
+      - says: [Store |]
+        tests:
+          - packages/queue/test/limits/limit-declarations.test.ts > rejects limits with only RabbitMQ and %s
+          - packages/queue/test/limits/backlog.test.ts > works in a custom store that has only leases, turns and records
+      - says: [Unreachable store |]
+        tests:
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > makes limited tasks wait while others go on, with one log line
+          - 'packages/queue/test/limits/concurrency-and-rate.test.ts > ends a handler before its lease runs out (acksLate: %s)'
+      - says: [Leases |]
+        tests:
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > renews the lease of a long task, and keeps its redelivered copy out
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > counts a killed handler that ignores its signal until it returns
+      - says: [Shared results |]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > runs once per key and period, and gives every duplicate the first result
+          - packages/queue/test/limits/backlog.test.ts > unique calls that were made before the run share it, however long the backlog takes
+      - says: [Debounced calls |]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > goes by the time of the call, not by the order of arrival
+          - packages/queue/test/limits/unique-and-debounce.test.ts > runs an earlier call when the last one is revoked
+          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a new call supersede a retry
+      - says: [Debounce behind a backlog |]
+        tests:
+          - packages/queue/test/limits/backlog.test.ts > debounced calls form bursts by the times at which they were made
+          - packages/queue/test/limits/backlog.test.ts > a debounced call runs although its queue is never empty
+      - says: [Waiting |, Priority and age |, Taking turns |]
+        tests:
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > sets each waiting task aside once, and lets other keys pass
+          - packages/queue/test/limits/backlog.test.ts > shares the slots between keys and with plain tasks
+          - packages/queue/test/limits/model/limits-model.test.ts > the test kit follows the reference model with seed %i
+          - packages/queue/test/limits/memory-limit-store.test.ts
+      - says: [Killed workers |]
+        tests:
+          - packages/queue/test/limits/backlog.test.ts > parks a stored call that has been lost with too many workers, and lets its key go on
+          - packages/queue/test/limits/limits-under-kills.itest.ts > limits in %s hold across four workers of which two are killed
+      - says: [ordered |]
+        tests:
+          - packages/queue/test/limits/limit-declarations.test.ts > rejects %j
+          - packages/queue/test/limits/retry-after-kill.test.ts > an ordered call that is retried after its worker was killed keeps its place
+          - packages/queue/test/limits/repeated-delivery.test.ts > an ordered call keeps its place if it is claimed again while its retry is being sent
+          - packages/broker/test/redis-faults.itest.ts > the turn of a holder that is cut off passes only after its batch is back in order
+      - says: [Lost retries |]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call whose message is lost
+      - says: [Exceptions |]
+        tests:
+          - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
+      - says: ['With unique:', succeeds | is held]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > runs once per key and period, and gives every duplicate the first result
+      - says: ['is retried, or redelivered']
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > keeps its key during a retry
+          - packages/queue/test/limits/unique-and-debounce.test.ts > does not run a redelivered copy beside or after the original
+      - says: [fails | is freed]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > shares a failure with the duplicates that waited for it, and then frees the key
+      - says: [is revoked or expires]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that is revoked
+      - says: [ends with ctx.replace]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that ends with %s
+      - says: [is purged |]
+        tests:
+          - packages/queue/test/limits/backlog.test.ts > is emptied by a purge, after which new calls get the next turns
+          - packages/queue/test/limits/memory-limit-store.test.ts
+      - says: [If the limit store is a Redis, After a loss]
+        tests:
+          - packages/queue/test/limits/limit-stores.itest.ts > a copy finds its call in Redis again, or learns that it is lost, when %s was evicted
+          - packages/queue/test/limits/model/limits-model.itest.ts
+      # History
+      - says:
+          [
+            waiting |,
+            running |,
+            retrying |,
+            replaced |,
+            succeeded |,
+            failed |,
+            rejected |,
+            revoked |,
+            ignored |,
+            A call that ended without,
+          ]
+        tests:
+          - packages/queue/test/history/history-outcomes.test.ts > a call is recorded when it is sent and when it succeeds
+          - packages/queue/test/history/history-outcomes.test.ts > a long task is shown as running, and its success is then never sampled out
+          - packages/queue/test/history/history-outcomes.test.ts > a failure has its error and its message, and a retry announces the next attempt
+          - packages/queue/test/history/history-outcomes.test.ts > every other end is recorded, even when no success is
+          - packages/store/test/task-history/task-history-store.itest.ts > records give the same call in any order, even if the caller’s clock is ahead
+          - packages/store/test/task-history/task-history-store.itest.ts > a replacement decides the state, although it counts its retries from 0
+      - says: [The scheduler presumes, unreported |, worker_silent |]
+        tests:
+          - apps/scheduler/test/tasks/unreported-ends.itest.ts > a running call ends when its worker no longer has it, or stays silent
+          - apps/scheduler/test/tasks/unreported-ends.itest.ts > a call whose end is only presumed is retried by its id with a warning, but not by a filter
+          - packages/store/test/task-history/task-history-store.itest.ts > an inferred end can be revoked, and gives way to what a worker reports
+      - says: [purged | revoked]
+        tests:
+          - packages/task-history/test/recorder.itest.ts > a purge ends the calls that waited in the queue, also those that are reported after it
+      - says: [_Call a task_]
+        tests:
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a task is called with every digit of its numbers, and audited without its arguments
+          - apps/scheduler/test/tasks/task-calls.itest.ts > the call %j is refused as %s, and is not recorded
+      - says: [The new call is due]
+        tests:
+          - packages/task-history/test/retry-plan.test.ts > a retry is a new call that is due now, with the arguments, limits and headers of the old one
+          - apps/scheduler/test/tasks/task-calls.itest.ts > concurrent and repeated requests retry a call once, and link the two calls
+          - apps/scheduler/test/tasks/task-calls.itest.ts > after a crash between publishing and settling, the call is not shown as retried and is sent again under the same id
+      - says: [The retry of a poison]
+        tests:
+          - apps/scheduler/test/tasks/unreported-ends.itest.ts > a retry deletes the parked message of its call, and no other
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a retry refuses numbers that have lost digits, and warns of a parked message
+      - says: ['--args, --kwargs']
+        tests:
+          - packages/task-history/test/retry-plan.test.ts > floats, large integers and arguments that look like ids survive new ids for the steps
+          - apps/cli/test/task-history-commands.test.ts > a retry sends its new arguments as they are written
+          - apps/scheduler/test/tasks/task-calls.itest.ts > recorded arguments are offered as JSON text to editors, and a retry keeps their digits
+      - says: [An API request changes]
+        tests:
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a filter is counted by a dry run, and continued by cursor past the calls that are refused
+      - says: [Or send background]
+        tests:
+          - apps/scheduler/test/tasks/task-calls.itest.ts > with background, one request retries the calls of all pages, and the outcome is listed and audited
+          - apps/scheduler/test/tasks/background-changes.itest.ts > a change in the background ends at an error, or when its owner or an admin stops it
+      - says:
+          [
+            A retry is refused,
+            unfinished |,
+            no_message |,
+            sensitive |,
+            repr_only,
+            queue_unknown,
+            chord_member |,
+            part_of_run |,
+            signed |,
+            unreadable |,
+            built_in |,
+          ]
+        tests:
+          - packages/task-history/test/retry-plan.test.ts > a retry is refused as %s
+          - packages/task-history/test/retry-plan.test.ts > %s of a chord is retried only alone
+          - packages/task-history/test/retry-plan.test.ts > a pickle is sent unchanged, unless it may belong to a chord
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a call whose queue is missing stays retryable
+      - says: [A task's history takes]
+        tests:
+          - packages/queue/test/history/history-redaction.test.ts > a redacted value reaches the queue in no form, wherever it is and whatever repeats it
+          - packages/queue/test/history/history-redaction.test.ts > the arguments of a task with %j stay private inside the signatures of other calls
+          - apps/scheduler/test/tasks/task-calls.itest.ts > a call is shown with its attempts and relatives, never its message, and to viewers without arguments
+      - says: [With the result backend postgres://]
+        tests:
+          - test/e2e/secrets.journey.ts > the stored result of a sensitive task is marked as hidden, and an admin can ask for it
+      - says:
+          [
+            A result is private,
+            A duplicate or superseded,
+            A redelivered call that ends,
+            A chained call or callback,
+          ]
+        tests:
+          - packages/queue/test/history/history-shared-outcomes.test.ts > a duplicate does not record the first call's %s
+          - packages/queue/test/history/history-shared-outcomes.test.ts > a superseded call does not record the last call's error
+          - packages/queue/test/history/history-shared-outcomes.test.ts > the stored end of a redelivered call is not shown, because other arguments may have produced it
+          - packages/queue/test/history/history-shared-outcomes.test.ts > the steps after a result that is private (%s) do not record it
+      - says: [The body of a chord with, The replacement of a sensitive]
+        tests:
+          - packages/queue/test/history/history-sensitive-canvas.test.ts > the body of a chord is sensitive if one member is, whichever member ends last
+          - packages/queue/test/history/history-sensitive-canvas.test.ts > the task that replaces a sensitive one is sensitive
+      - says: [Recording starts, A killed process loses]
+        tests:
+          - packages/queue/test/history/history-sender.test.ts > without a recorder it takes no records for ten seconds, and then reports what it counted meanwhile
+          - packages/queue/test/history/history-sender.test.ts > the first batch leaves at once, and later ones once a second
+          - packages/queue/test/history/history-sender.test.ts > a flush waits two seconds for a silent broker, and later ones do not wait until it answers
+          - packages/queue/test/history/history-outcomes.test.ts > a worker that dies before a failure is confirmed has not acknowledged it, and the next one records it
+      - says: [While a task is being sampled]
+        tests:
+          - packages/store/test/task-history/task-history-store.itest.ts > a call does not look waiting for ever when its success was sampled out, or its message expired
+    advice:
+      - The detailed rules
+      - To monitor the outbox
+      - Arguments are stored unencrypted
+      - Clocks |
+      - Mark the receiving task
+      - Calls from a DAG
+
 # Promises that other pages make.
 elsewhere:
   - says: [Ownership is neither shown nor enforced until there is a second team]
@@ -572,3 +941,153 @@ elsewhere:
       - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
       - apps/scheduler/test/runs/runs.itest.ts > a rerun starts from what failed, or from an operator
       - packages/core/test/fan-out.test.ts > a failed item lets the others finish, and a rerun repeats only that item
+  - says: [Calls and results have Celery's format]
+    tests:
+      - packages/celery/test/call/celery.itest.ts > a task sent by Celery with every option is read
+      - packages/celery/test/call/celery.itest.ts > Celery reads a task written here (%s)
+      - packages/celery/test/serializers/kombu.itest.ts > every value that kombu writes as %s comes back to it as it was
+      - packages/celery/test/serializers/kombu.itest.ts > every value written here as %s comes back from kombu as it was
+      - 'packages/queue/test/result/celery-results.itest.ts > %s: a client of Celery gets what is stored here, and the other way round'
+      - packages/queue/test/result/celery-rpc.itest.ts > an rpc client of Celery gets the answer of a worker of ours
+      - packages/queue/test/result/celery-rpc.itest.ts > an rpc client of ours gets the answers of a worker of Celery
+      - packages/queue/test/result/django-results.itest.ts > a worker writes the same row as Django does
+      - packages/broker/test/redis-kombu.itest.ts > kombu and the broker read each other's messages, priorities, bindings and broadcasts
+      - packages/broker/test/redis-kombu.itest.ts > kombu leaves held messages alone, and each side restores those of the other's dead workers
+  - says: [A Celery client calls our worker over RabbitMQ]
+    tests:
+      - test/interop/python-calls.interop.ts > arguments of every type arrive and return as they were
+      - test/interop/python-calls.interop.ts > an error of Python’s own comes as an instance of its class, with the traceback of the worker
+      - test/interop/python-calls.interop.ts > a task that retries ends with the value of its last attempt, or with its last error
+      - test/interop/python-calls.interop.ts > a revoked task does not run, and one that runs is ended with terminate
+  - says: [Our client calls a Celery worker over RabbitMQ]
+    tests:
+      - test/interop/calling-celery.interop.ts > arguments of every JSON type, and those that Celery adds, arrive and return as they were
+      - test/interop/calling-celery.interop.ts > an error comes with its class, arguments and traceback
+      - test/interop/calling-celery.interop.ts > a chord calls its body with the results of its header
+  - says: [A canvas runs as in Celery]
+    tests:
+      - packages/queue/test/canvas/celery-differential.itest.ts > is published as Celery publishes it
+      - packages/queue/test/canvas/celery-worker-differential.itest.ts > publishes and stores what Celery does when it succeeds
+      - packages/queue/test/canvas/celery-worker-differential.itest.ts > stores, reports and calls what Celery does when it fails
+      - packages/queue/test/canvas/celery-worker-differential.itest.ts > calls the body as Celery does
+      - packages/queue/test/canvas/executed-canvas.test.ts > gives the value that its words mean, and runs every task once
+      - 'packages/queue/test/result/celery-chords.itest.ts > members on both sides, the last one here: the body is claimed here once, with all values in order'
+      - 'packages/queue/test/result/celery-chords.itest.ts > members on both sides, the last one on a Python worker: it publishes the body, and nobody here does'
+      - packages/queue/test/result/django-chords.itest.ts > members that race on both sides publish the body once
+      - 'test/interop/python-canvas.interop.ts > canvases nest: chords in chords, groups in chains in groups'
+  - says: ['Remote control and events work in both directions, and both kinds of worker share Redis']
+    tests:
+      - 'test/interop/controlling-celery.interop.ts > inspect tells what the worker does: running, scheduled and revoked tasks'
+      - test/interop/controlling-celery.interop.ts > commands are carried out, and refused ones say why
+      - test/interop/controlling-celery.interop.ts > events tell the life of tasks and of the worker, once they are switched on
+      - packages/queue/test/worker/plain/node-control.test.ts > inspection shows what is active, reserved, registered and consumed, as Celery does
+      - test/interop/redis-fleet.interop.ts > remote control reaches both workers from both languages
+      - test/interop/redis-fleet.interop.ts > chords that either language sends run on the workers of both, which send events
+      - test/interop/redis-fleet.interop.ts > priority 0 is served first, whichever language sent the call
+  - says: [A stock Celery worker runs operators and reports to the history]
+    tests:
+      - 'test/interop/celery-worker.interop.ts > a stock Celery worker runs the operators of a DAG: state, worker, outputs and metrics come back'
+      - test/interop/python-history.interop.ts > records every kind of end, without secrets
+  - says: ["A killed process loses no task, and a chord's body runs once"]
+    tests:
+      - 'packages/queue/test/worker/plain/worker-death.journey.ts > a worker is killed: what it ran is delivered to another one, and no child of it stays'
+      - packages/queue/test/worker/plain/worker-death.journey.ts > the body of a chord runs once although workers die between its header tasks
+      - packages/broker/test/redis-kills.journey.ts > a process on Redis that is killed after any of its commands loses no message and leaves no key
+      - packages/broker/test/amqp-reconnect.itest.ts > nothing is lost and no consumer falls silent when the connection is cut 20 times
+  - says: ['A backup restores runs, data, models and the history']
+    tests:
+      - 'test/e2e/backup.journey.ts > %s: runs, data and models outlast their loss'
+      - apps/cli/test/backup/backup.test.ts > the copy has what is finished, continued and removed while the database is dumped
+      - apps/cli/test/backup/backup.test.ts > a restore is refused over an installation and from a damaged copy
+      - apps/cli/test/backup/verify.itest.ts > an embedded backup verifies until one of its files changes
+  - says: [Work goes on after a failover of PostgreSQL or Redis]
+    tests:
+      - test/postgres/failover.journey.ts > every kind of connection passes over a standby, and says so if it is all that is left
+      - test/postgres/failover.journey.ts > a call that hangs on a silent primary ends when the new one is found
+      - test/postgres/failover.journey.ts > a primary that crashes under load costs neither a run nor an attempt
+      - test/interop/redis-sentinel.journey.ts > work goes on after a Sentinel failover, %s TLS
+      - test/interop/redis-server-faults.journey.ts > a broker restores its queues, bindings and scripts after Redis has lost them
+  - says: ["TLS connections check the server's certificate, and can present their own"]
+    tests:
+      - test/outage/broker-tls.outage.ts > a client connects with %s
+      - test/outage/broker-tls.outage.ts > %s is refused with the cause
+      - 'test/postgres/tls.journey.ts > accepts %s at %s with "%s"; encrypted: %s'
+      - 'test/postgres/tls.journey.ts > refuses %s at %s with "%s": %s'
+      - test/interop/redis-sentinel.journey.ts > a refused connection says what to change
+      - test/interop/redis-sentinel.journey.ts > Celery and Celeriac share one rediss:// URL with a client certificate
+      - test/interop/notifications.journey.ts > HTTPS, STARTTLS and SMTPS deliver only to the host that the certificate names
+  - says: ['A schedule covers each interval once, or reports it']
+    tests:
+      - test/schedules/ledger.e2e.ts > each row is loaded once, or attention names its interval (seed %i)
+  - says: [An apply changes all of a project or nothing]
+    tests:
+      - test/e2e/apply-atomicity.journey.ts > concurrent applies in opposite orders take turns
+      - test/e2e/apply-atomicity.journey.ts > a kill leaves the old state before the commit, and the new one after it
+  - says: [A run gives what your code gives when you call it]
+    tests:
+      - test/e2e/differential.journey.ts > %s
+      - packages/operators/tests/test_step_models.py > test_the_predict_operator_gives_the_objects_own_answers
+      - packages/operators/tests/test_step_models.py > test_a_deployment_gives_the_objects_own_answers
+      - packages/operators/tests/test_served_steps.py > test_raw_rows_get_the_scores_of_training
+      - test/e2e/returned-models.journey.ts > the text classifier gives its own answers to requests and in batch scoring
+  - says: [Dag.test follows the rules of the scheduler]
+    tests:
+      - test/e2e/differential.journey.ts > a local test follows the rules of the scheduler
+  - says: [TypeScript and Python read a file alike]
+    tests:
+      - test/reading/corpus.itest.ts > every way of reading agrees on $name
+      - test/reading/random-files.itest.ts > random files give the same table and doubts in every way of reading, or are refused in all
+      - packages/tabular/test/read-table.test.ts > $cells are $type, as for operators
+      - packages/operators/tests/test_dataset_reading.py > test_every_way_of_reading_gives_the_type_that_the_upload_shows
+  - says: [TypeScript and Python mask the same secrets]
+    tests:
+      - packages/core/test/masking.test.ts
+      - packages/core/test/stored-secrets.test.ts > only the marked parts of $text are secrets
+      - packages/operators/tests/test_masking.py
+      - packages/operators/tests/test_stored_secrets.py > test_only_the_marked_parts_are_secrets
+  - says: [All limit stores follow the same rules]
+    tests:
+      - packages/queue/test/limits/memory-limit-store.test.ts
+      - packages/queue/test/limits/limit-stores.itest.ts
+  - says: [All drivers of a port pass its conformance suite]
+    tests:
+      - packages/store/test/pg.itest.ts
+      - packages/store/test/pglite.itest.ts
+      - packages/broker/test/amqp.itest.ts
+      - packages/broker/test/redis-conformance.itest.ts
+      - packages/broker/test/memory.test.ts
+      - packages/queue/test/result/memory.test.ts
+      - packages/queue/test/result/redis.itest.ts
+      - packages/queue/test/result/postgres.itest.ts
+      - packages/queue/test/result/rpc.itest.ts
+      - packages/queue/test/result/django-conformance.itest.ts
+      - packages/artifacts/test/disk-store.test.ts > conformance
+      - test/storage/s3-store.journey.ts > conformance
+      - packages/operators/tests/test_artifact_store.py
+      - packages/operators/tests/test_s3_store_journey.py
+      - packages/executors/test/local/conformance.itest.ts
+  - says: [Released interfaces stay]
+    tests:
+      - test/surface/surface.test.ts > the public surface of $version still exists
+      - apps/cli/test/released-exports/values.test.ts > %s exports every value of the release
+      - packages/operators/tests/test_released_surface.py > test_released_names_and_signatures_still_exist
+  - says: [Messages and data of earlier releases are still read]
+    tests:
+      - packages/contracts/test/messages/golden.test.ts > this version writes and reads every field that %s did
+      - packages/contracts/test/messages/unknown-fields.prop.test.ts > $name of $commit says the same with unknown fields at any depth
+      - packages/queue/test/limits/golden-calls.test.ts > a stored call waits for the lease under its key, and then runs
+      - packages/store/test/migrate.itest.ts > the previous schema is migrated with its rows
+      - packages/store/test/rules.itest.ts > the rules folder defines exactly the functions and triggers of a migrated database
+      - apps/scheduler/test/upgrade/released-database.itest.ts > a database of d37ee63 keeps its runs and schedules, and goes on with them
+      - apps/scheduler/test/upgrade/live-migration.itest.ts > live runs go on through the migration under an old scheduler, and a new one takes them over and ends them
+  - says: ['The packages install, and the demo and the README work']
+    tests:
+      - test/install/install.journey.ts > two that need the Python environment at once make one, and the demo runs in it
+      - test/install/install.journey.ts > the tasks-only package is small, and its worker runs and reloads TypeScript tasks
+      - test/install/install.journey.ts > the code and commands of README.md work as written
+  - says: [Operators run on Spark]
+    tests:
+      - test/compute/spark.journey.ts > an operator with a session runs on the cluster, and its output and its page reach the log
+  - says: [Operators run on Ray]
+    tests:
+      - test/compute/ray.journey.ts > the canonical document gives on Ray what it gives locally, and the model deployed there is served
