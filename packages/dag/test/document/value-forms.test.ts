@@ -3,10 +3,11 @@ import { expect, test } from 'vitest'
 import { bindParameters, parseDagDocument, runTimes } from '../../src/index.ts'
 import { builtinCatalog } from '../builtin-catalog.ts'
 
+const algorithms = builtinCatalog()
 const id = '3544790567247868102'
 const parse = (operator: string, declared = '{}') =>
   parseDagDocument(`parameters: ${declared}\ndag:\n  operator_details:\n    a: ${operator}`, {
-    algorithms: builtinCatalog(),
+    algorithms,
   })
 const python = (params: string) => `{ algo_name: python, params: { code: pass, ${params} } }`
 

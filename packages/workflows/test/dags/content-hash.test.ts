@@ -3,6 +3,8 @@ import { builtinCatalog } from '../../../dag/test/builtin-catalog.ts'
 import { checkDocument, hashOf } from '../../src/dags/check-document.ts'
 import { sentText } from '../../src/dags/sent-document.ts'
 
+const algorithms = builtinCatalog()
+
 test.each([
   ['max_features: 1.0', false],
   ['class_weight: { b: 1, a: 2 }', false],
@@ -15,7 +17,7 @@ test.each([
     rows: { algo_name: read_file, params: { dataset: 1 } }
     fit: { algo_name: random_forest, params: { target: y, ${param} } }`
   const { name, contentHash } = checkDocument(sentText(source), undefined, {
-    algorithms: builtinCatalog(),
+    algorithms,
     executors: ['local'],
   })
   expect(contentHash === hashOf(source)).toBe(isSame)
