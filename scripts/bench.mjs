@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ensureSideEnvironment } from './side-environment.mjs'
 import { openVhost } from './celery-suite/services.mjs'
-import { ensureChromium } from './requirements.mjs'
+import { ensureChromium, ensureInstalled } from './requirements.mjs'
 import { ensureComputePlatforms } from './compute-platforms.mjs'
 import { ensureCondaPackages } from './conda-packages.mjs'
 import { build, ensurePackages, root } from './install.mjs'
@@ -54,9 +54,9 @@ ensurePackages()
 build()
 if (name === 'compute' || name === 'label-encoding') runOnClusters()
 const python = await ensurePython({ root, log: console.error })
-const { ensureServices } = await import('./services.mjs')
+const { ensureServices, isGiven, openServers } = await import('./services.mjs')
 const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking'].includes(name)
-const services = isEmbedded ? {} : await ensureServices()
+const services = name === 'start' ? await ensureRedis() : isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
   ['chain', 'engine', 'growth', 'sql', 'workflows'].includes(name) || isEmbedded
@@ -86,6 +86,11 @@ const { status } = spawnSync(process.execPath, [...program, ...args], {
 vhost?.close()
 otherVhost?.close()
 process.exit(status ?? 1)
+
+async function ensureRedis() {
+  if (!isGiven('Redis')) ensureInstalled(['Redis'])
+  return (await openServers(['Redis'])).env
+}
 
 function fail(problem) {
   console.error(problem)

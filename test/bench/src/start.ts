@@ -1,11 +1,13 @@
 /**
  * The benchmark of starts: `npm run bench start [-- options]`. It prints one JSON line for each checkout: the time of
  * `celeriac runs` beside `node -e 0`, the time until `celeriac standalone` is ready and has finished a run, and its idle
- * memory in MiB. With two checkouts, they take turns, and a third line has the medians of each turn's ratios.
+ * memory in MiB. It also has the CPU time until a task worker is ready, beside BullMQ's. With two checkouts, they take
+ * turns, and a third line has the medians of each turn's ratios.
  * `PYTHONDONTWRITEBYTECODE` makes Python compile Celeriac's modules at every start; unset it to measure a usual installation.
  *
  *   --checkout PATH   another built checkout
- *   --rounds 5        starts on an existing data directory
+ *   --only PART       `platform` or `workers`
+ *   --rounds 5        starts of each worker, and of the platform on an existing data directory
  *   --calls 20        of `celeriac runs`
  *   --idle 20         seconds to wait before memory is read
  */
@@ -18,19 +20,25 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs, promisify } from 'node:util'
 import { z } from 'zod'
 import { commandOf, withPlatform, type Installation, type StartedPlatform } from './start/platform.ts'
+import { measureWorkers, writeProject } from './start/task-workers.ts'
 
 const { values } = parseArgs({
   options: {
     checkout: { type: 'string' },
+    only: { type: 'string' },
     rounds: { type: 'string', default: '5' },
     calls: { type: 'string', default: '20' },
     idle: { type: 'string', default: '20' },
   },
 })
 const count = z.coerce.number().int().min(1)
-const { rounds, calls, idle } = z.object({ rounds: count, calls: count, idle: count }).parse(values)
+const part = z.enum(['platform', 'workers']).optional()
+const { only, rounds, calls, idle } = z
+  .object({ only: part, rounds: count, calls: count, idle: count })
+  .parse(values)
 
 interface Side extends Installation {
+  readonly project: string
   readonly samples: Record<string, number[]>
 }
 
@@ -70,7 +78,16 @@ async function recordCommand(side: Side, { url }: StartedPlatform): Promise<void
     }
 }
 
-async function measure(sides: readonly Side[]): Promise<void> {
+async function recordWorkers(sides: readonly Side[]): Promise<void> {
+  // oxlint-disable-next-line node/no-process-env -- the configuration of this program
+  const redisUrl = z.string().parse(process.env['TEST_REDIS_URL'])
+  for (const side of sides) writeProject(side.project, side.checkout)
+  for (let round = 1; round <= rounds; round++)
+    for (const side of round % 2 === 1 ? sides : sides.toReversed())
+      record(side, await measureWorkers(side, side.project, redisUrl))
+}
+
+async function recordPlatform(sides: readonly Side[]): Promise<void> {
   for (const side of sides)
     await withPlatform(side, async (platform) => {
       record(side, { first_ready_ms: platform.readyMs })
@@ -101,12 +118,15 @@ const directory = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
 const createSide = (checkout: string, name: string): Side => ({
   checkout: resolve(checkout),
   env: { ...process.env, CELERIAC_DATA_DIR: join(directory, name), CELERIAC_API_TOKEN: randomUUID() },
+  project: join(directory, `${name}-project`),
   samples: {},
 })
 try {
   const own = createSide(join(import.meta.dirname, '../../..'), 'own')
   const other = values.checkout === undefined ? null : createSide(values.checkout, 'other')
-  await measure(other === null ? [own] : [own, other])
+  const sides = other === null ? [own] : [own, other]
+  if (only !== 'platform') await recordWorkers(sides)
+  if (only !== 'workers') await recordPlatform(sides)
   print('this', own.samples)
   if (other !== null) {
     print('other', other.samples)
