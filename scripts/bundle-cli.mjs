@@ -1,9 +1,10 @@
-// Joins the compiled modules of the command into the bundles that `apps/cli/src/launch` starts from. Run it after `tsc -b`.
+// Joins the compiled modules of the command into the bundles that `apps/cli/src/launch` starts from, and into the chunks
+// that the package exports. Run it after `tsc -b`.
 import { build } from 'esbuild'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs'
 import { utimesSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+import { createRequire, isBuiltin } from 'node:module'
 import { basename, dirname, join, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { shippedWorkspaces } from './shipped-workspaces.mjs'
@@ -11,12 +12,37 @@ import { shippedWorkspaces } from './shipped-workspaces.mjs'
 const root = join(import.meta.dirname, '..')
 /** Libraries of many modules that read no files of their own. Network libraries stay out, so that users can update them. */
 const inlined =
-  /^(@celeriac|ajv|cli-table3|commander|croner|drizzle-orm|fflate|js-yaml|pino|prom-client|string-width|suncalc|uuid|zod)(\/|$)/
+  /^(@celeriac|@msgpack|ajv|cli-table3|commander|croner|drizzle-orm|fflate|js-yaml|pino|prom-client|string-width|suncalc|uuid|zod)(\/|$)/
 /** Drizzle imports them. */
 const drivers = /^(pg|@electric-sql\/pglite)$/
 /** Commands that `findClientCommands` does not list. */
 const otherCommands = /^\.\/commands\/(services|worker|demo|setup|compute|tasks|completion)\.js$/
+const library = './packages/tasks/dist/index.js'
+/** The modules that every caller loads, and those that every worker loads. */
+const loadedAnyway = {
+  'with-library': [library],
+  'with-worker': [
+    library,
+    './apps/cli/dist/run-process.js',
+    './apps/cli/dist/commands/worker.js',
+    './apps/worker/dist/start-worker.js',
+  ],
+}
+/** These entries run without the library. */
+const lightEntries = /contracts.dist.index\.js$|lease-thread-main\.js$/
 const workspaceFile = /^(apps|packages)[\\/][^\\/]+[\\/]dist[\\/].*\.js$/
+const common = {
+  absWorkingDir: root,
+  bundle: true,
+  write: false,
+  platform: 'node',
+  target: 'node20.19',
+  tsconfigRaw: '{}',
+  legalComments: 'eof',
+  logLevel: 'warning',
+  logLimit: 5,
+}
+const minified = { minifyWhitespace: true, lineLimit: 200 }
 
 /**
  * Builds the bundles that are missing or stale.
@@ -46,6 +72,8 @@ export async function bundleCli(destination = join(root, 'apps', 'cli', 'dist', 
     for (const old of readdirSync(folder))
       if (!old.startsWith(file) && !old.startsWith('bundle.json')) rmSync(join(folder, old), { force: true })
   }
+  const chunks = join(destination, 'chunks')
+  if (inputs.some((input) => changedAt(input) > changedAt(join(chunks, 'cli.js')))) await bundleChunks(chunks)
   const launcher = join(destination, 'launch.cjs')
   if (inputs.some((input) => changedAt(input) > changedAt(launcher))) {
     const startedAt = new Date(Date.now() + 1)
@@ -56,20 +84,153 @@ export async function bundleCli(destination = join(root, 'apps', 'cli', 'dist', 
 /** One CommonJS file for `bin/celeriac.cjs`. It is as deep as `launch.js`, so relative paths keep their meaning. */
 async function bundleLauncher() {
   const { outputFiles } = await build({
-    absWorkingDir: root,
+    ...common,
     entryPoints: ['./apps/cli/dist/launch/launch.js'],
-    bundle: true,
-    write: false,
-    platform: 'node',
     format: 'cjs',
-    target: 'node20.19',
-    tsconfigRaw: '{}',
     external: ['../run-process.js', './commands/*'],
     define: { 'import.meta.url': '__filename', 'import.meta.dirname': '__dirname' },
   })
   return outputFiles[0].text
 }
 
+/**
+ * Joins the command with the entries that Node.js gets from the root's `exports`. A service that loads a user's modules
+ * runs from these chunks, so that both have the same classes and state.
+ */
+async function bundleChunks(outdir) {
+  const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const exported = Object.values(exports)
+    .filter((entry) => entry.module !== undefined)
+    .map((entry) => [basename(entry.default, '.js'), entry.module])
+  const setup = (plugin) => {
+    // Users pass us their schemas, so they must share zod with us.
+    plugin.onResolve({ filter: /^zod(\/|$)/ }, () => ({ external: true }))
+    // esbuild makes a chunk for each set of entries that share a module, and Node.js pays for each file. If every entry
+    // and on-demand import also loads the modules that are loaded anyway, these stay together.
+    plugin.onResolve({ filter: /^(\.|\/|@celeriac\/)/ }, ({ path, importer, kind }) => {
+      if (kind !== 'entry-point' && !(kind === 'dynamic-import' && isOurs(importer))) return null
+      const file = resolveFrom(importer || join(root, 'package.json'), path)
+      if (lightEntries.test(file)) return null
+      const isCommand = pathFrom(root, importer || file).startsWith('apps/')
+      return { path: pathFrom(root, file), namespace: isCommand ? 'with-worker' : 'with-library' }
+    })
+    for (const [namespace, files] of Object.entries(loadedAnyway))
+      plugin.onLoad({ filter: /./, namespace }, ({ path }) => ({
+        contents: `${files.map((file) => `import '${file}';`).join('')} export * from './${path}'`,
+        resolveDir: root,
+      }))
+    leaveLibrariesOut(plugin)
+    plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
+      const text = keepClassNames(readFileSync(path, 'utf8'))
+      if (!isOurs(path)) return { contents: text }
+      const direct = bypassIndexes(text, path)
+      return { contents: startsQueueEntries(path) ? direct : keepLocation(direct, pathFrom(outdir, path)) }
+    })
+  }
+  const entryPoints = {
+    ...Object.fromEntries(exported),
+    ...findQueueEntries(),
+    cli: './apps/cli/dist/run-process.js',
+  }
+  await writeChunks({ entryPoints, outdir }, setup)
+}
+
+/**
+ * Replaces the files in `outdir` with ES modules that share their chunks.
+ * @param {import('esbuild').BuildOptions & { outdir: string }} options
+ * @param {import('esbuild').Plugin['setup']} setup
+ */
+export async function writeChunks(options, setup) {
+  const startedAt = new Date(Date.now() + 1)
+  // An ES module has no `require` for the CommonJS libraries in it, and other bundlers cannot follow one that we create.
+  const requireBuiltins = (plugin) => {
+    plugin.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
+      kind === 'require-call' && isBuiltin(path) ? { path, namespace: 'required' } : null,
+    )
+    plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
+      contents: `module.exports = process.getBuiltinModule('${path}')`,
+    }))
+  }
+  const result = await build({
+    ...common,
+    ...minified,
+    ...options,
+    format: 'esm',
+    splitting: true,
+    plugins: [
+      { name: 'builtins', setup: requireBuiltins },
+      { name: 'celeriac', setup },
+    ],
+  })
+  if (result.warnings.length > 0) throw new Error('the chunks might not behave like their modules')
+  // Entries come last, so that they never import a chunk that is missing.
+  const entries = Object.keys(options.entryPoints)
+  const rankOf = ({ path }) => entries.indexOf(basename(path, '.js'))
+  const files = result.outputFiles.toSorted((a, b) => rankOf(a) - rankOf(b))
+  mkdirSync(options.outdir, { recursive: true })
+  // Minifying drops this comment, without which webpack warns of every import of a computed name.
+  for (const { path, text } of files)
+    replaceFile(
+      path,
+      text.replaceAll(/\bimport\((\w+)\)/g, 'import(/* webpackIgnore: true */ $1)'),
+      startedAt,
+    )
+  const names = new Set(files.map(({ path }) => basename(path)))
+  for (const old of readdirSync(options.outdir))
+    if (old.endsWith('.js') && !names.has(old)) rmSync(join(options.outdir, old), { force: true })
+  return result
+}
+
+/** The queue starts its children and threads from files named `*-main`, which it looks for beside itself. */
+export function findQueueEntries() {
+  const files = readdirSync(join(root, 'packages/queue/src'), { recursive: true, encoding: 'utf8' })
+  return Object.fromEntries(
+    files
+      .filter((file) => file.endsWith('-main.ts'))
+      .map((file) => [basename(file, '.ts'), join(root, 'packages/queue/dist', file.replace(/ts$/, 'js'))]),
+  )
+}
+
+/** The queue uses its location only to find those entries, so it must look among the chunks. */
+export const startsQueueEntries = (file) => pathFrom(root, file).startsWith('packages/queue/')
+
+/** Imports each name from the module that defines it. Otherwise, a chunk would load every module that an index lists. */
+const bypassIndexes = (text, importer) =>
+  text.replaceAll(
+    /^(import|export) \{([^}]+)\} from ['"](@celeriac\/[^'"]+|\.[^'"]*\/index\.js)['"]/gm,
+    (_, keyword, list, index) =>
+      [...list.matchAll(/([\w$]+)(?: as [\w$]+)?/g)]
+        .map(
+          ([item, name]) =>
+            `${keyword} { ${item} } from ${JSON.stringify(`./${pathFrom(dirname(importer), findHome(name, index, importer))}`)}`,
+        )
+        .join(';'),
+  )
+
+function findHome(name, specifier, importer) {
+  const file = resolveFrom(importer, specifier)
+  const source = basename(file) === 'index.js' ? findSources(file).get(name) : undefined
+  return source === undefined || !isOurs(resolveFrom(file, source)) ? file : findHome(name, source, file)
+}
+
+const resolveFrom = (importer, specifier) => createRequire(importer).resolve(specifier)
+
+/** Like `adaptModule`, for an ES module. */
+const keepLocation = (text, path) =>
+  text
+    .replaceAll('import.meta.url', `new URL(${JSON.stringify(path)}, import.meta.url).href`)
+    .replaceAll(
+      'import.meta.dirname',
+      `process.getBuiltinModule('node:path').join(import.meta.dirname, ${JSON.stringify(dirname(path))})`,
+    )
+
+const leaveLibrariesOut = (plugin) =>
+  plugin.onResolve({ filter: /^[^.]/ }, ({ path, importer }) => {
+    const isLeftOut = isOurs(importer) ? !inlined.test(path) : drivers.test(path)
+    return isLeftOut ? { external: true } : null
+  })
+
+const isOurs = (file) => workspaceFile.test(relative(root, file))
 const changedAt = (file) => (existsSync(file) ? statSync(file).mtimeMs : 0)
 export const pathFrom = (folder, file) => relative(folder, file).replaceAll(sep, '/')
 
@@ -82,18 +243,14 @@ function replaceFile(file, text, time) {
 }
 
 async function bundle(folder, isClient) {
-  const isOurs = (file) => workspaceFile.test(relative(root, file))
   const setup = (plugin) => {
-    plugin.onResolve({ filter: /^[^.]/ }, ({ path, importer }) => {
-      const isLeftOut = isOurs(importer) ? !inlined.test(path) : drivers.test(path)
-      return isLeftOut ? { external: true } : null
-    })
+    leaveLibrariesOut(plugin)
     if (isClient) plugin.onResolve({ filter: otherCommands }, () => ({ external: true }))
     const lazySources = new Map()
     // Services enumerate the exports of some inner indexes, which a lazy one does not allow.
     const indexes = isClient ? /^@celeriac\/|\/index\.js$/ : /^@celeriac\//
     plugin.onResolve({ filter: indexes }, ({ path, importer }) => {
-      const file = isOurs(importer) ? createRequire(importer).resolve(path) : ''
+      const file = isOurs(importer) ? resolveFrom(importer, path) : ''
       if (basename(file) !== 'index.js') return null
       if (!lazySources.has(file)) lazySources.set(file, makeLazyIndex(file))
       return lazySources.get(file) === null ? null : { path: file, namespace: 'lazy' }
@@ -101,7 +258,7 @@ async function bundle(folder, isClient) {
     // Loading it takes a tenth of a command, and most tables hold only text that `widthOf` measures itself.
     plugin.onResolve({ filter: /^string-width$/ }, ({ path, importer }) => {
       if (!isOurs(importer)) return null
-      const file = createRequire(importer).resolve(path)
+      const file = resolveFrom(importer, path)
       lazySources.set(file, `export default (text) => require('./${basename(file)}').default(text)`)
       return { path: file, namespace: 'lazy' }
     })
@@ -129,21 +286,12 @@ async function bundle(folder, isClient) {
     })
   }
   const { outputFiles, warnings } = await build({
-    absWorkingDir: root,
+    ...common,
     entryPoints: ['./apps/cli/dist/run-process.js'],
-    bundle: true,
-    write: false,
-    platform: 'node',
     format: 'cjs',
-    target: 'node20.19',
-    tsconfigRaw: '{}',
-    minifyWhitespace: true,
-    lineLimit: 200,
-    legalComments: 'eof',
+    ...minified,
     // A script that is compiled from a cache cannot `import()`.
     supported: { 'dynamic-import': false },
-    logLevel: 'warning',
-    logLimit: 5,
     banner: { js: '(function (module, require, __bundleFolder) {"use strict";' },
     footer: { js: '})' },
     plugins: [{ name: 'celeriac', setup }],
@@ -182,20 +330,31 @@ export function adaptModule(text, path) {
   )
 }
 
+const sourcesByIndex = new Map()
+
+/** Maps each name of an index to the module that it re-exports the name from, or to undefined. */
+function findSources(index) {
+  if (sourcesByIndex.has(index)) return sourcesByIndex.get(index)
+  const require = createRequire(index)
+  const text = readFileSync(index, 'utf8')
+  const sources = [...text.matchAll(/^export [^;]*? from ['"](.+)['"]/gm)].map(([, source]) => source)
+  const modules = new Map(sources.map((source) => [source, require(source)]))
+  const found = Object.entries(require(index)).map(([name, value]) => [
+    name,
+    sources.find((each) => name in modules.get(each) && modules.get(each)[name] === value),
+  ])
+  return sourcesByIndex.set(index, new Map(found)).get(index)
+}
+
 /**
  * Rewrites an index so that it runs each module when one of its names is first used. A command then builds the few
  * schemas that it needs instead of hundreds. Returns null for an index that does more than re-export.
  */
 function makeLazyIndex(path) {
-  const text = readFileSync(path, 'utf8')
-  const require = createRequire(path)
-  const sources = [...text.matchAll(/^export [^;]*? from ['"](.+)['"]/gm)].map(([, source]) => source)
-  const modules = new Map(sources.map((source) => [source, require(source)]))
   const namesBySource = new Map()
-  for (const [name, value] of Object.entries(require(path))) {
-    const source = sources.find((each) => name in modules.get(each) && modules.get(each)[name] === value)
+  for (const [name, source] of findSources(path)) {
     // `export *` would miss the names of another lazy index.
-    if (source === undefined && text.includes('export *'))
+    if (source === undefined && readFileSync(path, 'utf8').includes('export *'))
       throw new Error(`${path}: move ${name} into a module`)
     if (source === undefined) return null
     namesBySource.set(source, [...(namesBySource.get(source) ?? []), name])

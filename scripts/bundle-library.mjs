@@ -1,10 +1,9 @@
 // Joins the compiled task library into a few files: ES modules for the tasks-only package, and CommonJS for loaders such as
 // Jest's. What they contain follows from the imports of their entries. Run it after `importByPath`.
 import { build } from 'esbuild'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { isBuiltin } from 'node:module'
+import { readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { adaptModule, keepClassNames, pathFrom } from './bundle-cli.mjs'
+import { adaptModule, keepClassNames, pathFrom, startsQueueEntries, writeChunks } from './bundle-cli.mjs'
 import { root } from './install.mjs'
 
 /** Users share zod with us, and can update the network libraries. zstd reads a file of its own. */
@@ -52,45 +51,24 @@ export async function bundleModules(entryPoints, outdir) {
     plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => ({
       contents: keepClassNames(readFileSync(path, 'utf8')).replace("'../../migrations'", "'../migrations'"),
     }))
-    // An ES module has no `require` for the CommonJS libraries in it, and other bundlers cannot follow one that we create.
-    plugin.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
-      kind === 'require-call' && isBuiltin(path) ? { path, namespace: 'required' } : null,
-    )
-    plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
-      contents: `module.exports = process.getBuiltinModule('${path}')`,
-    }))
   }
-  const plugins = [{ name: 'celeriac', setup }]
-  const result = await build({
-    ...shared,
-    entryPoints,
-    outdir,
-    format: 'esm',
-    splitting: true,
-    write: false,
-    plugins,
-  })
-  mkdirSync(outdir, { recursive: true })
-  // Minifying drops this comment, without which webpack warns of every import of a computed name.
-  for (const { path, text } of result.outputFiles)
-    writeFileSync(path, text.replaceAll(/\bimport\((\w+)\)/g, 'import(/* webpackIgnore: true */ $1)'))
-  return listPackages(result)
+  return listPackages(await writeChunks({ entryPoints, outdir, metafile: true }, setup))
 }
 
 /**
  * Writes one CommonJS file, whose members `main` and `testing` load the two entries. Modules keep their own locations, so
- * children and threads start from the ES modules.
+ * they find their files. Children and threads start from the chunks, which their task modules import.
  * @param {{ main: string, testing: string }} entries
  * @param {string} outfile
- * @param {string} [modulesFolder] the folder of all ES modules, if they were bundled too
+ * @param {string} chunksFolder
  * @returns {Promise<Packages>}
  */
-export async function bundleCommonJs({ main, testing }, outfile, modulesFolder) {
+export async function bundleCommonJs({ main, testing }, outfile, chunksFolder) {
   const setup = (plugin) => {
     leaveOut(plugin, [...platform, exporters])
     plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
       const text = keepClassNames(readFileSync(path, 'utf8'))
-      const location = modulesFolder === undefined ? path : join(modulesFolder, 'index.js')
+      const location = startsQueueEntries(path) ? join(chunksFolder, 'index.js') : path
       return { contents: isOurs(path) ? adaptModule(text, pathFrom(dirname(outfile), location)) : text }
     })
   }

@@ -22,5 +22,6 @@ if (isPacking) {
   await bundleCommonJs(
     { main: './packages/tasks/dist/index.js', testing: './packages/queue/dist/testing/index.js' },
     join(root, 'packages', 'tasks', 'dist', 'library.cjs'),
+    join(root, 'apps', 'cli', 'dist', 'bundles', 'chunks'),
   )
 }

@@ -1,6 +1,7 @@
 // Lays out the tasks-only package. It is named `celeriac` too, so imports stay the same when a project moves to the full one.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { findQueueEntries } from './bundle-cli.mjs'
 import { bundleCommonJs, bundleModules } from './bundle-library.mjs'
 import { copyDeclarations } from './copy-declarations.mjs'
 import { root } from './install.mjs'
@@ -13,11 +14,11 @@ const command = 'apps/cli/dist/tasks-only-main.js'
  * @param {any} full the manifest of the full package
  */
 export async function writeTasksPackage(directory, full) {
-  const compiled = (subpath) => join(root, full.exports[subpath].default)
+  const compiled = (subpath) => join(root, full.exports[subpath].module)
   const entries = { main: compiled('.'), testing: compiled('./testing') }
   const dist = join(directory, 'dist')
   const { imported, inlined } = await bundleModules(
-    { index: entries.main, testing: entries.testing, cli: command, ...findThreadEntries() },
+    { index: entries.main, testing: entries.testing, cli: command, ...findQueueEntries() },
     dist,
   )
   await bundleCommonJs(entries, join(directory, 'packages/tasks/dist/library.cjs'), dist)
@@ -63,16 +64,6 @@ function describePackage(full, imported) {
     // Only TypeScript projects need Node's types, and they have them.
     peerDependenciesMeta: { '@types/node': { optional: true } },
   }
-}
-
-/** The queue starts its children and threads from files named `*-main`, which it looks for beside itself. */
-function findThreadEntries() {
-  const files = readdirSync(join(root, 'packages/queue/src'), { recursive: true, encoding: 'utf8' })
-  return Object.fromEntries(
-    files
-      .filter((file) => file.endsWith('-main.ts'))
-      .map((file) => [basename(file, '.ts'), join(root, 'packages/queue/dist', file.replace(/ts$/, 'js'))]),
-  )
 }
 
 function readLicense(folder) {

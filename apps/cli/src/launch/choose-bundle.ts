@@ -1,10 +1,13 @@
 import { findClientCommands } from '../client-commands.ts'
 
-export interface BundleChoice {
-  readonly bundle: 'client' | 'full'
-  /** Name of the code cache. It holds only the code that has run, so commands do not share one. */
-  readonly cache: string
-}
+export type BundleChoice =
+  | {
+      readonly bundle: 'client' | 'full'
+      /** Name of the code cache. It holds only the code that has run, so commands do not share one. */
+      readonly cache: string
+    }
+  /** The ES modules that `import 'celeriac'` loads too. */
+  | { readonly bundle: 'chunks' }
 
 /** Loaders, instrumentation and debuggers work on single modules. */
 const moduleOptions =
@@ -28,14 +31,18 @@ export function chooseBundle(
   installedIn = '',
 ): BundleChoice | null {
   const options = [...nodeOptions, env['NODE_OPTIONS'] ?? ''].join(' ')
-  if (moduleOptions.test(options)) return null
-  const [command = ''] = args
-  const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')
-  if (findClientCommands(args) !== null) return { bundle: 'client', cache: isHelp ? 'help' : command }
+  const isClient = findClientCommands(args) !== null
   const mayLoadUserModules =
     args.some((arg) => userModuleFlags.test(arg)) ||
     Object.keys(env).some((name) => userModuleVariables.test(name))
-  if (mayLoadUserModules || urlSyntax.test(installedIn)) return null
+  // A loader does not change what `celeriac` resolves to, but this condition does.
+  if (!isClient && mayLoadUserModules)
+    return options.includes('@celeriac/source') ? null : { bundle: 'chunks' }
+  if (moduleOptions.test(options)) return null
+  const [command = ''] = args
+  const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')
+  if (isClient) return { bundle: 'client', cache: isHelp ? 'help' : command }
+  if (urlSyntax.test(installedIn)) return null
   const cache = command === 'standalone' && !isHelp ? command : 'other'
   // V8 rejects code that was compiled under other flags, so services with and without them would replace each other's.
   return { bundle: 'full', cache: heapOptions.test(options) ? `${cache}-sized` : cache }

@@ -4,16 +4,25 @@
  */
 import type * as Program from '../run-process.ts'
 import { chooseBundle } from './choose-bundle.ts'
+import { importsWorkspaces } from './imports-workspaces.ts'
 import { loadBundle } from './load-bundle.ts'
 
 const args = process.argv.slice(2)
 const choice = chooseBundle(args, process.env, process.execArgv, import.meta.dirname)
-const bundle =
-  choice &&
-  loadBundle(`${import.meta.dirname}/../bundles/${choice.bundle}`, choice.cache, choice.bundle === 'full')
+const bundles = `${import.meta.dirname}/../bundles`
+const chunksEntry = '../bundles/chunks/cli.js'
+
+function loadJoined(): unknown {
+  if (choice === null) return null
+  if (choice.bundle !== 'chunks')
+    return loadBundle(`${bundles}/${choice.bundle}`, choice.cache, choice.bundle === 'full')
+  // Even stale chunks are used, because the user's modules get them too.
+  const exists = process.getBuiltinModule('node:fs').existsSync(`${bundles}/chunks/cli.js`)
+  return exists && !importsWorkspaces(args, process.env) ? import(chunksEntry) : null
+}
 
 async function run(): Promise<void> {
-  const { runProcess } = (bundle ?? (await import('../run-process.ts'))) as typeof Program
+  const { runProcess } = (await (loadJoined() ?? import('../run-process.ts'))) as typeof Program
   process.exitCode = await runProcess()
 }
 
