@@ -12,7 +12,7 @@ const choice = chooseBundle(args, process.env, process.execArgv, import.meta.dir
 const bundles = `${import.meta.dirname}/../bundles`
 const chunksEntry = '../bundles/chunks/cli.js'
 
-function loadJoined(): unknown {
+async function loadJoined(): Promise<unknown> {
   if (choice === null) return null
   if (choice.bundle !== 'chunks')
     return loadBundle(`${bundles}/${choice.bundle}`, choice.cache, choice.bundle === 'full')
@@ -22,7 +22,7 @@ function loadJoined(): unknown {
 }
 
 async function run(): Promise<void> {
-  const { runProcess } = (await (loadJoined() ?? import('../run-process.ts'))) as typeof Program
+  const { runProcess } = ((await loadJoined()) ?? (await import('../run-process.ts'))) as typeof Program
   process.exitCode = await runProcess()
 }
 
