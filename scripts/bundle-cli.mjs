@@ -143,9 +143,10 @@ async function bundleChunks(outdir) {
 export async function writeChunks(options, setup) {
   const startedAt = new Date(Date.now() + 1)
   // An ES module has no `require` for the CommonJS libraries in it, and other bundlers cannot follow one that we create.
+  // An import of `node:http` reads all of its exports, and since Node.js 22 its `WebSocket` loads a whole HTTP client.
   const requireBuiltins = (plugin) => {
     plugin.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
-      kind === 'require-call' && isBuiltin(path) ? { path, namespace: 'required' } : null,
+      (kind === 'require-call' && isBuiltin(path)) || path === 'node:http' ? { path, namespace: 'required' } : null,
     )
     plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule('${path}')`,
