@@ -157,9 +157,9 @@ export class EventApplier {
       if (attemptId == null || !runs.leases.isLost(attemptId)) return true
     }
     draft.fence(partition, ownership.epochOf(partition))
-    if (event.type !== 'rerun_requested' || runs.children.isWanted(cached.run.head))
-      this.#advance(draft, cached, event)
+    if (!runs.children.isWithdrawn(event, cached)) this.#advance(draft, cached, event)
     this.#forgetIfFinal(draft, cached)
+    this.#forgetIfWaiting(draft, cached)
     return true
   }
 
@@ -216,6 +216,12 @@ export class EventApplier {
   /** A final run that an event did not bring back to life needs no place in memory. */
   #forgetIfFinal(draft: BatchDraft, { run: { head } }: CachedRun): void {
     if (isFinalRunState(head.state) && !draft.runIds().includes(head.id)) this.#deps.runs.forget(head.id)
+  }
+
+  /** A child that a request has left unchanged must wait for its admission in the database: the scan skips runs in memory. */
+  #forgetIfWaiting(draft: BatchDraft, { run: { head }, isUnadmitted, isAbandoned }: CachedRun): void {
+    const isWaiting = isUnadmitted === true && head.state === 'queued' && isAbandoned !== true
+    if (isWaiting && draft.headOf(head.id) === undefined) this.#deps.runs.forget(head.id)
   }
 }
 

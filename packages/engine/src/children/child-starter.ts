@@ -1,4 +1,4 @@
-import { AppError, isFinalRunState, type Run, type TaskFailure } from '@celeriac/core'
+import { AppError, isFinalRunState, type OperatorTask, type Run, type TaskFailure } from '@celeriac/core'
 import { isOutage, sleep } from '@celeriac/runtime'
 import { failureOf } from '../dispatch/outbox.ts'
 import type { EngineState } from '../engine-state.ts'
@@ -11,6 +11,11 @@ const childrenAtOnce = 250
 const parentsAtOnce = 3
 const retryMs = 500
 const neverStarted: TaskFailure = { code: 'TASK_CANCELLED', message: 'its child run was never started' }
+
+const isSameWait = (before: OperatorTask | undefined, now: OperatorTask | undefined): boolean =>
+  before?.attempt === now?.attempt &&
+  before?.wait?.resumedFrom === now?.wait?.resumedFrom &&
+  before?.wait?.stop === now?.wait?.stop
 
 /**
  * Creates the child runs that waiting tasks ask for, beside the batches. It keeps nothing that a crash could lose: a
@@ -129,15 +134,24 @@ export class ChildStarter {
 
   /** Deals with the tasks that resume a child or have cancelled one, and returns the requests for the children to create. */
   async #keepNew({ head, tasks }: Run, requests: readonly ChildRequest[]): Promise<ChildRequest[]> {
-    const { store, database, inbox } = this.#state
+    const { store, database, inbox, cache } = this.#state
     const fresh: ChildRequest[] = []
     for (const request of requests) {
-      const { resumes, stop } = tasks[request.parent.ordinal]?.wait ?? {}
-      const child = resumes || stop ? await database.whileThere(() => store.findRun(request.id)) : null
-      if (child === null && stop === undefined) fresh.push(request)
+      const { ordinal } = request.parent
+      const task = tasks[ordinal]
+      const { resumes, stop } = task?.wait ?? {}
+      if (!resumes && stop === undefined) {
+        fresh.push(request)
+        continue
+      }
+      const child = await database.whileThere(() => store.findRun(request.id))
+      // The batches go on during the read. If they have moved the task, they may have resumed the child too.
+      if (!isSameWait(task, cache.get(head.id)?.run.tasks[ordinal])) this.start(head.id, ordinal)
+      else if (child === null && stop === undefined) fresh.push(request)
       else if (child === null) this.#refuse(request.parent, neverStarted)
-      else if (isFinalRunState(child.state)) this.#onEnded(child)
+      // The cancel loads the child, which reports its end. The row that was read may lack a resume that is not stored yet.
       else if (stop !== undefined) inbox.send(child.id, { type: 'cancel_requested' }, head.partition)
+      else if (isFinalRunState(child.state)) this.#onEnded(child)
     }
     return fresh
   }

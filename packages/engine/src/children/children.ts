@@ -13,6 +13,7 @@ import {
   isEmptyTrail,
   isFinalRunState,
   trailOfRun,
+  type EngineEvent,
   type OperatorTask,
   type RunHead,
   type RunParent,
@@ -97,8 +98,17 @@ export class Children {
     for (const childId of abandoned) this.#cancel(childId, partition)
   }
 
-  /** Whether the parent still wants the child resumed. It may have been cancelled while the request waited. */
-  isWanted({ id, parent }: RunHead): boolean {
+  /**
+   * Whether the parent has changed its mind since it asked to resume or cancel the child. A slow answer of the database
+   * can delay a cancel until a retry has resumed the child.
+   */
+  isWithdrawn(event: EngineEvent, { run: { head }, isAbandoned }: CachedRun): boolean {
+    if (event.type === 'rerun_requested') return !this.#isWanted(head)
+    // An abandoned child never starts, so only its cancel lets a retry resume it.
+    return event.type === 'cancel_requested' && isAbandoned !== true && this.#isWanted(head)
+  }
+
+  #isWanted({ id, parent }: RunHead): boolean {
     const task = parent && this.#findWaiter(id, parent)
     return task !== undefined && task.wait?.stop === undefined
   }
@@ -154,7 +164,7 @@ export class Children {
   /** Only the database can say no: the parent may be set aside or not loaded yet, and memory may be ahead of a commit. */
   async #isAbandoned(head: RunHead): Promise<boolean> {
     const { id, parent, state } = head
-    if (parent === undefined || isFinalRunState(state) || this.isWanted(head)) return false
+    if (parent === undefined || isFinalRunState(state) || this.#isWanted(head)) return false
     const found = await this.#state.store.findOperatorTask({
       runId: parent.runId,
       operatorId: parent.operatorId,

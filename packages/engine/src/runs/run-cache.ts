@@ -25,6 +25,8 @@ export interface CachedRun {
   isRequeued?: boolean
   /** It is a child that nothing waits for. It must not start before its cancel has come through the inbox. */
   isAbandoned?: boolean
+  /** It waited for its admission when a request made it load. */
+  isUnadmitted?: boolean
 }
 
 /** A run with the tasks that a batch changed. Later changes replace head and tasks, and never alter these objects. */

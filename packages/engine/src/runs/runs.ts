@@ -87,6 +87,7 @@ export class Runs {
       const family = reading && (await reading)
       if (!ownership.owns(partition)) return null
       const cached = cache.add(record)
+      if (isWaiting) cached.isUnadmitted = true
       // An abandoned child is cancelled before anything of it is sent again.
       if (family !== null) this.children.loaded(cached, family)
       const events = isWaiting ? [] : this.#owed(cached)

@@ -44,6 +44,7 @@ test('a cancel waits 15 seconds for the worker of a running operator', async () 
     cache,
     random: () => 0,
     ownership: { owns: () => true, epochOf: () => 1 },
+    runs: { children: { isWithdrawn: () => false } },
     metrics: { event() {} },
   })
   await applier.take(new BatchDraft(), { kind: 'event', runId: id, event: { type: 'cancel_requested' } })
