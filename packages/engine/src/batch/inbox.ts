@@ -76,6 +76,16 @@ export class Inbox {
     return this.#putOff.size > 0
   }
 
+  /**
+   * Requeues the deliveries of subscriptions that have ended, without waiting for the batch in progress. Their items stay
+   * here, and a batch drops them. If it has applied one already, the next owner gets a duplicate.
+   */
+  requeueEnded(termOf: (partition: number) => number): void {
+    for (const items of [this.#inProgress, this.#waiting, this.#putOff.keys()])
+      for (const item of items)
+        if (item.kind === 'delivery' && item.term !== termOf(item.partition)) item.delivery.requeue()
+  }
+
   add(item: DeliveryItem | EventItem | StrayItem): void {
     // The item is not copied, because a spread of several kinds of objects is slow and thousands come each second.
     this.#waiting.push(Object.assign(item, { receivedAt: this.#clock.now() }))

@@ -34,7 +34,11 @@ export class Partitions {
       depthsWithRoom: () => runs.backpressure.depthsWithRoom(),
       setAside: () => setAside.size,
       onQueuedRuns: (queued, isAll, depth) => runs.takeUp(queued, isAll, depth),
-      onBeat: () => runs.retrySetAside(),
+      onBeat: () => {
+        runs.retrySetAside()
+        // A slow batch must not keep results from the next owner, which would take their attempts for lost.
+        inbox.requeueEnded((partition) => ownership.termOf(partition))
+      },
     })
   }
 
