@@ -31,8 +31,8 @@ export interface ProgramParts {
   readonly logger: Logger
 }
 
-/** Counted for nobody, but the workers want one. */
-const registry = createMetrics({ processMetrics: false })
+/** Nobody reads the workers' metrics. The registry drops collectors, which would keep the world of each seed in memory. */
+const registry = { ...createMetrics({ processMetrics: false }), onExpose: () => {} }
 const algorithms = createAlgorithmCatalog([])
 /** No limit holds a run back. */
 const admission = { gate: () => undefined as never, kick: () => {} }
