@@ -23,6 +23,7 @@ export function simLogger(process: SimProcess, world: Pick<World, 'tell' | 'watc
       const text = message ?? String(fields)
       if (defects.has(text) || text.startsWith('run set aside'))
         world.watch.fail('no_defects', `${process.name}: ${text} ${show(fields)}`)
+      if (text.startsWith('database does not answer')) world.watch.onStepDown()
       if (text.startsWith('message lost'))
         world.watch.onCalledLost((fields as { task_id: string }).task_id, process)
       world.tell(() => `${process.name} ${level}: ${text} ${show(fields)}`)

@@ -1,5 +1,5 @@
 /** What the oracles of workflows are given: each commit run by run, and the requests that users have made. */
-import type { OperatorTask, PlanOperator, RunHead } from '@celeriac/core'
+import type { Clock, OperatorTask, PlanOperator, RunHead } from '@celeriac/core'
 import type { StoredRun } from '../store/memory-database.ts'
 
 export interface Move {
@@ -15,6 +15,10 @@ export interface Change {
   readonly moves: readonly Move[]
   /** An operator was skipped on request, which resets others even while the run goes on. */
   readonly hasSkip: boolean
+  /** The commit starts a child again because its parent resumes it, and not because a user has asked for a rerun. */
+  readonly isResume: boolean
+  /** The clock of the scheduler that made the commit. */
+  readonly clock: Pick<Clock, 'now'>
 }
 
 export interface Decision {

@@ -19,6 +19,9 @@ export class ChildOracle {
   readonly #resumed = new Map<string, number>()
   /** How often each owner of a partition has moved a child on that nothing waits for. */
   readonly #strayCommits = new Map<string, number>()
+  /** The attempt that had stopped waiting already when the row of its child arrived, by the id of the child. */
+  readonly #lateFor = new Map<string, number>()
+  #steppedDownAt = -Infinity
 
   constructor(deps: OracleDeps) {
     this.#deps = deps
@@ -26,6 +29,11 @@ export class ChildOracle {
 
   isResumed({ id, version }: RunHead): boolean {
     return this.#resumed.get(id) === version
+  }
+
+  /** A slow database stays slow after the faults have ended. An answer that makes a scheduler step down is one more fault. */
+  onStepDown(): void {
+    this.#steppedDownAt = this.#deps.loop.now
   }
 
   onCreated(child: StoredRun): void {
@@ -43,7 +51,10 @@ export class ChildOracle {
       partition === run.head.partition &&
       child.dag.name === callOf(run, task)?.dag
     if (!isAskedFor) this.#deps.fail('one_child_each', `no stored attempt asks for the child of ${name}`)
-    else if (!this.#isAwaited(child)) this.#expectStop(id)
+    else if (!this.#isAwaited(child)) {
+      this.#lateFor.set(id, task.attempt)
+      this.#expectStop(id)
+    }
   }
 
   onChange({ run, headBefore, moves }: Change): void {
@@ -59,6 +70,7 @@ export class ChildOracle {
     }
     const { id, state, stop } = run.head
     if (run.head.parent !== undefined && state === 'running' && !this.#isAwaited(run)) this.#countStray(run)
+    if (headBefore.state === 'queued' && run.head.startedAt !== null) this.#checkStart(run)
     const isCancelled = state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
     if (isCancelled && !stop?.isTimeout && !this.#deps.requests.cancels.has(id) && this.#isAwaited(run))
       this.#deps.fail('children_follow_parents', `the child of ${run.name} is cancelled unasked`)
@@ -69,10 +81,20 @@ export class ChildOracle {
     const { database, requests, fail } = this.#deps
     const child = database.runs.get(task.attemptId ?? '')
     if (child === undefined || isOver(child.head)) return
+    // A slow insert may arrive after the engine has found no child. That child must not start, which `#checkStart` checks.
+    if (child.head.version === 1 && this.#lateFor.get(child.head.id) === task.attempt) return
     const mayGiveUp = requests.forcedCancels.has(run.head.id) || run.head.stop?.isFinishing === true
     if (task.state === 'cancelled' && mayGiveUp) requests.forcedCancels.add(child.head.id)
     else if (!requests.reruns.has(child.head.id))
       fail('children_follow_parents', `${attemptName(run, task)} ends while its child is ${child.head.state}`)
+  }
+
+  /** A child that was created too late for its attempt starts only for a later attempt, or for a user's rerun. */
+  #checkStart({ head: { id, parent }, name }: StoredRun): void {
+    const { database, requests, fail } = this.#deps
+    const task = database.runs.get(parent?.runId ?? '')?.tasks[parent?.ordinal ?? -1]
+    if (task !== undefined && this.#lateFor.get(id) === task.attempt && !requests.reruns.has(id))
+      fail('children_follow_parents', `the child of ${name} starts, and its attempt had stopped waiting`)
   }
 
   #countStray({ head, name }: StoredRun): void {
@@ -115,7 +137,9 @@ export class ChildOracle {
     const { loop, database, requests, isCalm, faultyMs, fail } = this.#deps
     const resumedFrom = this.#resumed.get(childId)
     const afterMs = isCalm ? promptMs : Math.max(0, faultyMs - loop.now) + recoveryMs
-    loop.after(afterMs, null, 'child must have stopped', () => {
+    const check = (): void => {
+      const leftMs = isCalm ? 0 : this.#steppedDownAt + recoveryMs - loop.now
+      if (leftMs >= 1) return void loop.after(leftMs, null, 'child must have stopped', check)
       const child = database.runs.get(childId)
       const state = child?.head.state
       if (child !== undefined && this.#isAwaited(child)) return
@@ -123,7 +147,8 @@ export class ChildOracle {
       if (this.#resumed.get(childId) !== resumedFrom) return
       if ((state === 'queued' || state === 'running') && !requests.reruns.has(childId))
         fail('children_follow_parents', `the child of ${this.#attempts.get(childId)} is still ${state}`)
-    })
+    }
+    loop.after(afterMs, null, 'child must have stopped', check)
   }
 }
 

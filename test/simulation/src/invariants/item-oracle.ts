@@ -69,9 +69,10 @@ export class ItemOracle {
       fail('results_in_order', `${taskName(run, task)} collects ${JSON.stringify(found)}`)
   }
 
-  /** Every item runs again if the rerun names its operator, or repeats an operator upstream of it. */
-  #noteRerun({ run, moves }: Change): void {
-    const { from, only } = this.#deps.requests.reruns.get(run.head.id) ?? { from: '', only: true }
+  /** Every item runs again if the rerun names its operator, or repeats an operator upstream of it. A resume names none. */
+  #noteRerun({ run, moves, isResume }: Change): void {
+    const asked = isResume ? { from: 'failed', only: false } : this.#deps.requests.reruns.get(run.head.id)
+    const { from, only } = asked ?? { from: '', only: true }
     const { operators } = run.dag.plan
     const repeated = new Set(moves.map(({ task }) => task.ordinal))
     for (const { id, ordinal, upstream } of operators) {

@@ -10,6 +10,10 @@ const promptMs = 2_000
 /** A scheduler's steady clock rounds to whole milliseconds from its own start. */
 const roundingMs = 1
 
+/** Whether an earlier commit has stored the timeout of this attempt of a `run` operator. */
+const hasTimedOut = ({ before, task }: Move): boolean =>
+  before.wait?.stop === 'timeout' && before.attempt === task.attempt
+
 /** Checks waits for a time, polls and approvals. */
 export class WaitOracle {
   readonly #deps: OracleDeps
@@ -19,19 +23,33 @@ export class WaitOracle {
     this.#deps = deps
   }
 
-  onChange({ run, moves }: Change): void {
+  onChange({ run, moves, clock }: Change): void {
     for (const move of moves) {
       const { task } = move
       if (task.result?.skippedBy !== undefined) continue
       const kind = kindOf(run, task)
       if (task.state === 'waiting') this.#checkIdle(run, task)
       if (kind === 'approval') this.#checkDecision(run, task)
-      const fault = kind === 'for_each' ? null : (this.#earlyEnd(run, task) ?? this.#earlyPoll(run, move))
+      if (kind === 'for_each') continue
+      const fault =
+        this.#earlyStop(run, move, clock) ?? this.#earlyEnd(run, move) ?? this.#earlyPoll(run, move)
       if (fault !== null) this.#deps.fail('waits_in_full', `${attemptName(run, task)} ${fault}`)
     }
   }
 
-  #earlyEnd(run: StoredRun, task: OperatorTask): string | null {
+  /** A `run` operator times out when it cancels its child. No row has that time, so the scheduler's clock is read. */
+  #earlyStop(run: StoredRun, { before, task }: Move, clock: Change['clock']): string | null {
+    if (task.wait?.stop !== 'timeout' || hasTimedOut({ before, task })) return null
+    const now = this.#deps.hasTrueClocks ? epochMs + this.#deps.loop.now : clock.now()
+    const waitedMs = now - task.wait.since
+    return waitedMs + roundingMs < (operatorOf(run, task).timeoutMs ?? Infinity)
+      ? `cancels its child after ${waitedMs} ms`
+      : null
+  }
+
+  #earlyEnd(run: StoredRun, { before, task }: Move): string | null {
+    // The timeout was checked when it was stored. The end of the child may reach a scheduler whose clock is behind.
+    if (hasTimedOut({ before, task })) return null
     const { wait, params, timeoutMs } = operatorOf(run, task)
     const since = task.wait?.since ?? Infinity
     // Where clocks jump, only the time that the scheduler wrote down can be compared.

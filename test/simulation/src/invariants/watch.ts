@@ -15,6 +15,7 @@ import {
   type EngineBatch,
   type OperatorTask,
   type OutgoingMessage,
+  type RunHead,
 } from '@celeriac/core'
 import type { Topology } from '@celeriac/broker'
 import type { Execution } from '../executions.ts'
@@ -64,6 +65,8 @@ export class Watch implements BrokerWatch, StoreWatch {
   readonly listeners: ((change: Change, process: SimProcess) => void)[] = []
   /** The reruns that happened, by run. */
   readonly #restarts = new Map<string, number>()
+  /** The version at which each run last began to be cancelled. */
+  readonly #lastCancels = new Map<string, number>()
   readonly #deps: WatchDeps
   readonly #attempts = new Map<string, KnownAttempt>()
   /** Messages about the attempt that the broker holds, handed out or not. */
@@ -118,7 +121,11 @@ export class Watch implements BrokerWatch, StoreWatch {
       const moves = tasks
         .filter(({ runId }) => runId === id)
         .map(({ task }) => ({ task, before: run.tasks[task.ordinal] ?? newOperatorTask(task.ordinal) }))
-      return [{ run, headBefore: run.head, moves, hasSkip: moves.some(isSkipByUser) }]
+      // A resume goes back to the queue. A user's rerun of a child, which may overtake it, starts at once.
+      const isRequeued = heads.some(({ head }) => head.id === id && head.startedAt === null)
+      const isResume = isRequeued && this.#children.isResumed(run.head)
+      const hasSkip = moves.some(isSkipByUser)
+      return [{ run, headBefore: run.head, moves, hasSkip, isResume, clock: process.steadyClock }]
     })
     return () => {
       for (const change of changes) this.#checkChange(change, process)
@@ -187,6 +194,11 @@ export class Watch implements BrokerWatch, StoreWatch {
       )
   }
 
+  /** A scheduler has given up its partitions because the database did not answer in time. */
+  onStepDown(): void {
+    this.#children.onStepDown()
+  }
+
   onThrown(error: unknown, process: SimProcess): void {
     this.fail('no_defects', `a handler of ${process.name} threw ${String(error)}`)
   }
@@ -224,8 +236,7 @@ export class Watch implements BrokerWatch, StoreWatch {
       )
   }
 
-  #checkHead({ run: { head, tasks }, headBefore: before, hasSkip }: Change): void {
-    const isResume = this.#children.isResumed(before)
+  #checkHead({ run: { head, tasks }, headBefore: before, hasSkip, isResume }: Change): void {
     const isRestart = isFinalRunState(before.state) && head.version > before.version && !hasSkip && !isResume
     if (isRestart) {
       const restarts = (this.#restarts.get(head.id) ?? 0) + 1
@@ -235,7 +246,7 @@ export class Watch implements BrokerWatch, StoreWatch {
     }
     if (!runPaths[before.state].has(head.state))
       this.fail('legal_moves', `${head.id} goes from ${before.state} to ${head.state}`)
-    if (head.state === 'cancelling' && before.state !== 'cancelling') this.#expectStop(head.id)
+    if (head.state === 'cancelling' && before.state !== 'cancelling') this.#expectStop(head)
     // A skip or a resume may leave nothing to do, and the run is queued all the same.
     if ((hasSkip || isResume) && head.state === 'queued') return
     if (isFinalRunState(head.state) !== tasks.every(({ state }) => isFinalTaskState(state)))
@@ -246,12 +257,14 @@ export class Watch implements BrokerWatch, StoreWatch {
   }
 
   /** Without faults nothing of a run goes on for long once it is being cancelled. */
-  #expectStop(runId: string): void {
+  #expectStop({ id: runId, version }: RunHead): void {
     const { loop, executions, isCalm } = this.#deps
     if (!isCalm) return
+    this.#lastCancels.set(runId, version)
     loop.after(stopWithinMs, null, 'must have stopped', () => {
       const run = this.#deps.database.runs.get(runId)
-      if (run?.head.state !== 'cancelling') return
+      // A run that has ended, started again and been cancelled again is checked in the time of that cancel.
+      if (run?.head.state !== 'cancelling' || this.#lastCancels.get(runId) !== version) return
       for (const { attempt } of executions.running()) {
         const task = run.tasks[this.#attempts.get(attempt.attemptId)?.ordinal ?? -1]
         if (attempt.runId === runId && task && operatorOf(run, task).triggerRule !== 'finally')
