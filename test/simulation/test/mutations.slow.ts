@@ -1,8 +1,15 @@
+import { randomInt } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { projectCommand } from '../../support/project-command.ts'
 
-test('two thousand seeds violate nothing', async () => {
-  expect(await projectCommand('simulate.mjs', ['--seeds', '2000'])).toContain(': 0 violations')
+test('two thousand new seeds violate nothing', async () => {
+  const [seeds, from] = [2_000, randomInt(100_000_000, 999_000_000)]
+  const args = ['--seeds', String(seeds), '--from', String(from), '--keep-going']
+  // The range is printed first, so that a run that times out can be replayed too.
+  process.stdout.write(
+    `seeds ${from} to ${from + seeds - 1}; replay: npm run simulate -- ${args.join(' ')}\n`,
+  )
+  expect(await projectCommand('simulate.mjs', args)).toContain(': 0 violations')
 })
 
 test('each planted bug is found', async () => {

@@ -23,7 +23,7 @@ const workflowSteps = [
   /creates .* of follower-2/,
 ]
 
-// mutations.slow.ts has thousands of seeds, and every planted bug.
+// mutations.slow.ts has thousands of new seeds, and every planted bug.
 test('a few dozen seeds violate nothing', async () => {
   const { stdout } = await simulate('--seeds', '50')
   expect(stdout).toContain('50 seeds in')
@@ -65,6 +65,17 @@ test('copies of a message that kills its worker are gone in the end, though they
 
 test('a message that kills one worker after the other is not taken for lost', async () => {
   expect((await simulateSeed(5_049)).violation).toBeNull()
+})
+
+test.each([
+  [5_007_722, 'a resumed child that is cancelled again gets the full time to stop'],
+  [5_005_556, 'a late answer to the creation of a child does not cancel it for a later attempt'],
+  [5_004_440, 'a late read of a child does not end its operator early'],
+  [5_008_514, 'a child whose row arrives after its timeout does not start for that attempt'],
+  [8_000_834, 'a resumed child keeps the items that succeeded in a rerun by hand'],
+  [5_009_688, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
+])('seed %i: %s', async (seed) => {
+  expect((await simulateSeed(seed)).violation).toBeNull()
 })
 
 test('the same seed gives the same steps, told or not, and another one others', async () => {
