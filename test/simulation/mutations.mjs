@@ -13,7 +13,7 @@ export const mutations = [
   {
     name: 'no-fence',
     what: 'batches are written without the epoch of their partition',
-    seed: 824,
+    seed: 979,
     points: { 'no-fence': skip },
   },
   {
@@ -45,7 +45,7 @@ export const mutations = [
   {
     name: 'no-resend',
     what: 'a task message that was not confirmed is not sent again',
-    seed: 626,
+    seed: 1634,
     points: { 'no-resend': skip },
   },
   {

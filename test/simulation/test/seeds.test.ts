@@ -73,7 +73,7 @@ test.each([
   [5_004_440, 'a late read of a child does not end its operator early'],
   [5_008_514, 'a child whose row arrives after its timeout does not start for that attempt'],
   [8_000_834, 'a resumed child keeps the items that succeeded in a rerun by hand'],
-  [5_009_688, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
+  [5_004_656, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })
