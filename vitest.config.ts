@@ -86,6 +86,7 @@ export default defineConfig({
     sequence: { sequencer: SmallFilesLast },
     projects: [
       project('unit', 0, { maxWorkers: 2 }),
+      project('smoke', 3, { ...ofPlatform, maxWorkers: 1 }),
       project('integration', 1, sideBySide),
       project('e2e', 1, { ...sideBySide, ...ofPlatform }),
       project('interop', 1, sideBySide),

@@ -17,13 +17,13 @@ import { adviseOn, rankFiles, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
 requireOperatorSystem('npm test')
-const { files, without, isStrict, isLarge, withChecks, minutes } = await planOf(process.argv.slice(2))
+const { files, without, isStrict, isLarge, withChecks, minutes, next, tier } = await planOf(process.argv.slice(2))
 const parts = [...new Set(files.map(({ part }) => part))]
 const has = (...names) => names.some((name) => parts.includes(name))
 const takeMachineSeconds = startMeter(readMachineSeconds)
 const seed = seedOf(process.env)
 const howLong = minutes
-  ? `; up to about ${minutes} minutes on two cores, plus installing what is missing`
+  ? `; about ${minutes} minutes on two cores, plus installing what is missing`
   : ''
 console.log(
   `Tests: ${parts.toSorted().join(', ')}${howLong}.\n` +
@@ -34,10 +34,14 @@ console.log(
 const noteEarlyEnd = (code) => code !== 0 && console.log('0 passed, 1 failed')
 process.on('exit', noteEarlyEnd)
 
-const tools = ensureTools(has, isStrict)
+const tools = ensureTools(has, isStrict, tier)
 const missing = [...new Set([...without, ...findMissing(optionalPrograms).filter((name) => !isGiven(name))])]
-if (missing.length > 0)
-  console.log([`Leaving out the tests that need ${missing.join(', ')}.`, ...adviseOn(missing), ''].join('\n'))
+// In the default tier, only the smoke test uses servers.
+const isLight = files.every((file) => file.tier === 'default')
+const wanted = isLight ? (has('smoke') ? ['RabbitMQ', 'PostgreSQL'] : []) : serverNames
+const lacking = isLight ? wanted.filter((name) => missing.includes(name)) : missing
+if (lacking.length > 0)
+  console.log([`Leaving out the tests that need ${lacking.join(', ')}.`, ...adviseOn(lacking), ''].join('\n'))
 
 mkdirSync(join(root, '.cache'), { recursive: true })
 const reports = mkdtempSync(join(root, '.cache', 'reports-'))
@@ -56,7 +60,6 @@ const { openTestRun } = await import('./test/leftovers.mjs')
 const { runPytest } = await import('./test/run-pytest.mjs')
 const { createTemplateDatabase } = await import('./test/template-database.mjs')
 const { ensureEmbeddedTemplate } = await import('../packages/testkit/dist/embedded-database.js')
-const wanted = parts.some((part) => part !== 'unit') ? serverNames : []
 const [servers] = await Promise.all([
   openServers(wanted.filter((name) => !missing.includes(name))),
   has('integration', 'e2e', 'journey') && ensureEmbeddedTemplate(),
@@ -86,8 +89,8 @@ const standIn = isStrict ? tools.otherNodes.find(({ isNear }) => isNear) : undef
 const inParts = (...names) => files.filter(({ part }) => names.includes(part))
 await vitest(inParts('unit'), standIn)
 await vitest(inParts('integration', 'e2e', 'interop'), standIn)
-// The clusters leave a third of the processor time unused, whereas the journeys fill two cores by themselves.
-await Promise.all([pytest('python', python.python, 2), vitest(inParts('compute'))])
+// The smoke test and the clusters leave processor time unused, whereas the journeys fill two cores by themselves.
+await Promise.all([pytest('python', python.python, 2), vitest(inParts('smoke', 'compute'))])
 // The checks read the compiled files, which the test of packing rewrites.
 await checks
 await vitest(inParts('journey', 'slow'))
@@ -103,11 +106,12 @@ await servers.stop()
 if (isInterrupted) process.exit(130)
 process.off('exit', noteEarlyEnd)
 // A test that found one server and lacked the next was stopped before it could clean up.
-const hadAllServers = !serverNames.some((name) => missing.includes(name))
+const hadAllServers = !wanted.some((name) => missing.includes(name))
 const costs = rankFiles(steps).map(([file, seconds]) => `${seconds.toFixed(1)}\t${file}\n`)
 writeFileSync(join(root, '.cache', 'test-costs.tsv'), costs.join(''))
 const { text, hasPassed } = summarize(steps, {
   isStrict,
+  next,
   leftovers: hadAllServers ? leftovers : [],
   total: { seconds: process.uptime(), cpuSeconds: takeMachineSeconds() },
 })
@@ -138,6 +142,7 @@ async function pytest(name, interpreter, processes) {
 
 async function run(name, work) {
   if (isInterrupted) return
+  console.log(`\nStarting: ${name}`)
   const startedAt = performance.now()
   const result = await work()
   steps.push({ name, ...result, seconds: (performance.now() - startedAt) / 1_000 })

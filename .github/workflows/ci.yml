@@ -10,10 +10,16 @@ concurrency:
 jobs:
   ci:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        options:
+          - --checks --only unit,integration,e2e,interop,other-node
+          - --only smoke,python,compute,spark,journey,chaos
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - run: sudo env "PATH=$PATH" CI=true bash .ci/run
+      - run: sudo env "PATH=$PATH" CI=true bash .ci/run ${{ matrix.options }}

@@ -6,15 +6,20 @@ import { root } from '../install.mjs'
 import { findTests, parts, selectShard, shards, tiers } from './selection.mjs'
 import { optionalPrograms } from './tools.mjs'
 
-/** On two cores, with every server installed. */
-const minutes = { default: 25, ci: 60, full: 210 }
+/** On two cores, once everything is installed. */
+const minutes = { default: 4, ci: 30, full: 210 }
+
+const nextTier = {
+  default: 'Next: `npm test -- --ci` adds the integration tests, and `npm test -- PATH` runs all tests of one folder.',
+  ci: 'Next: `npm run test:full` adds the long tests.',
+}
 
 const usage = `npm test -- [options] [PATH…]   the default tests; with paths, every test in those files
-npm run test:slow               the tests that npm test does not run
+npm run test:slow               the tests that continuous integration does not run
 npm run test:full               every test; the same as --all
   --ci           the tests of continuous integration; also narrows paths and --only
   --checks       also check formatting, lint, types, unused code and links, beside the tests
-  --only PART    every test of one part:
+  --only A,B     every test of these parts:
 ${Object.entries(parts)
   .map(([name, { what }]) => `                   ${name.padEnd(12)} ${what}`)
   .join('\n')}
@@ -31,14 +36,15 @@ TEST_SEED=N draws other examples for the property tests, TEST_SEED=random new on
 /**
  * Ends the process where the options ask for help or make no sense.
  *
- * @returns {Promise<{ files: import('./selection.mjs').TestFile[], without: string[], isStrict: boolean, isLarge: boolean, withChecks: boolean, minutes?: number }>}
- *   `isStrict`: nothing may be left out
+ * @returns {Promise<{ files: import('./selection.mjs').TestFile[], without: string[], isStrict: boolean, isLarge: boolean, withChecks: boolean, minutes?: number, next?: string, tier: import('./selection.mjs').Tier }>}
+ *   `isStrict`: nothing may be left out. `next` names the command of the next tier.
  */
 export async function planOf(args) {
   const { values, positionals } = parseOptions(args)
   if (values.help) end(0, usage)
-  const { only, shard } = values
-  checkChoice('only', only, Object.keys(parts))
+  const { shard } = values
+  const only = values.only?.split(',')
+  for (const name of only ?? []) checkChoice('only', name, Object.keys(parts))
   checkChoice('shard', shard, Object.keys(shards))
   const without = values.without?.split(',') ?? []
   for (const name of without) checkChoice('without', name, optionalPrograms)
@@ -49,10 +55,10 @@ export async function planOf(args) {
   if (unknown !== undefined) end(2, `no test has ${unknown} in its path`)
   const isNarrowed = paths.length > 0 || only !== undefined || shard !== undefined || values.slow
   const tier = values.ci ? 'ci' : values.all || isNarrowed ? 'full' : 'default'
-  const chosenTiers = tiers.slice(values.slow ? 1 : 0, tiers.indexOf(tier) + 1)
+  const chosenTiers = tiers.slice(values.slow ? 2 : 0, tiers.indexOf(tier) + 1)
   const files = (shard === undefined ? tests : selectShard(tests, shard))
     .filter((file) => chosenTiers.includes(file.tier))
-    .filter(({ part }) => (only === undefined ? paths.length === 0 || part !== 'other-node' : part === only))
+    .filter(({ part }) => (only === undefined ? paths.length === 0 || part !== 'other-node' : only.includes(part)))
     .filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
   if (files.length === 0) end(2, `no test matches all of: ${args.join(' ')}`)
   if (values.list) {
@@ -67,7 +73,8 @@ export async function planOf(args) {
     isStrict: Boolean(values.ci || values.all || values.slow || shard),
     isLarge: values.large === true,
     withChecks: values.checks === true,
-    minutes: isNarrowed ? undefined : minutes[tier],
+    tier,
+    ...(!isNarrowed && { minutes: minutes[tier], next: nextTier[tier] }),
   }
 }
 

@@ -17,7 +17,7 @@ export async function runVitest({ files, report, env, node = process.execPath })
     [
       join(root, 'node_modules', 'vitest', 'vitest.mjs'),
       'run',
-      '--reporter=default',
+      '--reporter=minimal',
       `--reporter=${join(import.meta.dirname, 'vitest-reporter.mjs')}`,
       ...new Set(files.map(({ part }) => `--project=${part}`)),
       ...files.map(({ path }) => join(root, path)),

@@ -9,24 +9,26 @@ import { join } from 'node:path'
 
 export const tiers = ['default', 'ci', 'full']
 
+/** Any other test runs in CI. */
 const tierSuffixes = {
   full: /(\.slow\.ts|_slow\.py)$/,
-  ci: /(\.(journey|chaos|outage)\.ts|_journey\.py)$/,
+  default: /(\.(test|smoke)\.ts|_unit\.py)$/,
 }
 
 /** Files that run together. The first match counts. `shards` keeps each shard below 20 minutes on two cores. */
 export const parts = {
   unit: { files: /\.test\.ts$/, what: 'pure code, no servers' },
+  smoke: { files: /\.smoke\.ts$/, what: 'the main job, from an upload to a prediction' },
   integration: { files: /\.itest\.ts$/, what: 'packages against real servers and processes' },
   e2e: { files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
   interop: { files: /\.interop\.ts$/, what: 'with Python Celery' },
   python: { files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/, what: 'the Python package' },
-  chaos: { files: /\.(chaos|outage)\.ts$/, what: 'processes, servers and connections that break' },
+  chaos: { files: /\.(chaos|outage)\.ts$|^test\/(chaos|outage)\/.*\.slow\.ts$/, shards: 2, what: 'processes, servers and connections that break' },
   compute: { files: /^test\/compute\/.*\.(journey|slow)\.ts$/, shards: 2, what: 'Ray and Spark clusters' },
-  journey: { files: /\.journey\.ts$/, shards: 2, what: 'browsers, object storage, installations, faults' },
-  slow: { files: /\.slow\.ts$/, shards: 4, what: 'images, upgrades, fuzzing, large inputs' },
+  journey: { files: /\.journey\.ts$/, what: 'browsers, object storage, installations, faults' },
+  slow: { files: /\.slow\.ts$/, shards: 6, what: 'images, upgrades, fuzzing, large inputs' },
   spark: { files: /\/tests_spark\/test_\w+\.py$/, what: 'the operators that run on Spark' },
-  'other-node': { what: 'unit and integration tests on the oldest and the newest Node.js' },
+  'other-node': { what: 'unit and integration tests on other versions of Node.js', shards: 2 },
 }
 
 /** @type {Record<string, { part: string, index: number, count: number }>} */
@@ -42,7 +44,7 @@ export const shards = Object.fromEntries(
 /** @returns {TestFile | null} null if the file is no test */
 export function classify(path) {
   const part = Object.keys(parts).find((name) => parts[name].files?.test(path))
-  const tier = Object.keys(tierSuffixes).find((name) => tierSuffixes[name].test(path)) ?? 'default'
+  const tier = Object.keys(tierSuffixes).find((name) => tierSuffixes[name].test(path)) ?? 'ci'
   return part === undefined ? null : { path, part, tier }
 }
 
@@ -53,11 +55,11 @@ export function findTests(root) {
     .flatMap((path) => classify(path) ?? [])
   const repeat = (pattern, tier) =>
     tests.filter(({ path }) => pattern.test(path)).map(({ path }) => ({ path, part: 'other-node', tier }))
-  // The second of these covers the heartbeat thread, which depends on Node.js's sockets.
+  // The first of these covers the heartbeat thread, which depends on Node.js's sockets.
   return [
     ...tests,
-    ...repeat(/\/(canonical|task-faults)\.e2e\.ts$/, 'ci'),
-    ...repeat(/\.i?test\.ts$/, 'full'),
+    ...repeat(/\/task-faults\.e2e\.ts$/, 'ci'),
+    ...repeat(/\.(i?test|smoke)\.ts$/, 'full'),
   ]
 }
 

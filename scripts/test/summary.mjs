@@ -24,11 +24,11 @@ export function adviseOn(missing) {
 
 /**
  * @param {readonly (Outcome & { name: string, seconds: number })[]} steps
- * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number } }} run
+ * @param {{ isStrict: boolean, leftovers: readonly string[], total?: { seconds: number, cpuSeconds: number }, next?: string }} run
  *   `isStrict`: a test that is left out has failed
  * @returns {{ text: string, hasPassed: boolean }}
  */
-export function summarize(steps, { isStrict, leftovers, total }) {
+export function summarize(steps, { isStrict, leftovers, total, next }) {
   const leftOut = steps.flatMap((step) => step.leftOut)
   const missing = [...new Set(leftOut)].toSorted()
   const failures = steps.flatMap((step) => [
@@ -51,6 +51,7 @@ export function summarize(steps, { isStrict, leftovers, total }) {
       ? []
       : ['', `${isStrict ? 'FAILED' : 'Left out'}: the tests that need ${counts.join(', ')}.`]),
     ...adviseOn(missing),
+    ...(next && failed === 0 ? ['', next] : []),
     `${passed} passed, ${failed} failed`,
   ]
   return { text: lines.join('\n'), hasPassed: failed === 0 && passed > 0 }

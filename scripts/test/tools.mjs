@@ -23,8 +23,9 @@ export const optionalPrograms = [
 /**
  * @param {(...parts: string[]) => boolean} has whether the run has any of these parts
  * @param {boolean} isStrict whether nothing may be left out
+ * @param {import('./selection.mjs').Tier} tier
  */
-export function ensureTools(has, isStrict) {
+export function ensureTools(has, isStrict, tier) {
   ensureInstalled([
     ...(isStrict ? optionalPrograms : []),
     ...(has('chaos') || isStrict ? ['faketime'] : []),
@@ -38,8 +39,8 @@ export function ensureTools(has, isStrict) {
   if (isStrict && has('journey')) ensureCondaPackages('actionlint')
   return {
     env: has('compute', 'spark') ? ensureComputePlatforms() : {},
-    otherNodes: has('other-node') || isStrict ? ensureOtherNodes() : [],
+    otherNodes: has('other-node') || isStrict ? ensureOtherNodes({ tier: has('other-node') ? tier : 'ci' }) : [],
   }
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) ensureTools(() => true, true)
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) ensureTools(() => true, true, 'ci')

@@ -1,4 +1,4 @@
-// Writes the outcome of a vitest run for run-vitest.mjs.
+// Shows the progress of a vitest run, and writes its outcome for run-vitest.mjs.
 import { writeFileSync } from 'node:fs'
 
 const findMissing = (task) => task && (task.meta().missingRequirement ?? findMissing(task.parent))
@@ -10,6 +10,22 @@ function describeFailure(name, errors) {
 
 // oxlint-disable-next-line import/no-default-export -- vitest takes no other
 export default class {
+  #total = 0
+  #done = 0
+  #printedAt = 0
+
+  onTestRunStart(files) {
+    this.#total = files.length
+  }
+
+  /** Hundreds of files take milliseconds each, so this prints at most one line in three seconds. */
+  onTestModuleEnd(file) {
+    this.#done++
+    if (this.#done < this.#total && performance.now() - this.#printedAt < 3_000) return
+    this.#printedAt = performance.now()
+    console.log(`  ${this.#done} of ${this.#total} files: ${file.relativeModuleId}`)
+  }
+
   /** vitest prints errors only at the end of a part, which can be many minutes away. */
   onTestCaseResult(test) {
     for (const { message, diff = '' } of test.result().errors ?? [])

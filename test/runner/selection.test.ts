@@ -1,3 +1,6 @@
+import { load } from 'js-yaml'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { classify, findTests, selectShard, shards } from '../../scripts/test/selection.mjs'
 import { root } from '../support/processes.ts'
@@ -8,8 +11,11 @@ const list = async (...args) => (await projectCommand('test.mjs', [...args, '--l
 
 test.each([
   ['apps/cli/test/a.test.ts', 'default'],
-  ['test/e2e/a.e2e.ts', 'default'],
-  ['packages/operators/tests/test_a.py', 'default'],
+  ['test/smoke/a.smoke.ts', 'default'],
+  ['packages/operators/tests/test_a_unit.py', 'default'],
+  ['packages/store/test/a.itest.ts', 'ci'],
+  ['test/e2e/a.e2e.ts', 'ci'],
+  ['packages/operators/tests/test_a.py', 'ci'],
   ['packages/operators/tests/test_a_journey.py', 'ci'],
   ['test/outage/a.outage.ts', 'ci'],
   ['test/compute/a.journey.ts', 'ci'],
@@ -32,7 +38,14 @@ test('CI runs every file that is not named as slow', async () => {
   expect(outside.filter((line) => !/^other-node |[._]slow\.(ts|py)$/.test(line))).toEqual([])
 })
 
-test('npm test selects no part that installs a browser or a cluster', async () => {
+test('npm test selects no part that needs a server, a browser or a cluster', async () => {
   const parts = new Set((await list()).map((line) => line.split(' ', 1)[0]))
-  expect(parts).toEqual(new Set(['unit', 'integration', 'e2e', 'interop', 'python']))
+  expect(parts).toEqual(new Set(['unit', 'smoke', 'python']))
+})
+
+test('the two jobs of the GitHub workflow together run each test of CI once, and the checks', async () => {
+  const { options } = load(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).jobs.ci.strategy.matrix
+  const [first, second] = await Promise.all(options.map((each) => list('--ci', ...each.split(' '))))
+  expect([...first, ...second].toSorted()).toEqual((await list('--ci')).toSorted())
+  expect(options.filter((each) => each.includes('--checks'))).toHaveLength(1)
 })
