@@ -11,7 +11,7 @@ pages:
       - says: [Celeriac finishes, CI tests the promises]
         tests:
           - test/chaos/ledger.chaos.ts > with workers, schedulers and the broker broken, every run ends right and every operator takes effect once
-          - test/simulation/test/seeds.test.ts > a few dozen seeds violate nothing
+          - test/simulation/test/seeds.itest.ts > a few dozen seeds violate nothing
           - test/model-check/explore.test.ts > within the small bounds every property of hand-over and takeover holds
       - says: [Accepted work is stored]
         tests:
@@ -95,11 +95,11 @@ pages:
       - says: [celeriac cancel RUN]
         tests:
           - test/e2e/failures.e2e.ts > a cancel stops the attempt that runs and everything that waits
-          - packages/executors/test/local/faults.test.ts > an attempt that is deaf to the request to end is killed after the grace
+          - packages/executors/test/local/faults.itest.ts > an attempt that is deaf to the request to end is killed after the grace
           - packages/core/test/advance.test.ts > a cancelled run whose workers stay silent ends at its deadline
           - apps/scheduler/test/runs/runs.itest.ts > a finished run cannot be cancelled, a running one not rerun
           - packages/engine/test/batch/event-applier.test.ts > a cancel waits 15 seconds for the worker of a running operator
-          - packages/executors/test/local/faults.test.ts > by default a cancelled attempt has five seconds before it is killed
+          - packages/executors/test/local/faults.itest.ts > by default a cancelled attempt has five seconds before it is killed
           - packages/core/test/advance.test.ts > a cancel ends what is not running at once, revokes what is in flight and waits for what runs
       - says: [A cancel also ends]
         tests:
@@ -577,7 +577,7 @@ pages:
           - packages/queue/test/app/handler-inputs-and-errors.test.ts > when a handler %s and retryFor throws too, the task fails with both errors
       - says: [While a handler blocks]
         tests:
-          - packages/broker/test/background-threads.test.ts > threads reach the broker while the event loop is blocked, from %s
+          - packages/broker/test/background-threads.itest.ts > threads reach the broker while the event loop is blocked, from %s
           - packages/broker/test/redis-faults.itest.ts > a thread renews the lease while the event loop is blocked
           - 'packages/broker/test/fallbacks.test.ts > a worker logs that it has no heartbeat thread only with TLS: %s'
       - says: [app.worker() runs only tasks]
@@ -1061,7 +1061,7 @@ elsewhere:
       - packages/queue/test/result/postgres.itest.ts
       - packages/queue/test/result/rpc.itest.ts
       - packages/queue/test/result/django-conformance.itest.ts
-      - packages/artifacts/test/disk-store.test.ts > conformance
+      - packages/artifacts/test/disk-store.itest.ts > conformance
       - test/storage/s3-store.journey.ts > conformance
       - packages/operators/tests/test_artifact_store.py
       - packages/operators/tests/test_s3_store_journey.py
