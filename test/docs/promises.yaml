@@ -24,8 +24,8 @@ pages:
           - packages/core/test/advance.test.ts > a result of an earlier attempt, a second result and a late start are ignored
       - says: [Operators run at least once]
         tests:
-          - packages/operators/tests/test_commit_races.py > test_the_second_execution_reports_the_first_and_removes_what_is_its_own
-          - packages/operators/tests/test_commit_races.py > test_executions_that_write_at_the_same_time_never_mix_their_files
+          - packages/operators/tests/test_commit_races_unit.py > test_the_second_execution_reports_the_first_and_removes_what_is_its_own
+          - packages/operators/tests/test_commit_races_unit.py > test_executions_that_write_at_the_same_time_never_mix_their_files
           - test/chaos/ledger-s3.chaos.ts > without a shared directory and with MinIO killed too, every run ends right and every operator takes effect once
       - says: [Each run has one writer]
         tests:
@@ -176,7 +176,7 @@ pages:
           - apps/worker/test/start-worker.itest.ts > a worker under whose artifacts the disk is full says so, and takes no operators
           - packages/executors/test/operators/pausing.test.ts > a paused worker gives back what did not start, takes nothing, and lets the rest finish
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
-          - packages/operators/tests/test_commit_races.py > test_a_full_disk_is_named_and_may_be_tried_again
+          - packages/operators/tests/test_commit_races_unit.py > test_a_full_disk_is_named_and_may_be_tried_again
           - apps/worker/test/artifact-logs.test.ts > a disk that takes nothing costs the log, not the attempt, and is reported once per attempt
       - says: [A message that keeps coming back]
         tests:
@@ -301,22 +301,22 @@ pages:
           - packages/operators/tests/test_allow_lists.py > test_a_cache_hit_needs_the_right_to_the_connection
       - says: ['An editor |']
         tests:
-          - packages/operators/tests/test_sql.py > test_a_query_reaches_nothing_else
-          - packages/operators/tests/test_sql.py > test_the_settings_hold_without_the_check_of_the_query
+          - packages/operators/tests/test_sql_unit.py > test_a_query_reaches_nothing_else
+          - packages/operators/tests/test_sql_unit.py > test_the_settings_hold_without_the_check_of_the_query
       - says: ['An editor, if']
         tests:
-          - packages/operators/tests/test_spark_guards.py > test_what_a_document_may_not_say_is_refused
+          - packages/operators/tests/test_spark_guards_unit.py > test_what_a_document_may_not_say_is_refused
       - says: ['An admin, or the role']
         tests:
           - apps/scheduler/test/runs/python-steps.itest.ts > with the code role %s, new code gets %d
           - apps/scheduler/test/runs/python-steps.itest.ts > an editor runs and edits a DAG as long as its code stays, and the audit log has the code
           - 'apps/scheduler/test/models/model-import.itest.ts > an %s with the scopes %j may run code and rerun an import: %s'
-          - packages/operators/tests/test_import_refusals.py > test_a_pickle_is_not_opened_without_the_right_whatever_it_is_called
+          - packages/operators/tests/test_import_refusals_unit.py > test_a_pickle_is_not_opened_without_the_right_whatever_it_is_called
           - test/layers/layers.test.ts > %s has no means to run the code of a user or to open a model
           - test/layers/layers.test.ts > %s imports only what is below it and declared
       - says: [Built-in algorithms read]
         tests:
-          - packages/operators/tests/test_read_file.py > test_no_other_uri_is_read
+          - packages/operators/tests/test_read_file_unit.py > test_no_other_uri_is_read
           - packages/operators/tests/test_s3_files_journey.py > test_only_listed_prefixes_are_reached
           - packages/operators/tests/test_write_file.py > test_writing_is_denied_by_default
           - packages/operators/tests/test_write_file.py > test_nothing_is_written_outside_the_roots
@@ -462,7 +462,7 @@ pages:
           - apps/worker/test/masking.test.ts > an operator cannot publish the secrets among its sensitive inputs
           - packages/operators/tests/test_masked_attempts.py > test_a_stock_worker_masks_its_log_and_values
           - packages/operators/tests/test_masked_attempts.py > test_a_job_masks_the_secrets_of_its_cluster
-          - packages/operators/tests/test_masking.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
+          - packages/operators/tests/test_masking_unit.py > test_a_variable_with_a_doubtful_name_is_secret_only_if_its_value_looks_so
       - says:
           [
             A secret is also masked,
@@ -472,7 +472,7 @@ pages:
             For the connections that,
           ]
         tests:
-          - packages/operators/tests/test_masking.py > test_known_secrets_are_masked
+          - packages/operators/tests/test_masking_unit.py > test_known_secrets_are_masked
           - apps/worker/test/masking.test.ts > a value that holds a known secret is masked, with a warning
       - says: [The data directory]
         tests:
@@ -896,13 +896,13 @@ elsewhere:
       - test/e2e/credit-serving.journey.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
   - says: [The golden numbers hold]
     tests:
-      - packages/operators/tests/test_golden_numbers.py > test_standardized_logistic_regression
-      - packages/operators/tests/test_golden_numbers.py > test_logistic_regression_on_raw_columns
-      - packages/operators/tests/test_golden_numbers.py > test_gbdt
-      - packages/operators/tests/test_golden_numbers.py > test_random_forest
-      - packages/operators/tests/test_golden_numbers.py > test_wine_quality
-      - packages/operators/tests/test_golden_numbers.py > test_iris_logistic_regression
-      - packages/operators/tests/test_golden_numbers.py > test_iris_k_means
+      - packages/operators/tests/test_golden_numbers_unit.py > test_standardized_logistic_regression
+      - packages/operators/tests/test_golden_numbers_unit.py > test_logistic_regression_on_raw_columns
+      - packages/operators/tests/test_golden_numbers_unit.py > test_gbdt
+      - packages/operators/tests/test_golden_numbers_unit.py > test_random_forest
+      - packages/operators/tests/test_golden_numbers_unit.py > test_wine_quality
+      - packages/operators/tests/test_golden_numbers_unit.py > test_iris_logistic_regression
+      - packages/operators/tests/test_golden_numbers_unit.py > test_iris_k_means
       - test/e2e/golden-numbers.journey.ts > the golden numbers hold through the platform
   - says: [The table of ways to start a run is true]
     tests:
@@ -1038,13 +1038,13 @@ elsewhere:
       - test/reading/corpus.itest.ts > every way of reading agrees on $name
       - test/reading/random-files.itest.ts > random files give the same table and doubts in every way of reading, or are refused in all
       - packages/tabular/test/read-table.test.ts > $cells are $type, as for operators
-      - packages/operators/tests/test_dataset_reading.py > test_every_way_of_reading_gives_the_type_that_the_upload_shows
+      - packages/operators/tests/test_dataset_reading_unit.py > test_every_way_of_reading_gives_the_type_that_the_upload_shows
   - says: [TypeScript and Python mask the same secrets]
     tests:
       - packages/core/test/masking.test.ts
       - packages/core/test/stored-secrets.test.ts > only the marked parts of $text are secrets
-      - packages/operators/tests/test_masking.py
-      - packages/operators/tests/test_stored_secrets.py > test_only_the_marked_parts_are_secrets
+      - packages/operators/tests/test_masking_unit.py
+      - packages/operators/tests/test_stored_secrets_unit.py > test_only_the_marked_parts_are_secrets
   - says: [All limit stores follow the same rules]
     tests:
       - packages/queue/test/limits/memory-limit-store.test.ts
@@ -1063,14 +1063,14 @@ elsewhere:
       - packages/queue/test/result/django-conformance.itest.ts
       - packages/artifacts/test/disk-store.itest.ts > conformance
       - test/storage/s3-store.journey.ts > conformance
-      - packages/operators/tests/test_artifact_store.py
+      - packages/operators/tests/test_artifact_store_unit.py
       - packages/operators/tests/test_s3_store_journey.py
       - packages/executors/test/local/conformance.itest.ts
   - says: [Released interfaces stay]
     tests:
       - test/surface/surface.test.ts > the public surface of $version still exists
       - apps/cli/test/released-exports/values.test.ts > %s exports every value of the release
-      - packages/operators/tests/test_released_surface.py > test_released_names_and_signatures_still_exist
+      - packages/operators/tests/test_released_surface_unit.py > test_released_names_and_signatures_still_exist
   - says: [Messages and data of earlier releases are still read]
     tests:
       - packages/contracts/test/messages/golden.test.ts > this version writes and reads every field that %s did

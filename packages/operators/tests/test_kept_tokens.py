@@ -10,7 +10,7 @@ from celeriac.artifacts.tables import TableArtifact
 from celeriac.serving.deployments import Deployment
 from celeriac.serving.kept_tokens import find_kept_tokens
 from celeriac.storage import storage, uris
-from test_dataset_reading import read, uploaded
+from test_dataset_reading_unit import read, uploaded
 from test_served_equals_trained import batch, scores_of
 
 WORDS = ["NA", "None", "null", "N/A"]

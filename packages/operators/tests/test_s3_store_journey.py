@@ -8,7 +8,7 @@ import signal
 
 import pytest
 
-import test_commit_races as races
+import test_commit_races_unit as races
 from celeriac.artifacts.tables import TableArtifact
 from celeriac.errors import ArtifactNotFound, Cancelled, OperatorError, StoreRefused, StoreUnavailable, describe
 from celeriac.runner.operator_task import execute

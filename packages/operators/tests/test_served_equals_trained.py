@@ -24,7 +24,7 @@ from sklearn.preprocessing import OneHotEncoder
 
 from celeriac.errors import InvalidInput, InvalidParams
 from celeriac.serving.deployments import Deployment
-from test_dataset_reading import uploaded
+from test_dataset_reading_unit import uploaded
 from test_serving_check import install_custom_step
 from uploads import imported
 from workspace import Reference, Result, Workspace

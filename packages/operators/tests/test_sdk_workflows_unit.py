@@ -181,7 +181,7 @@ def test_a_mistake_is_named_with_the_users_line(function, message):
     with pytest.raises(DagError) as caught:
         dag(function).compile()
     assert message in caught.value.reason
-    assert caught.value.place.endswith(f"test_sdk_workflows.py, line {function.__code__.co_firstlineno}")
+    assert caught.value.place.endswith(f"test_sdk_workflows_unit.py, line {function.__code__.co_firstlineno}")
 
 
 def test_a_dag_name_outside_a_list_of_events_is_refused():
