@@ -1,4 +1,4 @@
-// Handlers that misbehave, for `task-faults.e2e.ts` and `task-history.interop.ts`.
+// Handlers that misbehave, for `task-faults.e2e.ts` and `task-history.slow.ts`.
 // Each run appends a line to the file FAULTS_JOURNAL.
 import { appendFileSync, existsSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'

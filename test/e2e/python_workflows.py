@@ -1,4 +1,4 @@
-"""Workflows that are built and followed with the Python SDK. python-workflows.e2e.ts runs each check by its name."""
+"""Workflows that are built and followed with the Python SDK. python-workflows.slow.ts runs each check by its name."""
 
 import contextlib
 import datetime

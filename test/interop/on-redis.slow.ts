@@ -10,7 +10,7 @@ test.each([
   'python-canvas.interop.ts',
   'calling-celery.interop.ts',
   'controlling-celery.interop.ts',
-  'task-history.interop.ts',
+  'task-history.slow.ts',
   'celery-command.slow.ts',
   'flower.slow.ts',
 ])('%s passes with Redis as the broker', async (file) => {

@@ -1,4 +1,4 @@
-"""Checkpoints under crashes, zombies and reruns. `test_s3_checkpoints_journey.py` repeats these tests on S3."""
+"""Checkpoints under crashes, zombies and reruns. `test_s3_checkpoints_slow.py` repeats these tests on S3."""
 
 import contextlib
 import itertools
