@@ -1,5 +1,5 @@
 // `npm run soak:tasks [-- --tasks 200000] [--seed N]`: prepares everything and runs the soak of the task queue (test/soak). The
-// short form is test/chaos/tasks-soak.chaos.ts.
+// short form is test/chaos/tasks-soak.slow.ts.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { build, ensurePackages, root } from './install.mjs'

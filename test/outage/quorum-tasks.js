@@ -1,4 +1,4 @@
-// The application of `quorum-host.outage.ts`.
+// The application of `quorum-host.slow.ts`.
 import { setTimeout } from 'node:timers/promises'
 import { Celeriac } from 'celeriac'
 import { z } from 'zod'
