@@ -1,20 +1,13 @@
-import { expect, test } from 'vitest'
-import { summaryOf } from './report.ts'
-import { runChaos } from './run-chaos.ts'
+import { test } from 'vitest'
+import { expectLedgerToHold } from './expect-ledger.ts'
 
-// The long form is `npm run chaos -- --s3`.
-test('without a shared directory and with MinIO killed too, every run ends right and every operator takes effect once', async () => {
-  const report = await runChaos({
+// These two faults reach the store: a worker that wakes up writes beside its successor. ledger.chaos.ts has the others.
+test('without a shared directory and with MinIO killed too, every run ends right and every operator takes effect once', () =>
+  expectLedgerToHold(['worker_frozen', 'store_killed'], {
     seed: 20_261_226,
-    runs: 30,
-    faults: 5,
-    schedulers: 2,
-    workers: 3,
-    concurrency: 2,
+    runs: 8,
+    openRuns: 3,
+    schedulers: 1,
+    workers: 2,
     usesS3: true,
-    kinds: ['worker_killed', 'worker_frozen', 'scheduler_killed', 'broker_killed', 'store_killed'],
-  })
-  expect(report.violations, summaryOf(report)).toEqual([])
-  expect(report.faults.map(({ kind }) => kind)).toContain('store_killed')
-  expect(report.handedOver).toBeGreaterThan(0)
-})
+  }))

@@ -24,6 +24,8 @@ import { Submitter } from './submitter.ts'
 export interface ChaosOptions {
   readonly seed: number
   readonly runs: number
+  /** Runs open at a time: enough to keep all slots busy, few enough to last for all faults. @default 40 */
+  readonly openRuns?: number
   readonly faults: number
   readonly schedulers: number
   readonly workers: number
@@ -36,8 +38,6 @@ export interface ChaosOptions {
   readonly onProgress?: (text: string) => void
 }
 
-/** Runs open at a time: enough to keep all slots busy, few enough to last for all faults. */
-const window = 40
 /** No run has ended for so long although all is well: it never will. */
 const stalledMs = 120_000
 /** Consequences of a fault for the fleet as a whole show within this time after it. */
@@ -141,9 +141,9 @@ class Chaos {
   }
 
   async #submitAll(): Promise<void> {
-    const { runs, seed } = this.#options
+    const { runs, seed, openRuns = 40 } = this.#options
     for (let index = 0; index < runs; index++) {
-      await this.#untilFinished(index - window)
+      await this.#untilFinished(index - openRuns)
       await this.#submitter.submit(planRun(seed, index))
     }
   }
