@@ -18,19 +18,15 @@ test('the broker expects a heartbeat every second from each worker and scheduler
   await expect.poll(listHeartbeats).toEqual(members.map(() => 1))
 })
 
-test.each(['killed', 'frozen', 'cut_off_broker'] as const)(
-  'what a worker ran that is %s runs elsewhere, and ends also when the first one comes back',
-  async (departure) => {
-    await takeovers.ofWorker(departure)
-  },
-)
+// A freeze is the hardest case: only missed heartbeats reveal it, and the process comes back with what it held.
+// takeover.slow.ts also kills processes and cuts them off.
+test('what a frozen worker ran runs elsewhere, and ends also when the first one comes back', async () => {
+  await takeovers.ofWorker('frozen')
+})
 
-test.each(['killed', 'frozen', 'cut_off_broker', 'cut_off_database'] as const)(
-  'runs of a scheduler that is %s go on under another one, and end also when the first one comes back',
-  async (departure) => {
-    await takeovers.ofScheduler(departure)
-  },
-)
+test('runs of a frozen scheduler go on under another one, and end also when the first one comes back', async () => {
+  await takeovers.ofScheduler('frozen')
+})
 
 test('after all of it every run has ended right, every operator has taken effect once, and nothing is left behind', async () => {
   expect((await takeovers.prove()).violations).toEqual([])
