@@ -1,5 +1,5 @@
 /** RabbitMQ 4.2, set up with the commands of docs/operations/services.md. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Celeriac } from '@celeriac/tasks'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -8,22 +8,13 @@ import { finalStates } from '../support/api-client.ts'
 import { OwnPostgres } from '../support/own-postgres.ts'
 import { OwnRabbitCluster } from '../support/own-rabbit-cluster.ts'
 import { Platform } from '../support/platform.ts'
-import { root } from '../support/processes.ts'
+import { readDocumentedCommands } from './documented-set-up.ts'
 
 const patience = { timeout: 120 }
 let cluster: OwnRabbitCluster
 let postgres: OwnPostgres
 let platform: Platform
 let app: Celeriac
-
-/** Returns the arguments of each `rabbitmqctl` command that the guide's set-up shows. */
-function readDocumentedCommands(): string[][] {
-  const page = readFileSync(join(root, 'docs/operations/services.md'), 'utf8')
-  const section = page.slice(page.indexOf('### Set up a cluster'), page.indexOf('### Convert existing'))
-  return [...section.replaceAll('\\\n', '').matchAll(/^rabbitmqctl (.*)$/gm)].map(([, line]) =>
-    line.match(/'[^']*'|\S+/g).map((word) => word.replaceAll("'", '').replace(/^USER$/, 'guest')),
-  )
-}
 
 beforeAll(async () => {
   postgres = await OwnPostgres.start()
