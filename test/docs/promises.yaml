@@ -38,8 +38,8 @@ pages:
           - packages/engine/test/children/child-recovery.itest.ts > the next scheduler cancels the child of a cancelled parent
       - says: [A lost worker or scheduler, A worker dies, A scheduler dies]
         tests:
-          - test/outage/takeover.outage.ts > what a worker ran that is %s runs elsewhere, and ends also when the first one comes back
-          - test/outage/takeover.outage.ts > runs of a scheduler that is %s go on under another one, and end also when the first one comes back
+          - test/outage/takeover.outage.ts > what a frozen worker ran runs elsewhere, and ends also when the first one comes back
+          - test/outage/takeover.outage.ts > runs of a frozen scheduler go on under another one, and end also when the first one comes back
           - test/outage/takeover.outage.ts > after all of it every run has ended right, every operator has taken effect once, and nothing is left behind
           - packages/executors/test/local/python.itest.ts > when Node is killed, no Python process stays behind
           - packages/engine/test/partitions/event-consumers.test.ts > an idle partition that the broker has passed on reaches its next owner within a second
@@ -124,7 +124,7 @@ pages:
           - packages/engine/test/partitions/step-down.itest.ts > its partitions go to the peer, what it had in doubt changes nothing, and it takes part again
       - says: [One of three RabbitMQ nodes]
         tests:
-          - test/outage/broker-cluster.outage.ts > with node %i killed, all work goes on and new processes start
+          - test/outage/broker-cluster.outage.ts > with a node killed, all work goes on and new processes start
           - test/outage/broker-cluster.outage.ts > nothing that was accepted is lost, and the queues that were made meanwhile have all three members
       - says: [The database is down]
         tests:
@@ -147,7 +147,7 @@ pages:
           - packages/engine/test/runs/poison.itest.ts > an outcome that the database refuses is parked, and its operator fails instead of waiting for ever
       - says: [RabbitMQ notices]
         tests:
-          - test/outage/takeover.outage.ts > what a worker ran that is %s runs elsewhere, and ends also when the first one comes back
+          - test/outage/takeover.outage.ts > what a frozen worker ran runs elsewhere, and ends also when the first one comes back
           - test/docs/security.test.ts > by default a %s listens on loopback at %i, and sends a heartbeat every second
           - test/outage/takeover.outage.ts > the broker expects a heartbeat every second from each worker and scheduler that consumes
           - packages/engine/test/partitions/event-consumers.test.ts > with %i partitions, an idle one that a dead scheduler has just listed is taken over at beat %i
@@ -684,7 +684,7 @@ pages:
           - packages/queue/test/outbox/outbox.itest.ts > a program that stops right after its commit sends the call first
       - says: [A row is deleted after]
         tests:
-          - packages/queue/test/outbox/outbox-kills.journey.ts > while callers and four workers are killed, exactly the committed calls run
+          - packages/queue/test/outbox/outbox-kills.journey.ts > while a caller and workers are killed, exactly the committed calls run
       - says: [Calls wait in the table]
         tests:
           - packages/queue/test/outbox/outbox.itest.ts > a delayed call waits in the table until it is due, on %s
