@@ -17,6 +17,8 @@ export interface ConsoleOptions {
   readonly look?: Look
   /** Another name of the server's host, which only the browser knows. */
   readonly host?: string
+  /** The pages that axe-core has scanned. If it is given, `findings` scans each page only once. */
+  readonly scanned?: Set<string>
 }
 
 /** Without these flags the browser looks for its maker's servers. */
@@ -44,8 +46,16 @@ export class Console {
   readonly faults: string[] = []
   /** The end of the first address, which signs in. */
   #link: string
+  readonly #scanned: Set<string> | undefined
 
-  private constructor(server: string, context: BrowserContext, page: Page, link: string) {
+  private constructor(
+    server: string,
+    context: BrowserContext,
+    page: Page,
+    link: string,
+    scanned?: Set<string>,
+  ) {
+    this.#scanned = scanned
     this.#link = `#link=${link}`
     this.server = server
     this.context = context
@@ -54,7 +64,10 @@ export class Console {
   }
 
   /** A browser of its own. Its first page signs in by a link, as `celeriac console` prints it. */
-  static async open(browser: Browser, { server, token, look = {}, host }: ConsoleOptions): Promise<Console> {
+  static async open(
+    browser: Browser,
+    { server, token, look = {}, host, scanned }: ConsoleOptions,
+  ): Promise<Console> {
     const { language = 'en', theme = 'light', width = 1_280 } = look
     const context = await browser.newContext({
       viewport: { width, height: 800 },
@@ -77,7 +90,7 @@ export class Console {
       headers: { authorization: `Bearer ${token}` },
     })
     const { link } = (await answer.json()) as { link: string }
-    return new Console(address.href.replace(/\/$/, ''), context, await context.newPage(), link)
+    return new Console(address.href.replace(/\/$/, ''), context, await context.newPage(), link, scanned)
   }
 
   async goto(path: string): Promise<Page> {
@@ -97,15 +110,7 @@ export class Console {
 
   /** What is wrong with the page: findings of axe-core, sideways scrolling, and faults since the last time. */
   async findings(): Promise<readonly string[]> {
-    if (!(await this.page.evaluate<boolean>(`'axe' in window`))) await this.page.evaluate(axe.source)
-    // Every rule runs, but describing and transferring the elements that pass would take longer than checking them.
-    const violations = await this.page.evaluate<axe.Result[]>(
-      `axe.run(document, {
-        runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
-        resultTypes: ['violations'],
-        selectors: false,
-      }).then(({ violations }) => violations)`,
-    )
+    const violations = (await this.#needsScan()) ? await this.#scan() : []
     const isTooWide = await this.page.evaluate<boolean>(
       `[document.documentElement, document.querySelector('main')].some((each) => each?.scrollWidth > each?.clientWidth)`,
     )
@@ -119,6 +124,30 @@ export class Console {
 
   close(): Promise<void> {
     return this.context.close()
+  }
+
+  async #needsScan(): Promise<boolean> {
+    if (this.#scanned === undefined) return true
+    // The sign-in form has no address of its own. Elsewhere, the second segment is the id of what the page shows.
+    const isSignIn = (await this.page.getByRole('form', { name: 'Sign in' }).count()) > 0
+    const name = isSignIn
+      ? 'sign-in'
+      : new URL(this.page.url()).pathname.replace(/^(\/[^/]+)\/[^/]+/, '$1/ID')
+    const isNew = !this.#scanned.has(name)
+    this.#scanned.add(name)
+    return isNew
+  }
+
+  async #scan(): Promise<axe.Result[]> {
+    if (!(await this.page.evaluate<boolean>(`'axe' in window`))) await this.page.evaluate(axe.source)
+    // Every rule runs, but describing and transferring the elements that pass would take longer than checking them.
+    return this.page.evaluate<axe.Result[]>(
+      `axe.run(document, {
+        runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
+        resultTypes: ['violations'],
+        selectors: false,
+      }).then(({ violations }) => violations)`,
+    )
   }
 
   #watch(page: Page): void {

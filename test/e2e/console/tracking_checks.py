@@ -1,4 +1,4 @@
-"""The Python side of tracking.journey.ts."""
+"""The Python side of tracking.slow.ts and scenarios/tracking.ts."""
 
 import sys
 
@@ -7,7 +7,7 @@ from resumable_network import make_points, train
 
 from celeriac import Client, StepContext
 
-check, run_id = sys.argv[1:]
+check, run_id = sys.argv[1:3]
 run = Client().get_run(run_id)
 
 if check == "resumed":
@@ -23,7 +23,7 @@ if check == "resumed":
     )
 else:
     curves = run.curves("draw")
-    assert curves["long"] == {step: step / 2 for step in range(60_000)}
+    assert curves["long"] == {step: step / 2 for step in range(int(sys.argv[3]))}
     print(
         *(
             each._repr_html_() or ""

@@ -1,15 +1,16 @@
 /** From data to a prediction, by the pages alone. */
-import { dataSet } from '@celeriac/testkit'
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import type { Browser } from 'playwright-core'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { finalStates } from '../../support/api-client.ts'
 import { Console, startBrowser } from '../../support/browser.ts'
 import { python } from '../../support/credit-evaluation.ts'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'
+import { trainByForm, uploadDataSet } from './scenarios/models.ts'
+import { openConsole } from './scenarios/scene.ts'
 
 let platform: Platform
 let browser: Browser
@@ -19,45 +20,14 @@ beforeAll(async () => {
     Platform.create('embedded').then((created) => created.start()),
     startBrowser(),
   ])
-  await platform.api.uploadFile('id=7&name=iris', dataSet('iris'))
 })
 afterAll(async () => {
   await browser?.close()
   await platform?.destroy()
 })
 
-test('a model is trained by the form, promoted, and answers for a row', async () => {
-  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
-  const page = await console.goto('/train')
-  const form = page.getByRole('form', { name: 'Train a model' })
-  await form.getByRole('button', { name: /Choose a data set/ }).click()
-  await page.getByRole('option', { name: 'iris' }).click()
-  await form.getByRole('button', { name: /Choose the column to predict/ }).click()
-  await page.getByRole('listbox', { name: 'Target' }).getByRole('option').last().click()
-  await form.getByRole('button', { name: 'Train', exact: true }).click()
-  await page.getByRole('progressbar', { name: 'Done' }).waitFor({ timeout: 120_000 })
-  await page.getByRole('link', { name: 'iris, version 1' }).click()
-  await page.getByRole('button', { name: 'Promote' }).click()
-  const question = page.getByRole('dialog', { name: 'Promote version 1 of iris' })
-  await question.getByRole('button', { name: 'Promote' }).click()
-  await question.waitFor({ state: 'detached' })
-  await page.getByRole('region', { name: 'Versions' }).getByText('champion').waitFor()
-  await page.getByRole('link', { name: 'Try the model' }).click()
-  const row = page.getByRole('form', { name: 'One row' })
-  // A sample row that arrives while a field is being filled would be typed into.
-  await expect.poll(() => row.getByLabel('sepal_len').inputValue()).not.toBe('')
-  for (const [column, value] of Object.entries({
-    sepal_len: '5.1',
-    sepal_width: '3.5',
-    petal_len: '1.4',
-    petal_width: '0.2',
-  }))
-    await row.getByLabel(column).fill(value)
-  await row.getByRole('button', { name: 'Predict' }).click()
-  await page.getByRole('status', { name: 'Answer' }).getByText('Iris-setosa').first().waitFor()
-  expect(await console.findings()).toEqual([])
-  await console.close()
-})
+test('a model is trained by the form, promoted, and answers for a row', () =>
+  trainByForm({ platform, browser }))
 
 test('a token from the console or the command line predicts with that model, and does nothing else', async () => {
   const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
@@ -109,29 +79,8 @@ test('the iris pages show the flowers, cluster them, and name the cluster of ano
   await console.close()
 })
 
-test('an upload from the browser shows the errors of a bad file, and stores a good one', async () => {
-  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
-  const page = await console.goto('/datasets')
-  await page.getByRole('button', { name: 'Upload', exact: true }).click()
-  const dialog = page.getByRole('dialog', { name: 'Upload a data set' })
-  const upload = async (text: string) => {
-    const file = { name: 'pairs.csv', mimeType: 'text/csv', buffer: Buffer.from(text) }
-    await dialog.locator('input[type=file]').setInputFiles(file)
-    await dialog.getByRole('button', { name: 'Upload', exact: true }).click()
-  }
-  await upload('a,b\n1,2\n3,4\n5,6,7\n8,9\n')
-  await dialog.getByText('The file has an error').waitFor()
-  await upload('a,b\n1,2\n3,4\n')
-  await page.waitForURL(/\/datasets\/\d+/)
-  await page.getByRole('heading', { name: 'pairs' }).waitFor()
-  await console.close()
-})
-
-async function openConsole(): Promise<Console> {
-  const console = await Console.open(browser, { server: platform.api.url, token: 'test-token' })
-  onTestFinished(() => console.close())
-  return console
-}
+test('an upload from the browser shows the errors of a bad file, and stores a good one', () =>
+  uploadDataSet({ platform, browser }))
 
 test('a drifted model is replaced by one that needs another column, with a warning before each move', async () => {
   const lines = Array.from(
@@ -150,7 +99,7 @@ test('a drifted model is replaced by one that needs another column, with a warni
     return platform.api.request('POST', '/api/v1/models/loans/predict', body)
   }
   expect((await predict(1_000)).status).toBe(200)
-  const console = await openConsole()
+  const console = await openConsole({ platform, browser })
   const page = await console.goto('/')
   await page.getByRole('link', { name: 'See the drift' }).click()
   await page.getByText('shifted').first().waitFor()
@@ -207,7 +156,7 @@ rows.assign(score=model.predict_proba(rows)[:, 0]).to_csv(sys.argv[2], index=Fal
 test('a model file is uploaded with its options and a sample', async () => {
   const files = ['churn.joblib', 'rows.csv'].map((name) => join(platform.scratchDir, name))
   await promisify(execFile)(python, ['-c', saveModel, ...files])
-  const console = await openConsole()
+  const console = await openConsole({ platform, browser })
   const page = await console.goto('/models')
   await page.getByRole('button', { name: 'Upload a model' }).click()
   const dialog = page.getByRole('dialog')

@@ -7,6 +7,7 @@ import { Console, startBrowser } from '../../support/browser.ts'
 import { registerDag } from '../../support/editor.ts'
 import { inProcessCli } from '../../support/in-process-cli.ts'
 import { Platform } from '../../support/platform.ts'
+import { button, countStates, patience, rerunFailedDays } from './scenarios/dag-page.ts'
 
 let platform: Platform
 let browser: Browser
@@ -20,7 +21,6 @@ afterAll(async () => {
   await platform?.destroy()
 })
 
-const patience = { timeout: 120_000, interval: 250 }
 const open = (): Promise<Console> =>
   Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
 const get = <T>(path: string): Promise<T> => platform.api.json('GET', `/api/v1/${path}`)
@@ -28,81 +28,9 @@ const post = (path: string, body: object) =>
   platform.api.json('POST', `/api/v1/${path}`, JSON.stringify(body))
 const field = (page: Page, name: string): Locator =>
   page.getByLabel(name, { exact: true }).and(page.locator('input, textarea'))
-const button = (within: Page | Locator, name: string | RegExp): Locator =>
-  within.getByRole('button', { name, exact: true })
 
-async function countStates(dag: string): Promise<Record<string, number>> {
-  const counts: Record<string, number> = {}
-  for (const { state } of (await get<DagGridView>(`dags/${dag}/grid`)).items)
-    counts[state] = (counts[state] ?? 0) + 1
-  return counts
-}
-
-/** With `fail: 1`, the first attempt of `load` fails and a rerun succeeds. */
-const sales = `schedule: '0 2 * * *'
-parameters: { fail: 0 }
-dag:
-  operator_rels: { load: [publish] }
-  operator_details:
-    load:
-      algo_name: algo_local_test_fail
-      retries: 0
-      params: { fail_attempts: '\${{ parameters.fail }}', message: the warehouse is down }
-    publish: { wait: 0s }
-`
-
-test('the 16 failed days among 54 are found and rerun in three clicks', async () => {
-  await registerDag(platform.api, 'sales', sales)
-  const ranges = [
-    ['01-01', '01-09', 0],
-    ['01-10', '01-15', 1],
-    ['01-16', '02-04', 0],
-    ['02-05', '02-14', 1],
-    ['02-15', '02-23', 0],
-  ]
-  for (const [from, to, fail] of ranges)
-    await post('dags/sales/backfill', {
-      from: `2024-${from}`,
-      to: `2024-${to}`,
-      parameters: { fail },
-      max_active: 8,
-    })
-  await expect.poll(() => countStates('sales'), patience).toEqual({ succeeded: 38, failed: 16 })
-  const plan = await inProcessCli(platform, 'dags', 'rerun', 'sales', '--from', '2024-02-01', '--plan')
-  expect(plan.stdout).toContain('plan (nothing was changed): 10 rerun')
-
-  const console = await open()
-  const page = await console.goto('/dags')
-  await page.getByRole('link', { name: /^Feb 14, 2024 02:00:00 · failed/ }).waitFor()
-  expect(await console.findings()).toEqual([])
-  await page.getByRole('link', { name: 'sales', exact: true }).click()
-  await page.getByText('54 runs').waitFor()
-
-  // The keyboard goes from the head of the latest run to the latest failure, which opens with its error and log.
-  await page.getByRole('grid').focus()
-  for (const key of [...Array<string>(9).fill('ArrowLeft'), 'ArrowDown', 'ArrowDown', 'Enter'])
-    await page.keyboard.press(key)
-  const panel = page.getByRole('complementary', { name: 'Details of the cell' })
-  await panel.getByText('Feb 14, 2024 02:00:00 · v1').waitFor()
-  await panel.getByText('the warehouse is down').first().waitFor()
-  await panel.getByRole('searchbox').waitFor()
-  expect(await console.findings()).toEqual([])
-  await page.keyboard.press('Escape')
-
-  await button(page, 'Rerun 16 failed').click()
-  await page.getByText('will rerun').first().waitFor()
-  expect(await console.findings()).toEqual([])
-  await button(page, 'Rerun 16 runs').dblclick()
-  await page.getByText('16 runs were started again.').waitFor()
-  await page.locator('button:focus', { hasText: 'Done' }).waitFor()
-  await page.keyboard.press('Escape')
-  await expect.poll(() => countStates('sales'), patience).toEqual({ succeeded: 54 })
-  await page
-    .getByRole('gridcell', { name: /^load · Feb 14, 2024 02:00:00 · succeeded · .* · attempt 2$/ })
-    .waitFor()
-  expect(await console.findings()).toEqual([])
-  await console.close()
-})
+test('the 16 failed days among 54 are found and rerun in three clicks', () =>
+  rerunFailedDays({ platform, browser }))
 
 const asks = (operator: string): string =>
   `schedule: '0 2 * * *'\ndag:\n  operator_details:\n    ${operator}: { wait: approval }\n`
@@ -117,7 +45,7 @@ test('a backfill shows its plan, starts, loses some runs to a bulk cancel, and i
   await dialog.getByLabel('To', { exact: true }).fill('2024-01-06')
   await button(page, 'Show the plan').click()
   await page.getByText('Due times: 6. To run: 6. Kept: 0.').waitFor()
-  expect(await countStates('asks')).toEqual({})
+  expect(await countStates(platform, 'asks')).toEqual({})
   expect(await console.findings()).toEqual([])
   await button(page, 'Start 6 runs').click()
   await page.getByText('0 of 6 finished').waitFor()
@@ -130,7 +58,7 @@ test('a backfill shows its plan, starts, loses some runs to a bulk cancel, and i
   await page.getByText('3 of 6 finished').waitFor()
   await button(page, 'Cancel the backfill').click()
   await button(dialog, 'Cancel the backfill').click()
-  await expect.poll(() => countStates('asks'), patience).toEqual({ cancelled: 6 })
+  await expect.poll(() => countStates(platform, 'asks'), patience).toEqual({ cancelled: 6 })
   await page.getByRole('progressbar').waitFor({ state: 'detached' })
   expect(await console.findings()).toEqual([])
   await console.close()
@@ -152,7 +80,7 @@ test('older runs load on request, and only the cells in view exist', async () =>
   await page.getByText('10 runs', { exact: true }).waitFor()
   const cancelled = await inProcessCli(platform, 'dags', 'cancel', 'long', '--from', '2024-04-01')
   expect(cancelled).toMatchObject({ code: 0, stdout: expect.stringContaining('29 cancelled') })
-  expect(await countStates('long')).toEqual({ cancelled: 29, queued: 71 })
+  expect(await countStates(platform, 'long')).toEqual({ cancelled: 29, queued: 71 })
   await console.close()
 })
 

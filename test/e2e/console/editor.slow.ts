@@ -5,6 +5,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Console, startBrowser } from '../../support/browser.ts'
 import { newestOf, operatorNamed, publish, registerDag, runTrial } from '../../support/editor.ts'
 import { Platform } from '../../support/platform.ts'
+import {
+  keepDraftThroughReload,
+  keptDrafts,
+  openDag,
+  setTrees,
+  showMarkupInEditor,
+  trees,
+} from './scenarios/editor.ts'
 
 let platform: Platform
 let browser: Browser
@@ -24,56 +32,8 @@ afterAll(async () => {
   await platform?.destroy()
 })
 
-/** A DAG of this name, opened by somebody with a browser of their own. */
-async function open(id: string): Promise<Console> {
-  const console = await Console.open(browser, { server: platform.schedulers[0]!.url, token: 'test-token' })
-  await console.goto(`/dags/${encodeURIComponent(id)}`)
-  await console.page.locator('.react-flow__node').first().waitFor()
-  return console
-}
-
-const trees = (page: Page) => page.getByRole('textbox', { name: 'Trees' })
-async function setTrees(page: Page, count: string): Promise<void> {
-  await operatorNamed(page, 'GBDT').click()
-  await trees(page).fill(count)
-  await page.getByText('draft, not published', { exact: true }).waitFor()
-}
-
-/** How many documents this browser keeps that are on no server. */
-const keptDrafts = (page: Page): Promise<number> =>
-  page.evaluate<number>(`new Promise((resolve, reject) => {
-    const opening = indexedDB.open('celeriac-drafts')
-    opening.onerror = () => reject(opening.error)
-    opening.onsuccess = () => {
-      const counting = opening.result.transaction('drafts').objectStore('drafts').count()
-      counting.onerror = () => reject(counting.error)
-      counting.onsuccess = () => {
-        opening.result.close()
-        resolve(counting.result)
-      }
-    }
-  })`)
-
-test('an unsaved change survives a reload, and is published with the settings made after it', async () => {
-  const { id } = await registerDag(platform.api, 'reloaded', creditDocument())
-  const console = await open(id)
-  const { page } = console
-  await setTrees(page, '17')
-  await expect.poll(() => keptDrafts(page)).toBe(1)
-  await page.reload()
-  await page.getByText('Your changes from').waitFor()
-  await operatorNamed(page, 'GBDT').click()
-  await expect.poll(() => trees(page).inputValue()).toBe('17')
-  expect((await newestOf(platform.api, id)).version).toBe(1)
-  await page.getByRole('tab', { name: 'Settings' }).click()
-  await page.getByRole('combobox', { name: 'Executor' }).selectOption('dc')
-  await page.getByRole('textbox', { name: 'Compute platform' }).fill('lab')
-  await publish(page, 2)
-  const { source } = await newestOf(platform.api, id)
-  for (const line of ['n_estimators: 17', 'executor: dc', 'platform: lab']) expect(source).toContain(line)
-  expect(await console.findings()).toEqual([])
-  await console.close()
-})
+test('an unsaved change survives a reload, and is published with the settings made after it', () =>
+  keepDraftThroughReload({ platform, browser }))
 
 test('a long document with a short edge opens without a worker, and a change leaves all other bytes', async () => {
   const source = `${'# A long preface.\n'.repeat(6_000)}dag:
@@ -89,7 +49,7 @@ test('a long document with a short edge opens without a worker, and a change lea
       params: { n_estimators: 5, y_col: next_month }
 `
   const { id } = await registerDag(platform.api, 'long', source)
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   await expect.poll(() => page.locator('.react-flow__edge').count()).toBe(1)
   expect(page.workers()).toHaveLength(0)
@@ -178,7 +138,7 @@ async function writeShared(keys: string, cap: number, floor: number): Promise<st
 
 test('publishing after somebody else merges keys and code, and asks where changes overlap', async () => {
   const { id } = await registerDag(platform.api, 'shared', await writeShared('', 1, 1))
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   await press(page, 'YAML')
   await page.getByRole('textbox', { name: 'Document as YAML' }).fill(await writeShared('timeout: 1h', 2, 1))
@@ -225,7 +185,7 @@ test('publishing after somebody else merges keys and code, and asks where change
 
 test('a draft moves to a second tab with its base, and outlives its DAG', async () => {
   const { id } = await registerDag(platform.api, 'tabs', await writeShared('', 1, 1))
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   await registerDag(platform.api, 'tabs', await writeShared('cache: true', 1, 1))
   const other = await console.tab(`/dags/${id}?view=text`)
@@ -249,7 +209,7 @@ test('a draft moves to a second tab with its base, and outlives its DAG', async 
 
 test('a document comes back byte for byte after a move that was undone', async () => {
   const { id } = await registerDag(platform.api, 'untouched', creditDocument())
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   const operator = operatorNamed(page, 'GBDT')
   const { x, y, width, height } = (await operator.boundingBox())!
@@ -270,44 +230,11 @@ test('a document comes back byte for byte after a move that was undone', async (
   await console.close()
 })
 
-test('names and values full of HTML stay text', async () => {
-  const html = '<img src=x onerror=alert(1)>'
-  const source = creditDocument()
-    .replaceAll('cn_name: GBDT', `cn_name: "${html}"`)
-    .replaceAll('y_col: next_month', `y_col: "${html}"`)
-  const { id } = await registerDag(platform.api, html, source)
-  const console = await open(id)
-  const { page } = console
-  const alerts: string[] = []
-  page.on('dialog', (dialog) => {
-    alerts.push(dialog.message())
-    void dialog.dismiss()
-  })
-  await page.getByRole('heading', { level: 1, name: html }).waitFor()
-  await operatorNamed(page, html).click()
-  await page.getByRole('region', { name: `Operator ${html}` }).waitFor()
-  await expect.poll(() => page.getByRole('combobox', { name: 'Label column' }).inputValue()).toBe(html)
-  const found: string[] = []
-  const text = page.getByRole('textbox', { name: 'Document as YAML' })
-  const views = {
-    List: page.getByRole('table', { name: 'Operators' }),
-    YAML: text,
-    'Canvas and YAML': text,
-    Canvas: page.locator('[data-canvas]'),
-  }
-  for (const [view, shown] of Object.entries(views)) {
-    await page.getByRole('button', { name: view, exact: true }).click()
-    await shown.getByText(html).first().waitFor()
-    found.push(...(await console.findings()))
-  }
-  expect(await page.locator('img[src=x]').count()).toBe(0)
-  expect([...found, ...alerts]).toEqual([])
-  await console.close()
-})
+test('names and values full of HTML stay text', () => showMarkupInEditor({ platform, browser }))
 
 test('the page checks parameters by itself when the server does not answer', async () => {
   const { id } = await registerDag(platform.api, 'checked', creditDocument())
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   await page.route('**/api/v1/dags/validate', () => undefined)
   await operatorNamed(page, 'GBDT').click()
@@ -345,7 +272,7 @@ test('the upload dialog renames a column of a file with a title and a repeated n
 
 test('a draft is no longer listed if its tab was left just after publishing', async () => {
   const { id } = await registerDag(platform.api, 'left', `name: left\n${pause}`)
-  const console = await open(id)
+  const console = await openDag({ platform, browser }, id)
   const { page } = console
   await page.getByRole('textbox', { name: 'Owner' }).fill('risk-desk')
   await expect.poll(() => keptDrafts(page)).toBe(1)

@@ -1,0 +1,23 @@
+/** The console tutorial, with a scan by axe-core at every step. */
+import type { Browser } from 'playwright-core'
+import { afterAll, beforeAll, test } from 'vitest'
+import { startBrowser } from '../../support/browser.ts'
+import { Platform } from '../../support/platform.ts'
+import { checkTutorial } from './scenarios/tutorial.ts'
+
+let platform: Platform
+let browser: Browser
+
+beforeAll(async () => {
+  ;[platform, browser] = await Promise.all([
+    Platform.create('embedded').then((created) => created.start()),
+    startBrowser(),
+  ])
+})
+afterAll(async () => {
+  await browser?.close()
+  await platform?.destroy()
+})
+
+test('the tutorial leads to a served model without a finding, and names only controls on its way', () =>
+  checkTutorial({ platform, browser }))
