@@ -1,8 +1,9 @@
-import { dataSet } from '@celeriac/testkit'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
+import { uploadCredit } from '../support/credit-data.ts'
 import { features, scikitLearn, tableOf } from '../support/credit-evaluation.ts'
 import { Platform, type Mode } from '../support/platform.ts'
+import { checkCanonicalRun } from './canonical-run.ts'
 
 /** Split by ID % 5, standardize, both models, their evaluations: the golden numbers of scikit-learn 1.9.1 and 1.6.1. */
 const golden = `
@@ -45,12 +46,14 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
 
   beforeAll(async () => {
     platform = await (await Platform.create(mode)).start()
-    await platform.api.uploadFile(
-      'id=40&name=credit&rename=default.payment.next.month:next_month',
-      dataSet('UCI_Credit_Card'),
-    )
+    await uploadCredit(platform.api)
   })
   afterAll(() => platform?.destroy())
+
+  // canonical.e2e.ts has the other mode.
+  if (mode === 'embedded')
+    test('the canonical document runs verbatim, and its evaluation is what scikit-learn says of the same split', () =>
+      checkCanonicalRun(platform))
 
   test('the golden numbers hold through the platform', async () => {
     const { id } = await platform.api.submit(golden)
