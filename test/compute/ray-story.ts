@@ -13,7 +13,7 @@ export interface Exchange {
   readonly text: string
 }
 
-/** What a real Ray answered to the story. `ray.journey.ts` writes it anew when RECORD_RAY is set. */
+/** What a real Ray answered to the story. `ray.slow.ts` writes it anew when RECORD_RAY is set. */
 export const recordingPath = join(import.meta.dirname, 'ray-exchanges.json')
 
 /** A server on loopback for the time of a test. Resolves with its address. */
