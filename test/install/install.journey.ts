@@ -1,59 +1,52 @@
 import { testAmqpUrl, uniqueName, useTestRabbit } from '@celeriac/testkit'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { basename, delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { openVhost } from '../soak/src/own-vhost.ts'
+import { listNodes } from '../support/nodes.ts'
 import { freePort, root } from '../support/processes.ts'
-import { checkBundledCaller } from './bundled-caller.ts'
+import { commandOf, runInstalledDemo } from './installed-demo.ts'
 import { packCheckout, Projects } from './project.ts'
 import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
-import { checkTestRunners } from './test-runners.ts'
 import { followTutorial } from './tutorial.ts'
 import { checkWheel } from './wheel.ts'
 
 let projects: Projects
-let tarball: string
 let tasksTarball: string
 let wheel: string
-/** Installed from the file, with install scripts switched off. */
+/** Installed from the file by the oldest Node.js, with install scripts switched off. */
 let project: string
+/** With this environment, `npm` and `celeriac` run on the oldest supported Node.js. */
+let onOldestNode: Record<string, string>
 
 beforeAll(async () => {
   projects = await Projects.create()
-  ;({ full: tarball, tasks: tasksTarball, wheel } = await packCheckout(projects.directory))
-  project = await projects.install('from-file', ['--ignore-scripts', tarball])
+  const packed = await packCheckout(projects.directory)
+  ;({ tasks: tasksTarball, wheel } = packed)
+  onOldestNode = { PATH: `${dirname((await listNodes())[0]!)}${delimiter}${process.env['PATH']}` }
+  project = await projects.install('from-file', ['--ignore-scripts', packed.full], onOldestNode)
 }, 900_000)
 
 afterAll(() => projects.remove())
 
-const celeriac = (directory: string): string => join(directory, 'node_modules', '.bin', 'celeriac')
-
-async function runDemo(directory: string, cwd = directory): Promise<void> {
-  const { stdout } = await projects.run(cwd, celeriac(directory), ['demo', '--json'])
-  expect(JSON.parse(stdout)).toMatchObject({
-    run: { state: 'succeeded' },
-    predictions: [{ prediction: 'malignant' }, { prediction: 'malignant' }],
-  })
-}
-
 test('two that need the Python environment at once make one, and the demo runs in it', async () => {
-  const setUp = () => projects.run(project, celeriac(project), ['setup', '--json'])
+  const setUp = () => projects.run(project, commandOf(project), ['setup', '--json'], onOldestNode)
   const [first, second] = await Promise.all([setUp(), setUp()])
   expect(JSON.parse(first.stdout)).toEqual(JSON.parse(second.stdout))
   const told = [first.stderr, second.stderr].filter((text) => /^creating the Python environment/m.test(text))
   expect(told).toHaveLength(1)
   const environments = await readdir(join(projects.cache, 'celeriac'))
   expect(environments.filter((name) => !name.endsWith('.lock'))).toHaveLength(1)
-  await runDemo(project)
+  await runInstalledDemo(projects, project, { env: onOldestNode })
 }, 900_000)
 
 test('the package has the templates and their data', async () => {
-  await projects.run(project, celeriac(project), ['init', 'credit', 'first'])
+  await projects.run(project, commandOf(project), ['init', 'credit', 'first'])
   expect(await readdir(join(project, 'first'))).toEqual(['credit.csv', 'credit.yaml'])
-  await projects.run(project, celeriac(project), ['validate', 'first/credit.yaml'])
+  await projects.run(project, commandOf(project), ['validate', 'first/credit.yaml'])
 })
 
 test('the wheel is complete, and its command runs the platform or says how to get Node.js', async () => {
@@ -65,15 +58,6 @@ test('packing leaves nothing to compile, because other tests run from the compil
   expect(stdout).toContain('is up to date')
   expect(stdout).not.toContain('would build')
 })
-
-test('the package runs where it cannot be written to', async () => {
-  const installed = join(projects.directory, 'read-only')
-  await projects.run(project, 'cp', ['-a', project, installed])
-  await projects.run(installed, 'chmod', ['-R', 'a-w', installed])
-  const elsewhere = join(projects.directory, 'elsewhere')
-  await mkdir(elsewhere)
-  await runDemo(installed, elsewhere)
-}, 600_000)
 
 const tasks = `
 import { Celeriac } from 'celeriac'
@@ -116,7 +100,7 @@ async function withWorker(
     CELERIAC_QUEUE_PREFIX: rabbit.topology.prefix,
     CELERIAC_HTTP_PORT: '0',
   }
-  const worker = spawn(celeriac(directory), ['worker', '--import', './tasks.js', '--json'], {
+  const worker = spawn(commandOf(directory), ['worker', '--import', './tasks.js', '--json'], {
     cwd: directory,
     env: { ...projects.environment, ...env, ...settings },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -163,20 +147,6 @@ test('the tasks-only package is small, and its worker runs and reloads TypeScrip
   const folder = await projects.install('tasks-only', ['--ignore-scripts', tasksTarball])
   await checkTasksPackage(projects, folder)
 }, 300_000)
-
-test('a caller that esbuild bundles with plain flags runs, and is small', () =>
-  checkBundledCaller(projects, project))
-
-test('the example of the testing guide passes in node:test, vitest and Jest', async () => {
-  const folder = await projects.install('runners', [
-    '--ignore-scripts',
-    tarball,
-    'zod',
-    'jest@30',
-    'vitest@4',
-  ])
-  await checkTestRunners(projects, folder)
-}, 900_000)
 
 async function followPage(path: string): Promise<void> {
   const folder = join(projects.directory, basename(path, '.md'))

@@ -22,11 +22,15 @@ export class Projects {
   }
 
   /** An empty project with these packages in it. */
-  async install(name: string, args: readonly string[]): Promise<string> {
+  async install(
+    name: string,
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+  ): Promise<string> {
     const project = join(this.directory, name)
     await mkdir(project)
     await writeFile(join(project, 'package.json'), '{ "private": true, "type": "module" }')
-    await this.run(project, 'npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...args])
+    await this.run(project, 'npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', ...args], env)
     return project
   }
 
