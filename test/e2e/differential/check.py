@@ -1,4 +1,4 @@
-"""The properties of differential.journey.ts. `python check.py SEED NAME…` runs them against the current server."""
+"""The properties of the differential tests. `python check.py SEED short|full NAME…` runs them against the current server."""
 
 import contextlib
 import datetime as dt
@@ -13,7 +13,7 @@ from pathlib import Path
 import draws
 import ports
 import walks
-from ways import call, client, compare, compare_every_way, differences, run_every_way
+from ways import IS_FULL, call, client, compare, compare_every_way, differences, run_every_way
 from witnesses import (
     begin,
     change,
@@ -29,6 +29,8 @@ from witnesses import (
 )
 
 from celeriac import DagError, dag, item, run_dag
+
+ITEMS = 4 if IS_FULL else 2
 
 
 def is_refused(value):
@@ -48,7 +50,7 @@ def is_refused(value):
 
 def arguments(r):
     values = [*map(evaluate, draws.draw_values(r))]
-    items = r.sample(values, 4)
+    items = r.sample(values, ITEMS)
     values += [value for value in map(evaluate, draws.UNUSUAL) if not is_refused(value)]
     hinted = [
         draws.SCALARS["whole float"](r),
@@ -95,7 +97,7 @@ def convert_value(value):
 
 def passed_values(r):
     sources = draws.draw_values(r)
-    items = r.sample(sources, 4)
+    items = r.sample(sources, ITEMS)
     scalars = [draw(r) for kind, draw in draws.SCALARS.items() if kind != "constant"]
     report = measure(scalars)
 
@@ -239,7 +241,7 @@ def compare_chains(r, is_exact):
             sources[at : at + 4],
             [
                 ([next(changes) for _ in range(4)], r.choice(draws.DISTURBANCES))
-                for _ in range(r.randint(2, 3))
+                for _ in range(r.randint(2, 3) if IS_FULL else 1)
             ],
         )
         for at in range(0, len(sources), 4)
@@ -369,7 +371,7 @@ def module_changes(r):
                     compare(f"{way}, {parts[1].format(n=n)}", seen, found)
 
 
-seed, *names = sys.argv[1:]
+seed, _size, *names = sys.argv[1:]
 for name in names:
     (vars(walks) | vars(ports) | globals())[name](random.Random(f"{seed} {name}"))
 if differences:

@@ -5,7 +5,7 @@ import itertools
 
 import draws
 import pandas as pd
-from ways import client, compare
+from ways import IS_FULL, client, compare
 from witnesses import describe_frame, emit, evaluate, look, make
 
 from celeriac import current_run, dag, item, ops, wait
@@ -68,6 +68,9 @@ def trigger_rules(r):
             and before in [("failed", "skipped"), ("failed", "allowed")]
         )
     ]
+    if not IS_FULL:
+        # Every verdict of every rule stays, and a fifth of the cases with a condition or a reference.
+        cases = cases[::2] + cases[1::10]
 
     @dag
     def ruled():

@@ -1,11 +1,14 @@
 """Runs a DAG in every way, and collects how each differs from calling its functions."""
 
 import difflib
+import sys
 
 from celeriac import Client, StepContext
 
 client = Client()
 differences = []
+# The short form has fewer items, links and combinations.
+IS_FULL = sys.argv[2] == "full"
 
 
 def call(function, *args, **keywords):
