@@ -33,5 +33,5 @@ test('the text classifier gives its own answers to requests and in batch scoring
   expect(rows.map(([, served]) => served)).toEqual(rows.map(([own]) => own))
 })
 
-test('register_model takes text, dicts, and the code of the script and its modules', () =>
-  runCheck(platform, 'registered'))
+test('register_model refuses a model that holds a secret of the environment', () =>
+  runCheck(platform, 'secret'))

@@ -14,6 +14,9 @@ beforeAll(async () => {
 })
 afterAll(() => platform?.destroy())
 
+test('register_model takes text, dicts, and the code of the script and its modules', () =>
+  runCheck(platform, 'registered'))
+
 test('the code of the guide works as written', () => runCheck(platform, 'guide'))
 
 test(

@@ -88,6 +88,10 @@ def registered(_):
         match=r"(?s)cannot score the rows.*returned_models.py, line \d+.*must be positive",
     ):
         model.predict({"review": "fine", "x": -1})
+
+
+def secret(_):
+    own, rows = Tariff(), pd.DataFrame({"review": ["fine"], "x": [1.0]})
     own.key = os.environ["TARIFF_API_KEY"] = "q8Zr4Lw1Xv7Tn3Ks9Hd2"
     with pytest.raises(CeleriacError, match="holds the value of TARIFF_API_KEY"):
         client.register_model("tariff", own, sample=rows)
