@@ -893,7 +893,7 @@ elsewhere:
       - packages/operators/tests/test_served_equals_trained.py > test_every_way_of_scoring_agrees_or_deploy_says_why
       - packages/operators/tests/test_random_chains.py > test_a_chain_answers_as_the_library_does
       - test/e2e/canonical.e2e.ts > models behind random chains answer raw rows as pandas and scikit-learn do
-      - test/e2e/credit-serving.journey.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
+      - test/e2e/canonical.e2e.ts > 1,000 rows, one by one over HTTP, get the probabilities that scikit-learn gives them
   - says: [The golden numbers hold]
     tests:
       - packages/operators/tests/test_golden_numbers_unit.py > test_standardized_logistic_regression
@@ -903,7 +903,7 @@ elsewhere:
       - packages/operators/tests/test_golden_numbers_unit.py > test_wine_quality
       - packages/operators/tests/test_golden_numbers_unit.py > test_iris_logistic_regression
       - packages/operators/tests/test_golden_numbers_unit.py > test_iris_k_means
-      - test/e2e/golden-numbers.journey.ts > the golden numbers hold through the platform
+      - test/smoke/main-job.smoke.ts > the credit DAG runs verbatim on an upload, and its evaluation is that of scikit-learn
   - says: [The table of ways to start a run is true]
     tests:
       - apps/scheduler/test/starts/limits.itest.ts > $limit
@@ -914,15 +914,15 @@ elsewhere:
       - apps/scheduler/test/starts/children.itest.ts > nested children get their items, and the overall limits do not hold them
   - says: [The main journeys through the console work]
     tests:
-      - test/e2e/console/editor-building.journey.ts > a DAG is built with the mouse, published and run
+      - test/e2e/console/editor-and-models.journey.ts > a DAG is built with the mouse, published and run
       - test/e2e/console/tutorial.journey.ts > the tutorial leads to a served model without a finding, and names only controls on its way
       - test/e2e/console/runs.journey.ts > a run is followed on its graph to its end; then its log, rows and charts are there
       - test/e2e/console/runs.journey.ts > what failed is a click away with its error and log, and is run again from there
       - test/e2e/console/runs.journey.ts > markup in logs, names, columns and cells stays text
-      - test/e2e/console/models.journey.ts > a model is trained by the form, promoted, and answers for a row
-      - test/e2e/console/models.journey.ts > an upload from the browser shows the errors of a bad file, and stores a good one
-      - test/e2e/console/dag-page.journey.ts > the 16 failed days among 54 are found and rerun in three clicks
-      - test/e2e/console/tasks-page.journey.ts > a failed Python task is found, its traceback is read, and its retry succeeds
+      - test/e2e/console/editor-and-models.journey.ts > a model is trained by the form, promoted, and answers for a row
+      - test/e2e/console/editor-and-models.journey.ts > an upload from the browser shows the errors of a bad file, and stores a good one
+      - test/e2e/console/runs.journey.ts > the 16 failed days among 54 are found and rerun in three clicks
+      - test/e2e/console/runs.journey.ts > a failed Python task is found, its traceback is read, and its retry succeeds
   - says: [The AMQP heartbeat thread keeps the connection of a busy worker]
     tests:
       - test/e2e/task-faults.e2e.ts > busy handlers and stray errors cost neither the worker nor its other tasks
@@ -994,7 +994,7 @@ elsewhere:
       - packages/queue/test/worker/plain/worker-death.journey.ts > the body of a chord runs once although workers die between its header tasks
       - packages/broker/test/redis-kills.journey.ts > a process on Redis that is killed after any of its commands loses no message and leaves no key
       - packages/broker/test/amqp-reconnect.itest.ts > nothing is lost and no consumer falls silent when the connection is cut 20 times
-  - says: ['A backup restores runs, data, models and the history']
+  - says: ['A backup restores runs, data and models']
     tests:
       - 'test/e2e/backup.journey.ts > %s: runs, data and models outlast their loss'
       - apps/cli/test/backup/backup.test.ts > the copy has what is finished, continued and removed while the database is dumped
@@ -1091,3 +1091,29 @@ elsewhere:
   - says: [Operators run on Ray]
     tests:
       - test/compute/ray.journey.ts > the canonical document gives on Ray what it gives locally, and the model deployed there is served
+  - says: ["In the console, users' text stays text, and sensitive outputs stay closed"]
+    tests:
+      - test/e2e/console/runs.journey.ts > markup stays text, on a phone and in Chinese too
+      - test/e2e/console/runs.journey.ts > a file is an attachment, and a viewer gets neither an object nor a sensitive file
+      - test/e2e/console/runs.journey.ts > its HTML and SVG never run in the console's origin, even at their own URLs
+      - test/e2e/console/runs.journey.ts > a notebook shows them, and no script runs in the notebook's origin
+      - test/e2e/console/runs.journey.ts > a failed attempt keeps them, and only admins see those of a sensitive operator
+      - test/e2e/console/editor-and-models.journey.ts > names and values full of HTML stay text
+  - says: [The editor loses no unsaved change]
+    tests:
+      - test/e2e/console/editor-and-models.journey.ts > an unsaved change survives a reload, and is published with the settings made after it
+  - says: [A registered model holds no secret]
+    tests:
+      - test/e2e/returned-models.journey.ts > register_model refuses a model that holds a secret of the environment
+  - says: [Changing the served version costs no request]
+    tests:
+      - test/e2e/canonical.e2e.ts > a new version, a canary of 10 %, a promotion and a rollback cost no request
+  - says: [Spark's stages are reported and can be cancelled]
+    tests:
+      - packages/executors/test/dc/stages.journey.ts
+  - says: [The Python locks install on the supported machines]
+    tests:
+      - apps/worker/test/python/locks.journey.ts
+  - says: [A worker and the modules that it loads share one copy of Celeriac]
+    tests:
+      - apps/cli/test/one-copy.itest.ts
