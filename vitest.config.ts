@@ -6,7 +6,8 @@ import { findTests } from './scripts/test/selection.mjs'
 // Unit tests never touch a service. Integration, end-to-end and chaos tests get their services' URLs from
 // scripts/test.mjs through the environment.
 const conditions = ['@celeriac/source']
-// V8 is tuned for programs that run for hours. In a test, optimizing and collecting early cost more than they save.
+// V8 is tuned for programs that run for hours. In a test, optimizing and collecting early cost more than they save:
+// these flags cut the CPU time of a test file with PGlite by a third. Only vitest's workers get them, and no service does.
 const shortRunFlags = [
   '--liftoff-only',
   '--initial-old-space-size=512',
@@ -14,8 +15,6 @@ const shortRunFlags = [
   '--no-memory-reducer',
   ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : []),
 ]
-// oxlint-disable-next-line node/no-process-env -- a setting of the tests, not of the product
-const nodeFlags = process.env['TEST_NODE_FLAGS'] ?? shortRunFlags.join(' ')
 const shared = {
   clearMocks: true,
   runner: join(import.meta.dirname, 'scripts/test/vitest-runner.mjs'),
@@ -33,7 +32,6 @@ const shared = {
   // The example of an own executor runs operators behind `nice -n 19`: beside other tests they would get next to nothing.
   env: {
     COMMAND_EXECUTOR_PREFIX: 'nice -n 1',
-    TEST_NODE_FLAGS: nodeFlags,
     // A test that opens an s3:// URL by mistake must not ask the machine's metadata service for credentials.
     AWS_EC2_METADATA_DISABLED: 'true',
     // Where the command line keeps contexts and logins: not those of whoever runs the tests.
@@ -92,12 +90,8 @@ export default defineConfig({
       project('interop', 1, sideBySide),
       project('chaos', 2, long),
       project('journey', 2, { ...long, ...ofPlatform }),
-      // These measure memory and handle large inputs, so their services run as users start them.
-      project('slow', 2, {
-        ...long,
-        execArgv: ['--liftoff-only'],
-        env: { ...shared.env, TEST_NODE_FLAGS: '' },
-      }),
+      // These measure memory, which larger heaps would distort.
+      project('slow', 2, { ...long, ...ofPlatform, execArgv: ['--liftoff-only'] }),
       // A cluster takes every core at times, which tests that depend on heartbeats would not bear beside them.
       project('compute', 3, { ...long, ...ofPlatform, maxWorkers: 1 }),
     ],

@@ -146,7 +146,9 @@ export async function writeChunks(options, setup) {
   // An import of `node:http` reads all of its exports, and since Node.js 22 its `WebSocket` loads a whole HTTP client.
   const requireBuiltins = (plugin) => {
     plugin.onResolve({ filter: /^[^.]/ }, ({ path, kind }) =>
-      (kind === 'require-call' && isBuiltin(path)) || path === 'node:http' ? { path, namespace: 'required' } : null,
+      (kind === 'require-call' && isBuiltin(path)) || path === 'node:http'
+        ? { path, namespace: 'required' }
+        : null,
     )
     plugin.onLoad({ filter: /./, namespace: 'required' }, ({ path }) => ({
       contents: `module.exports = process.getBuiltinModule('${path}')`,

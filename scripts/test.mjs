@@ -17,14 +17,14 @@ import { adviseOn, rankFiles, summarize } from './test/summary.mjs'
 import { ensureTools, optionalPrograms } from './test/tools.mjs'
 
 requireOperatorSystem('npm test')
-const { files, without, isStrict, isLarge, withChecks, minutes, next, tier } = await planOf(process.argv.slice(2))
+const { files, without, isStrict, isLarge, withChecks, minutes, next, tier } = await planOf(
+  process.argv.slice(2),
+)
 const parts = [...new Set(files.map(({ part }) => part))]
 const has = (...names) => names.some((name) => parts.includes(name))
 const takeMachineSeconds = startMeter(readMachineSeconds)
 const seed = seedOf(process.env)
-const howLong = minutes
-  ? `; about ${minutes} minutes on two cores, plus installing what is missing`
-  : ''
+const howLong = minutes ? `; about ${minutes} minutes on two cores, plus installing what is missing` : ''
 console.log(
   `Tests: ${parts.toSorted().join(', ')}${howLong}.\n` +
     `Property tests have the seed ${seed} (TEST_SEED). Other parts and options: npm test -- --help\n`,

@@ -10,7 +10,8 @@ import { optionalPrograms } from './tools.mjs'
 const minutes = { default: 4, ci: 30, full: 210 }
 
 const nextTier = {
-  default: 'Next: `npm test -- --ci` adds the integration tests, and `npm test -- PATH` runs all tests of one folder.',
+  default:
+    'Next: `npm test -- --ci` adds the integration tests, and `npm test -- PATH` runs all tests of one folder.',
   ci: 'Next: `npm run test:full` adds the long tests.',
 }
 
@@ -58,7 +59,9 @@ export async function planOf(args) {
   const chosenTiers = tiers.slice(values.slow ? 2 : 0, tiers.indexOf(tier) + 1)
   const files = (shard === undefined ? tests : selectShard(tests, shard))
     .filter((file) => chosenTiers.includes(file.tier))
-    .filter(({ part }) => (only === undefined ? paths.length === 0 || part !== 'other-node' : only.includes(part)))
+    .filter(({ part }) =>
+      only === undefined ? paths.length === 0 || part !== 'other-node' : only.includes(part),
+    )
     .filter((file) => paths.length === 0 || paths.some((path) => file.path.includes(path)))
   if (files.length === 0) end(2, `no test matches all of: ${args.join(' ')}`)
   if (values.list) {

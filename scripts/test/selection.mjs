@@ -23,7 +23,11 @@ export const parts = {
   e2e: { files: /\.e2e\.ts$/, what: 'the platform as users meet it' },
   interop: { files: /\.interop\.ts$/, what: 'with Python Celery' },
   python: { files: /^packages\/operators\/tests\/(.+\/)?test_\w+\.py$/, what: 'the Python package' },
-  chaos: { files: /\.(chaos|outage)\.ts$|^test\/(chaos|outage)\/.*\.slow\.ts$/, shards: 2, what: 'processes, servers and connections that break' },
+  chaos: {
+    files: /\.(chaos|outage)\.ts$|^test\/(chaos|outage)\/.*\.slow\.ts$/,
+    shards: 2,
+    what: 'processes, servers and connections that break',
+  },
   compute: { files: /^test\/compute\/.*\.(journey|slow)\.ts$/, shards: 2, what: 'Ray and Spark clusters' },
   journey: { files: /\.journey\.ts$/, what: 'browsers, object storage, installations, faults' },
   slow: { files: /\.slow\.ts$/, shards: 6, what: 'images, upgrades, fuzzing, large inputs' },
@@ -56,11 +60,7 @@ export function findTests(root) {
   const repeat = (pattern, tier) =>
     tests.filter(({ path }) => pattern.test(path)).map(({ path }) => ({ path, part: 'other-node', tier }))
   // The first of these covers the heartbeat thread, which depends on Node.js's sockets.
-  return [
-    ...tests,
-    ...repeat(/\/task-faults\.e2e\.ts$/, 'ci'),
-    ...repeat(/\.(i?test|smoke)\.ts$/, 'full'),
-  ]
+  return [...tests, ...repeat(/\/task-faults\.e2e\.ts$/, 'ci'), ...repeat(/\.(i?test|smoke)\.ts$/, 'full')]
 }
 
 /** Deals a part's files out in turn, so that each shard gets its share of a heavy folder. */

@@ -39,7 +39,8 @@ export function ensureTools(has, isStrict, tier) {
   if (isStrict && has('journey')) ensureCondaPackages('actionlint')
   return {
     env: has('compute', 'spark') ? ensureComputePlatforms() : {},
-    otherNodes: has('other-node') || isStrict ? ensureOtherNodes({ tier: has('other-node') ? tier : 'ci' }) : [],
+    otherNodes:
+      has('other-node') || isStrict ? ensureOtherNodes({ tier: has('other-node') ? tier : 'ci' }) : [],
   }
 }
 

@@ -44,7 +44,8 @@ test('npm test selects no part that needs a server, a browser or a cluster', asy
 })
 
 test('the two jobs of the GitHub workflow together run each test of CI once, and the checks', async () => {
-  const { options } = load(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).jobs.ci.strategy.matrix
+  const { options } = load(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).jobs.ci.strategy
+    .matrix
   const [first, second] = await Promise.all(options.map((each) => list('--ci', ...each.split(' '))))
   expect([...first, ...second].toSorted()).toEqual((await list('--ci')).toSorted())
   expect(options.filter((each) => each.includes('--checks'))).toHaveLength(1)

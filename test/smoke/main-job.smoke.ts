@@ -61,7 +61,10 @@ async function failAndRerun(platform) {
   const failed = await runDocument(platform, failingOnce)
   expect(failed).toMatchObject({
     state: 'failed',
-    byId: { flaky: { error: { message: expect.stringContaining('on purpose') } }, sum: { state: 'upstream_failed' } },
+    byId: {
+      flaky: { error: { message: expect.stringContaining('on purpose') } },
+      sum: { state: 'upstream_failed' },
+    },
   })
   await celeriac(platform, 'rerun', failed.id)
   await platform.api.waitFor(failed.id, ['succeeded'])
@@ -118,7 +121,10 @@ describe('with RabbitMQ, PostgreSQL, a scheduler and a worker', () => {
   beforeAll(async () => {
     platform = await Platform.create('distributed')
     const queues = ['celery', 'celeriac.local'].map((name) => `${platform.name}.${name}`)
-    await Promise.all([platform.startScheduler(), platform.startWorker(2, ['--import', tasks, '-Q', queues.join(',')])])
+    await Promise.all([
+      platform.startScheduler(),
+      platform.startWorker(2, ['--import', tasks, '-Q', queues.join(',')]),
+    ])
   })
   afterAll(() => platform?.destroy())
 

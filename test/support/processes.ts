@@ -3,7 +3,6 @@ import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import { testNodeFlags } from '../../packages/testkit/src/node-flags.ts'
 
 export const root = join(import.meta.dirname, '..', '..')
 export const cliPath = join(root, 'apps', 'cli', 'bin', 'celeriac.cjs')
@@ -23,9 +22,7 @@ export class PlatformProcess {
 
   /** `input`: what it reads on standard input; without, that is empty. */
   constructor(args: readonly string[], env: Readonly<Record<string, string>>, input = '') {
-    // With flags, Node.js compiles its own modules again, which a short command would not earn back.
-    const flags = ['standalone', 'scheduler', 'worker'].includes(args[0]) ? testNodeFlags() : []
-    this.child = spawn(process.execPath, [...flags, cliPath, ...args], {
+    this.child = spawn(process.execPath, [cliPath, ...args], {
       cwd: root,
       env: { ...process.env, NO_COLOR: '1', ...env },
       stdio: [input === '' ? 'ignore' : 'pipe', 'pipe', 'pipe'],

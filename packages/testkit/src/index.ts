@@ -30,4 +30,3 @@ export type {
 export { uniqueName } from './unique-name.ts'
 export { exerciseArtifactStore } from './exercise-artifact-store.ts'
 export { needs } from './requirements.ts'
-export { testNodeFlags } from './node-flags.ts'

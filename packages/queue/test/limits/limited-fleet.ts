@@ -2,7 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { createTestDatabase, TcpProxy, testNodeFlags, useTestRabbit, useTestRedis } from '@celeriac/testkit'
+import { createTestDatabase, TcpProxy, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect, onTestFinished } from 'vitest'
 import { aFile, untilReady } from '../worker/plain/typescript-children.ts'
 import { createFleetApp, monotonicMs, perSecond } from './fleet-tasks.mjs'
@@ -67,7 +67,7 @@ export async function limitedFleet(
   onTestFinished(async () => void (await Promise.all([...workers.keys()].map(kill))))
   const addWorker = async (): Promise<void> => {
     const child = fork(path.join(import.meta.dirname, 'fleet-worker.mjs'), [JSON.stringify(settings)], {
-      execArgv: testNodeFlags(),
+      execArgv: [],
     })
     workers.set(child.pid, child)
     await untilReady(child)

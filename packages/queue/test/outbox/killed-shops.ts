@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
-import { createTestDatabase, TcpProxy, testNodeFlags, useTestRabbit } from '@celeriac/testkit'
+import { createTestDatabase, TcpProxy, useTestRabbit } from '@celeriac/testkit'
 import pg from 'pg'
 import { expect, onTestFinished } from 'vitest'
 
@@ -18,7 +18,7 @@ export async function killShopsAndWorkers(
   const program = join(import.meta.dirname, 'shop-program.mjs')
   const start = (role: string) => {
     const args = [program, role, url, rabbit.topology.prefix, database.url]
-    const child = spawn(process.execPath, [...testNodeFlags(), ...args], {
+    const child = spawn(process.execPath, args, {
       stdio: ['ignore', 'ignore', 'inherit'],
     })
     const exited = once(child, 'exit')

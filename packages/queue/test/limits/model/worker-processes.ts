@@ -1,7 +1,6 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import path from 'node:path'
-import { testNodeFlags } from '@celeriac/testkit'
 import type { Report } from './subject.ts'
 
 /** Processes of model-worker.mjs. A process that was not killed runs a later worker, because its start costs more than a scenario. */
@@ -44,10 +43,7 @@ export class WorkerProcesses {
 }
 
 const spawn = (): ChildProcess =>
-  fork(path.join(import.meta.dirname, 'model-worker.mjs'), { execArgv: testNodeFlags() }).on(
-    'error',
-    () => undefined,
-  )
+  fork(path.join(import.meta.dirname, 'model-worker.mjs'), { execArgv: [] }).on('error', () => undefined)
 
 /** Resolves when the last message of the process has arrived. */
 async function kill(child: ChildProcess): Promise<void> {
