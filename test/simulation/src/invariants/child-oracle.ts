@@ -71,7 +71,10 @@ export class ChildOracle {
     const { id, state, stop } = run.head
     if (run.head.parent !== undefined && state === 'running' && !this.#isAwaited(run)) this.#countStray(run)
     if (headBefore.state === 'queued' && run.head.startedAt !== null) this.#checkStart(run)
-    const isCancelled = state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
+    // A cancel is checked when it begins. After a forced cancel, a rerun of the parent may wait for the child before it ends.
+    const wasCancelling = headBefore.state === 'cancelling' && !headBefore.stop?.isTimeout
+    const isCancelled =
+      !wasCancelling && state !== headBefore.state && (state === 'cancelling' || state === 'cancelled')
     if (isCancelled && !stop?.isTimeout && !this.#deps.requests.cancels.has(id) && this.#isAwaited(run))
       this.#deps.fail('children_follow_parents', `the child of ${run.name} is cancelled unasked`)
   }
