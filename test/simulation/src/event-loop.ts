@@ -28,6 +28,7 @@ interface Step {
 }
 
 const realSetImmediate = globalThis.setImmediate
+const realSetInterval = globalThis.setInterval
 const realRandom = Math.random
 const settled = Promise.resolve()
 
@@ -131,6 +132,9 @@ export class EventLoop {
   /**
    * What programs take from Node.js instead of a port: `setImmediate` becomes a step of the process that calls it, and
    * `Math.random` draws from the seed. Outside of steps both are as ever.
+   *
+   * Intervals that steps have set are cleared at the end. A program that is killed or still runs never clears its own, and
+   * Node's list of timers would keep the whole world of the seed in memory.
    */
   #divert(): () => void {
     const divertedImmediate = (
@@ -141,11 +145,20 @@ export class EventLoop {
       this.after(this.random.next() * 0.2, this.#current, 'turn', () => action(...args))
       return undefined as unknown as NodeJS.Immediate
     }
+    const intervals: NodeJS.Timeout[] = []
+    const trackedInterval = (...args: Parameters<typeof realSetInterval>): NodeJS.Timeout => {
+      const interval = realSetInterval(...args)
+      if (this.#isInStep) intervals.push(interval)
+      return interval
+    }
     globalThis.setImmediate = divertedImmediate as typeof setImmediate
+    globalThis.setInterval = trackedInterval as typeof setInterval
     Math.random = () => (this.#isInStep ? this.random.next() : realRandom())
     return () => {
       globalThis.setImmediate = realSetImmediate
+      globalThis.setInterval = realSetInterval
       Math.random = realRandom
+      for (const interval of intervals) clearInterval(interval)
     }
   }
 
