@@ -74,6 +74,7 @@ test.each([
   [5_008_514, 'a child whose row arrives after its timeout does not start for that attempt'],
   [8_000_834, 'a resumed child keeps the items that succeeded in a rerun by hand'],
   [5_004_656, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
+  [22_013_520, 'a child that ends an earlier cancel as its parent is rerun is not cancelled again'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })
