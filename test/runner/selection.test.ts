@@ -47,6 +47,8 @@ test('the two jobs of the GitHub workflow together run each test of CI once, and
   const { options } = load(readFileSync(join(root, '.github/workflows/ci.yml'), 'utf8')).jobs.ci.strategy
     .matrix
   const [first, second] = await Promise.all(options.map((each) => list('--ci', ...each.split(' '))))
-  expect([...first, ...second].toSorted()).toEqual((await list('--ci')).toSorted())
+  const inCi = await list('--ci')
+  expect(new Set([...first, ...second])).toEqual(new Set(inCi))
+  expect(first.length + second.length).toBe(inCi.length)
   expect(options.filter((each) => each.includes('--checks'))).toHaveLength(1)
 })

@@ -1,7 +1,9 @@
 /** The main job as a user does it, with the built command. The tests of each platform build on each other. */
 import { creditDocument, dataSet } from '@celeriac/testkit'
+import { execFile } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { finalStates } from '../support/api-client.ts'
 import { scikitLearn, tableOf } from '../support/credit-evaluation.ts'
@@ -28,14 +30,14 @@ dag:
     deploy: { algo_name: deploy, params: { name: late-payers } }
 `
 
-const failingOnce = `
+const failingOnce = (last) => `
 name: failing-once
 dag:
-  operator_rels: { first: [flaky], flaky: [sum] }
+  operator_rels: { first: [flaky], flaky: [last] }
   operator_details:
     first: { algo_name: pass_through }
     flaky: { algo_name: test_fail, params: { message: on purpose, fail_attempts: 1 } }
-    sum: { task: add, args: [2, 3] }
+    last: ${last}
 `
 
 /** Runs a command that must succeed, and returns its JSON. */
@@ -57,30 +59,31 @@ async function runDocument(platform, document) {
   return waitForRun(platform, (await celeriac(platform, 'run', file)).id)
 }
 
-async function failAndRerun(platform) {
-  const failed = await runDocument(platform, failingOnce)
+/** Returns the last operator, which runs only after the rerun. */
+async function failAndRerun(platform, last) {
+  const failed = await runDocument(platform, failingOnce(last))
   expect(failed).toMatchObject({
     state: 'failed',
     byId: {
       flaky: { error: { message: expect.stringContaining('on purpose') } },
-      sum: { state: 'upstream_failed' },
+      last: { state: 'upstream_failed' },
     },
   })
   await celeriac(platform, 'rerun', failed.id)
-  await platform.api.waitFor(failed.id, ['succeeded'])
-  expect((await waitForRun(platform, failed.id)).byId).toMatchObject({
-    first: { attempt: 1 },
-    flaky: { attempt: 2 },
-    sum: { returned: { value: 5 } },
+  const { operators } = await platform.api.waitFor(failed.id, ['succeeded'])
+  expect(Object.fromEntries(operators.map(({ id, attempt }) => [id, attempt]))).toEqual({
+    first: 1,
+    flaky: 2,
+    last: 1,
   })
+  return operators.find(({ id }) => id === 'last')
 }
 
 describe('on the embedded platform', () => {
   let platform
-  const start = () => platform.start({ args: ['--import', tasks] })
   beforeAll(async () => {
     platform = await Platform.create('embedded', { isNew: true })
-    await start()
+    await platform.start()
   })
   afterAll(() => platform?.destroy())
 
@@ -109,11 +112,25 @@ describe('on the embedded platform', () => {
     const answer = { predictions: [{ predict_probability: expect.closeTo(scored.predict_probability, 9) }] }
     expect(await predict()).toMatchObject(answer)
     await platform.schedulers[0].process.stop()
-    await start()
+    await platform.start()
     expect(await predict()).toMatchObject(answer)
   })
 
-  test('a failed run is completed by a rerun, which ends with a plain task', () => failAndRerun(platform))
+  test('a failed run is completed by a rerun', async () => {
+    expect((await failAndRerun(platform, '{ algo_name: pass_through }')).state).toBe('succeeded')
+  })
+})
+
+test('a plain task runs without a server, in the test kit', async () => {
+  const program = `import { createTestQueue } from 'celeriac/testing'
+    import { add, app } from './tasks.mjs'
+    const queue = await createTestQueue(app)
+    const result = await add.delay(2, 3)
+    await queue.drain()
+    console.log(JSON.stringify(await result.get()))
+    await queue.stop()`
+  const args = ['--input-type=module', '--eval', program]
+  expect((await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })).stdout).toBe('5\n')
 })
 
 describe('with RabbitMQ, PostgreSQL, a scheduler and a worker', () => {
@@ -128,7 +145,9 @@ describe('with RabbitMQ, PostgreSQL, a scheduler and a worker', () => {
   })
   afterAll(() => platform?.destroy())
 
-  test('a failed run is completed by a rerun, which ends with a plain task', () => failAndRerun(platform))
+  test('a failed run is completed by a rerun, which ends with a plain task', async () => {
+    expect((await failAndRerun(platform, '{ task: add, args: [2, 3] }')).returned.value).toBe(5)
+  })
 
   test('a called task returns its result', async () => {
     const args = ['call', 'add', '[20, 22]', '--wait', '--result-backend', 'rpc://']

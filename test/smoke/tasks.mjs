@@ -1,7 +1,7 @@
 import { Celeriac } from 'celeriac'
 import { z } from 'zod'
 
-// The embedded platform runs these tasks on its own broker, and never connects to this address.
+// The test kit never connects to the address.
 export const app = new Celeriac({ broker: process.env.CELERIAC_AMQP_URL ?? 'amqp://127.0.0.1:1' })
 
-app.task('add', z.tuple([z.number(), z.number()]), ([x, y]) => x + y)
+export const add = app.task('add', z.tuple([z.number(), z.number()]), ([x, y]) => x + y)
