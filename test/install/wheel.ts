@@ -21,7 +21,12 @@ export async function checkWheel(projects: Projects, wheel: string): Promise<voi
     packages,
     join(root, 'packages/operators'),
   ])
-  const loadAll = `for (const name in require('./package.json').dependencies) { require(name); import(name) }`
+  // This part of the AWS SDK has no main entry.
+  const loadAll = `for (const name in require('./package.json').dependencies) {
+    const entry = name === '@aws-sdk/nested-clients' ? name + '/sts' : name
+    require(entry)
+    import(entry)
+  }`
   await projects.run(join(packages, 'celeriac_platform'), process.execPath, ['-e', loadAll])
 
   const celeriac = (args: string[], env = {}) =>
