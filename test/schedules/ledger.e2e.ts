@@ -6,7 +6,6 @@ const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
 afterAll(() => platform.stop())
 
-// Every history has each mishap. This seed's policy catches up within a limit and waits for the previous run.
-test.for([1])('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
+test.for([0, 1, 2])('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
   checkLedger(platform, seed),
 )

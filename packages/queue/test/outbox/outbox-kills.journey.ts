@@ -2,4 +2,4 @@ import { test } from 'vitest'
 import { killShopsAndWorkers } from './killed-shops.ts'
 
 test('while a caller and workers are killed, exactly the committed calls run', () =>
-  killShopsAndWorkers(['shop', 'worker', 'worker'], 3))
+  killShopsAndWorkers(['shop', 'shop', 'worker', 'worker', 'worker', 'worker'], 12))
