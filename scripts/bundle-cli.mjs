@@ -94,14 +94,14 @@ async function bundleLauncher() {
 }
 
 /**
- * Joins the command with the entries that Node.js gets from the root's `exports`. A service that loads a user's modules
+ * Joins the command with the entries that Node.js gets from the packed package. A service that loads a user's modules
  * runs from these chunks, so that both have the same classes and state.
  */
 async function bundleChunks(outdir) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const exported = Object.values(exports)
     .filter((entry) => entry.module !== undefined)
-    .map((entry) => [basename(entry.default, '.js'), entry.module])
+    .map((entry) => [basename(entry['@celeriac/chunks'], '.js'), entry.module])
   const setup = (plugin) => {
     // Users pass us their schemas, so they must share zod with us.
     plugin.onResolve({ filter: /^zod(\/|$)/ }, () => ({ external: true }))

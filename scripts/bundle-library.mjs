@@ -2,10 +2,14 @@
 // Jest's. What they contain follows from the imports of their entries. Run it after `importByPath`.
 import { build } from 'esbuild'
 import { readFileSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import { adaptModule, keepClassNames, pathFrom, startsQueueEntries, writeChunks } from './bundle-cli.mjs'
 import { root } from './install.mjs'
 
+export const libraryEntries = {
+  main: './packages/tasks/dist/index.js',
+  testing: './packages/queue/dist/testing/index.js',
+}
 /** Users share zod with us, and can update the network libraries. zstd reads a file of its own. */
 export const installed = /^(zod|amqplib|ioredis|pg|@bokuweb\/zstd-wasm)(\/|$)/
 /** Tasks never load these, and each has a large tree of imports. They must be imported on demand. */
@@ -57,29 +61,29 @@ export async function bundleModules(entryPoints, outdir) {
 
 /**
  * Writes one CommonJS file, whose members `main` and `testing` load the two entries. Modules keep their own locations, so
- * they find their files. Children and threads start from the chunks, which their task modules import.
- * @param {{ main: string, testing: string }} entries
- * @param {string} outfile
- * @param {string} chunksFolder
+ * they find their files.
+ * @param {string} directory the root of the package
+ * @param {string} [chunksFolder] within it, if it exports chunks. Children and threads must then start from those too.
  * @returns {Promise<Packages>}
  */
-export async function bundleCommonJs({ main, testing }, outfile, chunksFolder) {
+export async function bundleCommonJs(directory, chunksFolder) {
+  const folder = 'packages/tasks/dist'
   const setup = (plugin) => {
     leaveOut(plugin, [...platform, exporters])
     plugin.onLoad({ filter: /\.[cm]?js$/ }, ({ path }) => {
       const text = keepClassNames(readFileSync(path, 'utf8'))
-      const location = startsQueueEntries(path) ? join(chunksFolder, 'index.js') : path
-      return { contents: isOurs(path) ? adaptModule(text, pathFrom(dirname(outfile), location)) : text }
+      const location = chunksFolder && startsQueueEntries(path) ? join(root, chunksFolder, 'index.js') : path
+      return { contents: isOurs(path) ? adaptModule(text, pathFrom(join(root, folder), location)) : text }
     })
   }
-  const contents = Object.entries({ main, testing })
+  const contents = Object.entries(libraryEntries)
     .map(([name, file]) => `exports.${name} = () => require(${JSON.stringify(file)})`)
     .join('\n')
   return listPackages(
     await build({
       ...shared,
       stdin: { contents, resolveDir: root },
-      outfile,
+      outfile: join(directory, folder, 'library.cjs'),
       format: 'cjs',
       // Jest allows `import()` only with a flag.
       supported: { 'dynamic-import': false },

@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
+import { bundleCommonJs } from './bundle-library.mjs'
 import { root } from './install.mjs'
 import { npmCommand } from './system.mjs'
 import { writeTasksPackage } from './tasks-package.mjs'
@@ -26,7 +27,8 @@ try {
     allowScripts: _allowScripts,
     ...manifest
   } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-  for (const entry of Object.values(manifest.exports)) delete entry['@celeriac/source']
+  for (const entry of Object.values(manifest.exports)) exportChunk(entry)
+  await bundleCommonJs(directory, 'apps/cli/dist/bundles/chunks')
   writeFileSync(join(directory, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
   const tasksOnly = join(scratch, 'tasks')
   await writeTasksPackage(tasksOnly, manifest)
@@ -40,6 +42,17 @@ try {
   console.log(`or, for Python:        pip install ${wheel.file}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
+}
+
+/**
+ * Gives Node.js the entry's chunk, which loads faster. A checkout must export the modules instead, because programs there
+ * can also import the workspaces, and would get each class twice.
+ */
+function exportChunk(entry) {
+  const chunk = entry['@celeriac/chunks']
+  for (const condition of ['module-sync', 'default']) if (chunk && entry[condition]) entry[condition] = chunk
+  delete entry['@celeriac/chunks']
+  delete entry['@celeriac/source']
 }
 
 /** npm would give both files the same name. */

@@ -19,9 +19,5 @@ if (isPacking) {
   execFileSync(process.execPath, [join(root, 'scripts', 'bundle-cli.mjs')], { stdio: ['ignore', 2, 2] })
   // It needs esbuild, which may have been installed only just now.
   const { bundleCommonJs } = await import('./bundle-library.mjs')
-  await bundleCommonJs(
-    { main: './packages/tasks/dist/index.js', testing: './packages/queue/dist/testing/index.js' },
-    join(root, 'packages', 'tasks', 'dist', 'library.cjs'),
-    join(root, 'apps', 'cli', 'dist', 'bundles', 'chunks'),
-  )
+  await bundleCommonJs(root)
 }

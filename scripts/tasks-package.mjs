@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { findQueueEntries } from './bundle-cli.mjs'
-import { bundleCommonJs, bundleModules } from './bundle-library.mjs'
+import { bundleCommonJs, bundleModules, libraryEntries } from './bundle-library.mjs'
 import { copyDeclarations } from './copy-declarations.mjs'
 import { root } from './install.mjs'
 
@@ -14,14 +14,11 @@ const command = 'apps/cli/dist/tasks-only-main.js'
  * @param {any} full the manifest of the full package
  */
 export async function writeTasksPackage(directory, full) {
-  const compiled = (subpath) => join(root, full.exports[subpath].module)
-  const entries = { main: compiled('.'), testing: compiled('./testing') }
-  const dist = join(directory, 'dist')
   const { imported, inlined } = await bundleModules(
-    { index: entries.main, testing: entries.testing, cli: command, ...findQueueEntries() },
-    dist,
+    { index: libraryEntries.main, testing: libraryEntries.testing, cli: command, ...findQueueEntries() },
+    join(directory, 'dist'),
   )
-  await bundleCommonJs(entries, join(directory, 'packages/tasks/dist/library.cjs'), dist)
+  await bundleCommonJs(directory, 'dist')
   const declarations = Object.keys(subpaths).map((subpath) => join(root, full.exports[subpath].types))
   imported.push(...copyDeclarations(declarations, directory))
   writeFileSync(

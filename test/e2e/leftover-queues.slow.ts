@@ -9,7 +9,7 @@ import { root } from '../support/processes.ts'
 
 /** An application with a reply queue, which outlives its process for as long as results are kept. */
 const tasksSource = `
-import { Celeriac } from ${JSON.stringify(join(root, 'packages/tasks/dist/index.js'))}
+import { Celeriac } from ${JSON.stringify(join(root, 'apps/cli/dist/bundles/chunks/index.js'))}
 export const app = new Celeriac({
   broker: process.env.CELERIAC_AMQP_URL,
   prefix: process.env.CELERIAC_QUEUE_PREFIX,

@@ -8,8 +8,8 @@ import { Celeriac } from '@celeriac/tasks'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { build } from 'esbuild'
 import { expect, onTestFinished, test } from 'vitest'
+import { asPacked, root } from '../support/processes.ts'
 
-const root = join(import.meta.dirname, '../..')
 const command = join(root, 'apps/cli/bin/celeriac.mjs')
 const run = promisify(execFile)
 
@@ -48,7 +48,7 @@ async function setup() {
   }
   const startWorker = (queue: string, concurrency: number, module = 'test/e2e/faulty-tasks.js') => {
     const args = ['worker', '--import', module, '-Q', queue, '-c', String(concurrency), '--http-port', '0']
-    const child = spawn(process.execPath, [command, ...args], { cwd: root, env })
+    const child = spawn(process.execPath, [asPacked, command, ...args], { cwd: root, env })
     const worker = { log: '', ended: once(child, 'close') }
     child.stderr.on('data', (text: Buffer) => (worker.log += text.toString()))
     onTestFinished(async () => void (child.kill('SIGKILL'), await worker.ended))

@@ -140,6 +140,11 @@ test('a program in TypeScript compiles against the package, strictly, and calls 
   })
 }, 300_000)
 
+test('Node.js gets the chunks, which start faster than the modules', async () => {
+  const { stdout } = await projects.run(project, process.execPath, ['--print', "require.resolve('celeriac')"])
+  expect(stdout).toContain('/chunks/')
+})
+
 test('a loader without support for ES modules gets the library and the test kit', () =>
   checkCommonJs(projects, project))
 

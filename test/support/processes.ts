@@ -6,6 +6,8 @@ import { join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..', '..')
 export const cliPath = join(root, 'apps', 'cli', 'bin', 'celeriac.cjs')
+/** With this flag, tasks that import `celeriac` get the same files as from the packed package. */
+export const asPacked = '--conditions=@celeriac/chunks'
 
 export interface Finished {
   readonly code: number | null
@@ -22,7 +24,8 @@ export class PlatformProcess {
 
   /** `input`: what it reads on standard input; without, that is empty. */
   constructor(args: readonly string[], env: Readonly<Record<string, string>>, input = '') {
-    this.child = spawn(process.execPath, [cliPath, ...args], {
+    const nodeFlags = args.includes('--import') ? [asPacked] : []
+    this.child = spawn(process.execPath, [...nodeFlags, cliPath, ...args], {
       cwd: root,
       env: { ...process.env, NO_COLOR: '1', ...env },
       stdio: [input === '' ? 'ignore' : 'pipe', 'pipe', 'pipe'],

@@ -9,7 +9,6 @@ import { Command } from 'commander'
 import { expect, onTestFinished, test } from 'vitest'
 import { clientCommands } from '../src/client-commands.ts'
 import { chooseBundle } from '../src/launch/choose-bundle.ts'
-import { importsWorkspaces } from '../src/launch/imports-workspaces.ts'
 import { standaloneConfigSchema } from '../src/services/standalone-config.ts'
 import { recordedIo } from './cli-harness.ts'
 
@@ -36,37 +35,17 @@ test('a service with its own heap size has its own cache', () => {
 })
 
 test.for(['import', 'executor'] as const)(
-  'a service that may load modules by --%s starts from the chunks, also with a loader',
+  'a service that may load modules by --%s starts from the code that they import, also with a loader',
   (name) => {
-    const chunks = { bundle: 'chunks' }
-    expect(chooseBundle(['worker', flagOf(name), 'x'], {}, ['--conditions=@celeriac/source'])).toBeNull()
-    expect(chooseBundle(['worker', flagOf(name), 'x'], {}, ['--import', 'tsx'])).toEqual(chunks)
-    expect(chooseBundle(['worker', flagOf(name), 'x'], {}, [])).toEqual(chunks)
-    expect(chooseBundle(['worker', `${flagOf(name)}=x`], {}, [])).toEqual(chunks)
-    expect(chooseBundle(['worker'], { [standaloneConfigSchema[name].env]: 'x' }, [])).toEqual(chunks)
-    expect(chooseBundle(['worker', '--config', 'c.json'], {}, [])).toEqual(chunks)
-    expect(chooseBundle(['worker'], { CELERIAC_CONFIG: 'c.json' }, [])).toEqual(chunks)
+    const exported = { bundle: 'exported' }
+    expect(chooseBundle(['worker', flagOf(name), 'x'], {}, ['--import', 'tsx'])).toEqual(exported)
+    expect(chooseBundle(['worker', flagOf(name), 'x'], {}, [])).toEqual(exported)
+    expect(chooseBundle(['worker', `${flagOf(name)}=x`], {}, [])).toEqual(exported)
+    expect(chooseBundle(['worker'], { [standaloneConfigSchema[name].env]: 'x' }, [])).toEqual(exported)
+    expect(chooseBundle(['worker', '--config', 'c.json'], {}, [])).toEqual(exported)
+    expect(chooseBundle(['worker'], { CELERIAC_CONFIG: 'c.json' }, [])).toEqual(exported)
   },
 )
-
-test('modules that import only workspaces are recognized, however they are named', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'celeriac-modules-'))
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const write = (name: string, text: string) => (writeFileSync(join(folder, name), text), join(folder, name))
-  const app = write('app.js', "import './tasks.js'\nimport {\n  Celeriac,\n} from '@celeriac/tasks'")
-  const tasks = write('tasks.js', "export * from './app.js'")
-  const required = write('required.cjs', "const { Celeriac } = require('@celeriac/tasks')")
-  const config = write('config.json', JSON.stringify({ import: [app] }))
-  const usual = write('usual.js', "import { Celeriac } from 'celeriac'")
-  const typed = write('typed.ts', "import type { Job } from '@celeriac/executors'")
-
-  expect(importsWorkspaces(['worker', '--import', tasks], {})).toBe(true)
-  expect(importsWorkspaces(['worker', `--executor=gpu=${required}`], {})).toBe(true)
-  expect(importsWorkspaces(['worker'], { CELERIAC_IMPORT: `${typed},${app}` })).toBe(true)
-  expect(importsWorkspaces(['worker', '--config', config], {})).toBe(true)
-  for (const names of [usual, typed, `${app},${usual}`, 'missing.js'])
-    expect(importsWorkspaces(['worker', '--import', names], {})).toBe(false)
-})
 
 test.for(['/ci/C#', '/ci/feature%2Fx', '/ci/why?'])(
   'a service that is installed in %s uses no bundle',

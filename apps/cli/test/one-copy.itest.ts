@@ -20,6 +20,9 @@ beforeAll(() => {
 
 afterAll(() => rmSync(project, { recursive: true }))
 
+/** With this flag, a checkout exports the files that the packed package exports. */
+const asPacked = '--conditions=@celeriac/chunks'
+
 const node = (...args: string[]) =>
   promisify(execFile)(process.execPath, args, { cwd: project, env: { PATH: process.env.PATH } })
 
@@ -50,11 +53,18 @@ test.for([
   ['tasks.mjs', 'chunks', imports],
   ['tasks.cjs', 'chunks', entries.map((entry) => `require('${entry}')\n`).join('')],
   ['tasks.mts', 'chunks', imports],
-  ['workspace.mjs', 'modules', "import '@celeriac/tasks'"],
+  ['workspace.mjs', 'modules', "await import('@celeriac/tasks')"],
+  ['mixed.mjs', 'modules', `${imports}import '@celeriac/executors'`],
 ])('a worker and %s share one copy, the %s', async ([file, copy, header]) => {
   writeFileSync(join(project, file), `${header}\n${reportCopies}`)
   const command = join(root, 'apps/cli/bin/celeriac.cjs')
-  expect((await node(command, 'worker', '--import', file)).stdout).toBe(`${copy} `)
+  const flags = copy === 'chunks' ? [asPacked] : []
+  expect((await node(...flags, command, 'worker', '--import', file)).stdout).toBe(`${copy} `)
+})
+
+test('in a checkout, a program gets the same classes from the package and from its workspaces', async () => {
+  const program = "require('celeriac').Reject === require('@celeriac/tasks').Reject"
+  expect((await node('--print', program)).stdout).toBe('true\n')
 })
 
 test.for(['spawnProcess', 'spawnThread'])('a child of %s and its tasks share one copy', async (spawn) => {
@@ -64,7 +74,7 @@ test.for(['spawnProcess', 'spawnThread'])('a child of %s and its tasks share one
     `import { ${spawn} as spawn } from 'celeriac'
     spawn()({ onFrame() {}, onExit() {} }).send(JSON.stringify({ kind: 'load', modules: ['./child.mjs'] }))`,
   )
-  expect((await node('parent.mjs')).stdout).toBe('chunks ')
+  expect((await node(asPacked, 'parent.mjs')).stdout).toBe('chunks ')
 })
 
 test('Node.js and bundlers get the same exports, and classes keep their names', async () => {
@@ -77,7 +87,7 @@ test('Node.js and bundlers get the same exports, and classes keep their names', 
         console.log(name, /^class\\b/.test(typeof value === 'function' && value) ? value.name : typeof value)`
     return (await node('--eval', program, ...files)).stdout
   }
-  expect(await describe('default')).toBe(await describe('module'))
+  expect(await describe('@celeriac/chunks')).toBe(await describe('module'))
 })
 
 test('a worker loads few chunks, which use the installed zod and leave out the document parser', () => {

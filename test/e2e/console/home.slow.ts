@@ -19,7 +19,7 @@ const secret = 'never-shown'
 const markup = '<img src=x>'
 
 const tasksSource = (broker: string): string => `
-import { Celeriac } from ${JSON.stringify(join(root, 'packages/tasks/dist/index.js'))}
+import { Celeriac } from ${JSON.stringify(join(root, 'apps/cli/dist/bundles/chunks/index.js'))}
 import { z } from ${JSON.stringify(join(root, 'node_modules/zod/index.js'))}
 export const app = new Celeriac({ broker: ${JSON.stringify(broker)} })
 let calls = 0

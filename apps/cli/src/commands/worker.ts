@@ -33,7 +33,7 @@ export const workerCommand: AddCommands = (program, cli) => {
       closeNewFiles(config)
       const { startDistributedWorker } = await import('@celeriac/worker/start')
       // V8 would otherwise take asynchronous tasks for long-lived, and keep finished ones until a full collection.
-      // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks runs from the chunks.
+      // A changed flag makes it reject a bundle's cached code, but a worker that imports tasks uses no bundle.
       if (config.import.length > 0) setFlagsFromString('--no-allocation-site-pretenuring')
       const shutdown = new AbortController()
       let worker: RunningWorker | null = null

@@ -6,8 +6,8 @@ export type BundleChoice =
       /** Name of the code cache. It holds only the code that has run, so commands do not share one. */
       readonly cache: string
     }
-  /** The ES modules that `import 'celeriac'` loads too. */
-  | { readonly bundle: 'chunks' }
+  /** The code that `import 'celeriac'` loads too: the chunks of a packed package, or the modules of a checkout. */
+  | { readonly bundle: 'exported' }
 
 /** Loaders, instrumentation and debuggers work on single modules. */
 const moduleOptions =
@@ -35,9 +35,7 @@ export function chooseBundle(
   const mayLoadUserModules =
     args.some((arg) => userModuleFlags.test(arg)) ||
     Object.keys(env).some((name) => userModuleVariables.test(name))
-  // A loader does not change what `celeriac` resolves to, but this condition does.
-  if (!isClient && mayLoadUserModules)
-    return options.includes('@celeriac/source') ? null : { bundle: 'chunks' }
+  if (!isClient && mayLoadUserModules) return { bundle: 'exported' }
   if (moduleOptions.test(options)) return null
   const [command = ''] = args
   const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')

@@ -4,7 +4,6 @@
  */
 import type * as Program from '../run-process.ts'
 import { chooseBundle } from './choose-bundle.ts'
-import { importsWorkspaces } from './imports-workspaces.ts'
 import { loadBundle } from './load-bundle.ts'
 
 const args = process.argv.slice(2)
@@ -14,11 +13,15 @@ const chunksEntry = '../bundles/chunks/cli.js'
 
 async function loadJoined(): Promise<unknown> {
   if (choice === null) return null
-  if (choice.bundle !== 'chunks')
+  if (choice.bundle !== 'exported')
     return loadBundle(`${bundles}/${choice.bundle}`, choice.cache, choice.bundle === 'full')
-  // Even stale chunks are used, because the user's modules get them too.
-  const exists = process.getBuiltinModule('node:fs').existsSync(`${bundles}/chunks/cli.js`)
-  return exists && !importsWorkspaces(args, process.env) ? import(chunksEntry) : null
+  return exportsChunks() ? import(chunksEntry) : null
+}
+
+/** Asks Node.js, because the answer depends on its conditions as well as on the manifest. */
+function exportsChunks(): boolean {
+  const require = process.getBuiltinModule('node:module').createRequire(`${bundles}/../../../../package.json`)
+  return /chunks.executors\.js$/.test(require.resolve('celeriac/executors'))
 }
 
 async function run(): Promise<void> {

@@ -24,6 +24,8 @@ const programs = {
     await new Worker('add', async ({ data }) => data.x + data.y, { connection: { url }, prefix }).waitUntilReady()
     console.log('ready')`,
 }
+/** With this flag, a checkout exports the files that the packed package exports. */
+const asPacked = '--conditions=@celeriac/chunks'
 const workerFlags = {
   worker: '--import ./tasks.mjs',
   commonjs_worker: '--import ./tasks.cjs',
@@ -55,7 +57,7 @@ export async function measureWorkers(
     const figures: Record<string, number> = { bullmq_cpu_ms: peerMs }
     for (const [name, flags] of Object.entries(workerFlags)) {
       const args = `worker ${flags} -Q celery -c 1 --http-port 0 --json`.split(' ')
-      const cpuMs = await measureCpuUntilReady([commandOf(checkout), ...args], folder, settings)
+      const cpuMs = await measureCpuUntilReady([asPacked, commandOf(checkout), ...args], folder, settings)
       Object.assign(figures, { [`${name}_cpu_ms`]: cpuMs, [`${name}_by_bullmq`]: cpuMs / peerMs })
     }
     return figures

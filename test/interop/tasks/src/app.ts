@@ -1,5 +1,4 @@
-import { Celeriac } from '@celeriac/tasks'
-import { createPgTaskResultStore } from '@celeriac/store'
+import { Celeriac } from 'celeriac'
 import { Redis } from 'ioredis'
 import { z } from 'zod'
 
@@ -28,7 +27,6 @@ export const app = new Celeriac({
   delayQueueType: 'classic',
   queues: broker.startsWith('amqp') ? [{ name: `${prefix}urgent`, maxPriority: 10 }] : [],
   accept: ['json', 'msgpack', 'yaml'],
-  openResultStore: createPgTaskResultStore,
   ...(/^(redis|sentinel)/.test(backend) ? { keyPrefix } : {}),
 })
 

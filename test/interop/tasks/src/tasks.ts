@@ -1,6 +1,6 @@
 /** What Celery's clients call in these tests. */
 import { setTimeout as delay } from 'node:timers/promises'
-import { chain, group, SoftTimeLimitExceeded, TaskError, GroupResult, type TaskValue } from '@celeriac/tasks'
+import { chain, group, SoftTimeLimitExceeded, TaskError, GroupResult, type TaskValue } from 'celeriac'
 import { z } from 'zod'
 import { app, effects } from './app.ts'
 
