@@ -4,7 +4,7 @@
  */
 import type * as Program from '../run-process.ts'
 import { chooseBundle } from './choose-bundle.ts'
-import { loadBundle } from './load-bundle.ts'
+import { enableModuleCache, loadBundle } from './load-bundle.ts'
 
 const args = process.argv.slice(2)
 const choice = chooseBundle(args, process.env, process.execArgv, import.meta.dirname)
@@ -15,6 +15,7 @@ async function loadJoined(): Promise<unknown> {
   if (choice === null) return null
   if (choice.bundle !== 'exported')
     return loadBundle(`${bundles}/${choice.bundle}`, choice.cache, choice.bundle === 'full')
+  enableModuleCache(bundles)
   return exportsChunks() ? import(chunksEntry) : null
 }
 

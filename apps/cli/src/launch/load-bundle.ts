@@ -1,4 +1,5 @@
 import type * as Fs from 'node:fs'
+import type * as Module from 'node:module'
 import { createRequire } from 'node:module'
 import type * as Path from 'node:path'
 import type * as Vm from 'node:vm'
@@ -52,6 +53,24 @@ export function loadBundle(folder: string, cacheName: string, isService = false)
   const run = script.runInThisContext() as (module: object, require: NodeJS.Require, folder: string) => void
   run(module, createRequire(filename), path.dirname(filename))
   return module.exports
+}
+
+/**
+ * Lets Node.js 22.8 and newer cache the compiled code of all modules that are loaded from now on. That includes a user's
+ * modules, so the cache is used only if no one else can read or write it.
+ */
+export function enableModuleCache(folder: string): void {
+  const { enableCompileCache } = require('node:module') as Partial<typeof Module>
+  const user = process.geteuid?.()
+  if (enableCompileCache === undefined || user === undefined) return
+  const cache = path.join(folder, `modules.${user}.cache`)
+  try {
+    fs.mkdirSync(cache, { recursive: true, mode: 0o700 })
+    const { uid, mode } = fs.lstatSync(cache)
+    if (uid === user && (mode & 0o077) === 0) enableCompileCache(cache)
+  } catch {
+    // A read-only installation compiles at every start.
+  }
 }
 
 function readCurrentBundle(
