@@ -30,7 +30,14 @@ from witnesses import (
 
 from celeriac import DagError, dag, item, run_dag
 
-ITEMS = 4 if IS_FULL else 2
+
+def draw_items(r, sources):
+    """Every seed gets a scalar that plain JSON would change, and a list of all the values."""
+    return [
+        draws.SCALARS["whole float"](r),
+        f"[{', '.join(sources)}]",
+        *r.sample(sources, 4 if IS_FULL else 0),
+    ]
 
 
 def is_refused(value):
@@ -49,8 +56,9 @@ def is_refused(value):
 
 
 def arguments(r):
-    values = [*map(evaluate, draws.draw_values(r))]
-    items = r.sample(values, ITEMS)
+    sources = draws.draw_values(r)
+    values = [*map(evaluate, sources)]
+    items = [*map(evaluate, draw_items(r, sources))]
     values += [value for value in map(evaluate, draws.UNUSUAL) if not is_refused(value)]
     hinted = [
         draws.SCALARS["whole float"](r),
@@ -97,7 +105,7 @@ def convert_value(value):
 
 def passed_values(r):
     sources = draws.draw_values(r)
-    items = r.sample(sources, ITEMS)
+    items = draw_items(r, sources)
     scalars = [draw(r) for kind, draw in draws.SCALARS.items() if kind != "constant"]
     report = measure(scalars)
 
