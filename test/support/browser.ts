@@ -17,7 +17,7 @@ export interface ConsoleOptions {
   readonly look?: Look
   /** Another name of the server's host, which only the browser knows. */
   readonly host?: string
-  /** The pages that axe-core has scanned. If it is given, `findings` scans each page only once. */
+  /** The pages that axe-core has scanned. If it is given, `findings` scans a page once, and after that only its dialogs. */
   readonly scanned?: Set<string>
 }
 
@@ -110,7 +110,7 @@ export class Console {
 
   /** What is wrong with the page: findings of axe-core, sideways scrolling, and faults since the last time. */
   async findings(): Promise<readonly string[]> {
-    const violations = (await this.#needsScan()) ? await this.#scan() : []
+    const violations = (await this.#needsScan()) ? await this.#scan('document') : await this.#scanDialogs()
     const isTooWide = await this.page.evaluate<boolean>(
       `[document.documentElement, document.querySelector('main')].some((each) => each?.scrollWidth > each?.clientWidth)`,
     )
@@ -138,11 +138,19 @@ export class Console {
     return isNew
   }
 
-  async #scan(): Promise<axe.Result[]> {
+  async #scanDialogs(): Promise<axe.Result[]> {
+    const dialogs = `document.querySelectorAll('dialog[open], [role=dialog], [role=alertdialog]')`
+    if (await this.page.evaluate<boolean>(`${dialogs}.length === 0`)) return []
+    // axe-core rejects an empty scope, and the dialog may have closed by now.
+    return this.#scan(`${dialogs}.length > 0 ? ${dialogs} : document`)
+  }
+
+  /** `scope` is an expression that the page evaluates. */
+  async #scan(scope: string): Promise<axe.Result[]> {
     if (!(await this.page.evaluate<boolean>(`'axe' in window`))) await this.page.evaluate(axe.source)
     // Every rule runs, but describing and transferring the elements that pass would take longer than checking them.
     return this.page.evaluate<axe.Result[]>(
-      `axe.run(document, {
+      `axe.run(${scope}, {
         runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
         resultTypes: ['violations'],
         selectors: false,
