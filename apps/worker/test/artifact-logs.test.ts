@@ -24,7 +24,13 @@ async function setup() {
     softTimeLimitS: null,
     timeLimitS: null,
   }
-  return { attempt, logs: createArtifactLogs(silentLogger()) }
+  const records: string[] = []
+  const logger = createLogger({
+    service: 'worker',
+    level: 'info',
+    destination: { write: (line: string) => void records.push(line) },
+  })
+  return { attempt, records, logs: createArtifactLogs(logger) }
 }
 
 test('lines can be read where the API looks for them, once the log is closed', async () => {
@@ -41,20 +47,17 @@ test('lines can be read where the API looks for them, once the log is closed', a
 })
 
 test('an artifact root that no driver knows costs the log, not the attempt', async () => {
-  const { attempt, logs } = await setup()
-  logs.append({ ...attempt, artifactRoot: 'hdfs://cluster' }, [{ at: 1, stream: 'stdout', text: 'x' }])
-  await logs.close(attempt)
+  const { attempt, logs, records } = await setup()
+  const elsewhere = { ...attempt, artifactRoot: 'hdfs://cluster' }
+  logs.append(elsewhere, [{ at: 1, stream: 'stdout', text: 'x' }])
+  await logs.close(elsewhere)
+  expect(records.map((line) => JSON.parse(line))).toMatchObject([
+    { level: 'error', task_id: attempt.attemptId },
+  ])
 })
 
 test('a disk that takes nothing costs the log, not the attempt, and is reported once per attempt', async () => {
-  const { attempt } = await setup()
-  const records: string[] = []
-  const logger = createLogger({
-    service: 'worker',
-    level: 'info',
-    destination: { write: (line: string) => void records.push(line) },
-  })
-  const logs = createArtifactLogs(logger)
+  const { attempt, logs, records } = await setup()
   // Where the directory of the logs should be, there is a file.
   await writeFile(path.join(pathOf(attempt.artifactRoot), 'runs'), '')
   logs.append(attempt, [{ at: 1, stream: 'stdout', text: 'x' }])

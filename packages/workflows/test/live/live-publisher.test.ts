@@ -3,7 +3,7 @@ import { decodeRunChanges, isRunChanges, type RunChanges } from '@celeriac/contr
 import type { Broker, Delivery, OutgoingMessage } from '@celeriac/core'
 import { silentLogger } from '@celeriac/runtime'
 import { FakeClock } from '@celeriac/testkit'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { LivePublisher } from '../../src/live/live-publisher.ts'
 import { headOf, planOf, runId, taskOf } from './run-fixture.ts'
 
@@ -109,13 +109,13 @@ test('one broadcast at a time: while the broker is slow, changes join the next o
   expect(published).toBe(2)
 })
 
-test('a refused broadcast disturbs nobody', async () => {
-  const { clock, publisher } = await setup(
-    () =>
-      ({ state: 'open', publish: () => Promise.reject(new Error('connection lost')) }) as unknown as Broker,
-  )
+test('a refused broadcast is dropped, and the next one is sent', async () => {
+  const { clock, broker, heard, publisher } = await setup()
+  vi.spyOn(broker, 'publish').mockRejectedValueOnce(new Error('connection lost'))
   publisher.committed([change(0, 'running')])
   clock.advance(100)
+  publisher.committed([change(1, 'ready')])
+  await expect.poll(() => (clock.advance(100), heard)).toMatchObject([{ operators: [{ id: 'b' }] }])
   await publisher.stop()
 })
 
