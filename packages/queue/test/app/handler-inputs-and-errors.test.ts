@@ -60,9 +60,10 @@ test.each(['json', 'msgpack', 'yaml'])('%s carries instances as JSON.stringify d
   await startWorker()
   const sent = { id: 7, password: '***' }
   expect(await (await app.sendTask('save', [], new User(), { serializer })).get()).toEqual([sent, sent])
-  await expect(app.sendTask(save.name, [{ lost: new Map() }], {}, { serializer })).rejects.toMatchObject({
-    code: 'BROKER_MESSAGE_UNENCODABLE',
-  })
+  for (const lost of [new Map(), new Error('no'), Promise.resolve()])
+    await expect(app.sendTask(save.name, [{ lost }], {}, { serializer })).rejects.toMatchObject({
+      code: 'BROKER_MESSAGE_UNENCODABLE',
+    })
 })
 
 test('invalid values are not sent, unless the task opts out of the check', async () => {

@@ -76,6 +76,20 @@ test('a header reaches every task of a canvas, and whatever those tasks call or 
     })
 })
 
+test('a canvas passes the middleware once under the name of its kind, and a retry does not pass it', async () => {
+  const { app, startWorker } = await servedApp()
+  const names = []
+  app.use({ call: ({ task }, next) => (names.push(task), next()) })
+  const flaky = app.task('flaky', none, (_, context) =>
+    context.request.retries === 0 ? context.retry({ countdown: 0 }) : null,
+  )
+  await startWorker()
+  const steps = [flaky.si(), flaky.si()]
+  for (const canvas of [chain(...steps), group(...steps), chord(steps, flaky.si())])
+    await (await app.apply(canvas)).get()
+  expect(names).toEqual(['celery.chain', 'celery.group', 'celery.chord'])
+})
+
 test('a call of a handler passes the middleware once, and names its parent', async () => {
   const { app, startWorker } = await servedApp()
   const calls = []

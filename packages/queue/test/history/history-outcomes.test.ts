@@ -181,6 +181,25 @@ test('a worker that dies before a failure is confirmed has not acknowledged it, 
   expect(runs).toBe(1)
 })
 
+test.each([
+  ['worker_lost', 'failed', { kind: 'lost', detail: 'signal SIGKILL' }],
+  ['time_limit', 'failed', { kind: 'killed', reason: 'time_limit' }],
+  ['terminated', 'revoked', { kind: 'killed', reason: 'terminated' }],
+])('a call whose process ends is recorded with the reason %s', async (reason, state, end) => {
+  const { client, task, call, startWorker } = await plainSetup()
+  const { until } = await listenToHistory(client)
+  task('work', () => null, { isolation: 'process' })
+  const pool = {
+    isolation: 'process',
+    children: [],
+    resize: async () => {},
+    stop: async () => {},
+    run: () => ({ end }),
+  }
+  await startWorker({ pools: [pool] })
+  expect(await until({ id: await call('work') }, state)).toMatchObject({ reason })
+})
+
 test('a task that kills the process that it is quarantined in is recorded as poison, and parked', async () => {
   const { client, task, bareMessage, startWorker, depth, topology } = await plainSetup()
   const { until } = await listenToHistory(client)

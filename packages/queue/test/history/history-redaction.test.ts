@@ -52,6 +52,16 @@ test("passwords inside texts and the worker's own secrets are masked in display 
   expect(JSON.stringify(shown)).not.toMatch(/hunter2|w0rker-own-key/)
 })
 
+test("a task's history takes precedence, but the lists of redact add up", async () => {
+  const { app, until } = await recordedApp({
+    history: { sample: 0, redact: ['a'] },
+    taskDefaults: { history: { sample: 0, redact: ['b'] } },
+  })
+  const task = app.task('task', anything, () => null, { history: { sample: 'all', redact: ['c'] } })
+  const { args } = await until(await task.delay({ a: 1, b: 2, c: 3, d: 4 }), 'waiting')
+  expect(args).toBe("({'a': '***', 'b': '***', 'c': '***', 'd': 4},)")
+})
+
 test('a redacted value reaches the queue in no form, wherever it is and whatever repeats it', async () => {
   const { app, startWorker, until, heard } = await recordedApp({ history: { redact: ['Card'] } })
   const byTitle = z.tuple([z.string().meta({ title: 'card' }), z.string()])

@@ -45,6 +45,7 @@ describe('declaring limits', () => {
     [broker, {}, 'only Redis'],
     [redis, { concurrency: { max: 2, ordered: true } }, 'max: 1'],
     [redis, { unique: { for: 0 } }, 'unique'],
+    [redis, { debounce: { wait: 1 } }, 'debounce'],
     [redis, { acksLate: false }, 'acksLate'],
     [redis, { rateLimit: '1/s' }, 'rateLimit'],
   ])('rejects an order that %s cannot keep with %j', (url, options, text) => {

@@ -112,6 +112,35 @@ describe('a unique task', () => {
     expect(await duplicate.result()).toBe(2)
   })
 
+  it('is purged with its duplicates, which frees its key', async () => {
+    const { app, task, ran, call, pass } = await setUp({ ...unique, rate: { limit: '1/m' } })
+    await task.delay('other', 0)
+    await pass(2_000)
+    await call(1)
+    await call(2)
+    expect(await app.purge()).toBe(2)
+    const next = await call(3)
+    await pass(65_000, 1_000)
+    expect([await next.result(), ran]).toEqual([3, [0, 3]])
+  })
+
+  it.each([
+    [-1, 1],
+    [0, 2],
+  ])('answers a late call that was made %i ms from the end of a run with run %i', async (offsetMs, run) => {
+    let endedAt = 0
+    const { createApp, clock, call, pass } = await setUp(
+      { unique: { key, for: 0 } },
+      () => (endedAt = clock.now()),
+    )
+    await call(1)
+    await pass(2_000)
+    const headers = { [sentHeader]: String(endedAt + offsetMs) }
+    const late = await (await createApp()).sendTask('job', ['key', 2], {}, { headers })
+    await pass(3_000)
+    expect(await late.result()).toBe(run)
+  })
+
   it('continues the chains and chords of its duplicates', async () => {
     const { app, task, ran, pass } = await setUp(unique)
     const double = app.task('double', z.tuple([z.int()]), ([n]) => 2 * n)

@@ -26,6 +26,35 @@ test('a revocation outlasts the results and the worker that heard it', async () 
   expect(handler).not.toHaveBeenCalled()
 })
 
+test('a revocation is deleted after revocationExpires', async () => {
+  const { app, clock, startWorker } = await servedApp({ revocationExpires: 60 })
+  const task = app.task('t', z.tuple([]), () => 'ran')
+  const [old, recent] = [await task.delay(), await task.delay()]
+  await app.control.revoke(old.id)
+  clock.advance(2_000)
+  await app.control.revoke(recent.id)
+  clock.advance(59_000)
+  // Each write deletes the expired revocations.
+  await app.control.revoke('another')
+
+  await startWorker()
+
+  expect(await old.get()).toBe('ran')
+  await expect(recent.get()).rejects.toThrow('revoked')
+})
+
+test('a revocation that cannot be stored rejects, and still reaches the running workers', async () => {
+  const { app, startWorker } = await servedApp()
+  const worker = await startWorker()
+  const { backend } = await app.forWorker()
+  backend.openRevocations = () => ({ add: () => Promise.reject(new Error('the store is down')) })
+
+  await expect(app.control.revoke('album')).rejects.toMatchObject({ code: 'STORE_UNAVAILABLE' })
+
+  const answers = await app.control.inspect.revoked({ destination: [worker.nodeName] })
+  expect(answers.get(worker.nodeName)).toEqual(['album'])
+})
+
 test('a revocation holds when more are stored than a worker remembers', async () => {
   const { app, startWorker } = await servedApp()
   const task = app.task('t', z.tuple([]), () => 'ran')

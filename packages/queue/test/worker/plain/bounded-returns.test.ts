@@ -3,7 +3,6 @@ import { Reject } from '@celeriac/tasks'
 import { FakeClock } from '@celeriac/testkit'
 import { expect, test } from 'vitest'
 import { chain, chord, signature } from '../../../src/canvas/signature.ts'
-import { mostRejections } from '../../../src/worker/delivery/redelivery.ts'
 import { gate, inMemory, plainSetup } from './plain-setup.ts'
 
 /** Tasks whose values are as large as they are told, and one that counts what it gets. */
@@ -98,6 +97,30 @@ test('a task that sends itself back for ever fails in the end', async () => {
   await expect
     .poll(() => (clock.advance(30_000), metaOf(id)))
     .toMatchObject({ status: 'FAILURE', result: { exc_type: 'Reject' } })
-  expect(redelivered).toEqual([false, ...Array.from({ length: mostRejections }, () => true)])
+  expect(redelivered).toEqual([false, ...Array.from({ length: 15 }, () => true)])
   expect(await depth()).toMatchObject({ messages: 0 })
+})
+
+test.each([
+  ['classic', 1],
+  ['quorum', 5],
+])('a task that always loses its process fails, on a %s queue after %i returns', async (type, returns) => {
+  const { client, task, bareMessage, startWorker, metaOf } = await plainSetup()
+  task('crash', () => null, { isolation: 'process', rejectOnWorkerLost: true })
+  let runs = 0
+  const dying = {
+    isolation: 'process',
+    children: [],
+    resize: async () => {},
+    stop: async () => {},
+    run: () => (runs++, { end: { kind: 'lost', detail: 'signal SIGKILL' } }),
+  }
+  await client.declare({ queues: [{ name: 'jobs', type }] })
+  await startWorker({ queues: ['jobs'], pools: [dying] })
+  const message = { ...bareMessage('crash', {}), routingKey: 'jobs' }
+  await client.publish([message])
+  await expect
+    .poll(() => metaOf(message.correlationId))
+    .toMatchObject({ status: 'FAILURE', result: { exc_type: 'WorkerLostError' } })
+  expect(runs).toBe(1 + returns)
 })

@@ -1,6 +1,9 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { newCall } from '@celeriac/celery'
 import { silentLogger } from '@celeriac/runtime'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { MemoryBackend } from '../../../src/index.ts'
 import { PlainTask } from '../../../src/worker/plain/plain-task.ts'
 import { Quarantine } from '../../../src/worker/plain/quarantine.ts'
@@ -8,13 +11,13 @@ import { Quarantine } from '../../../src/worker/plain/quarantine.ts'
 const call = newCall('id', 'crash', [], {})
 const child = { resize: async () => {}, stop: async () => {} }
 
-/** Gives a call of a classic queue to one new worker after another, none with a data directory. Each dies if it runs the call itself. */
-async function countDeaths(backend): Promise<number> {
+/** Gives a call of a classic queue to one new worker after another. Each dies if it runs the call itself. */
+async function countDeaths(backend, directory: string | null = null): Promise<number> {
   let headers = {}
   const publisher = { send: async (copy) => ((headers = copy.headers), 'confirmed') }
   for (let deaths = 1; deaths < 10; deaths++) {
     const node = { logger: silentLogger(), publisher }
-    const quarantine = new Quarantine({ createPool: () => child, directory: null }, node, { backend })
+    const quarantine = new Quarantine({ createPool: () => child, directory }, node, { backend })
     const first = {
       queue: 'celery',
       body: Buffer.of(),
@@ -43,6 +46,12 @@ test('a task that kills its workers is found by a marker in the result backend',
   const backend = new MemoryBackend()
   await backend.start()
   expect(await countDeaths(backend)).toBe(2)
+})
+
+test('a marker in the data directory finds it too', async () => {
+  const directory = await mkdtemp(join(tmpdir(), 'celeriac-quarantine-'))
+  onTestFinished(() => rm(directory, { recursive: true }))
+  expect(await countDeaths({ name: 'rpc' }, directory)).toBe(2)
 })
 
 test('without a shared backend, its copies count the deaths', async () => {

@@ -1,7 +1,9 @@
 import { chain, chord, group, signature } from '../../../src/canvas/signature.ts'
+import { AppError } from '@celeriac/core'
 import { Ignore, Reject } from '@celeriac/tasks'
-import { expect, test } from 'vitest'
-import { gate, plainSetup } from './plain-setup.ts'
+import { FakeClock } from '@celeriac/testkit'
+import { expect, test, vi } from 'vitest'
+import { gate, inMemory, plainSetup } from './plain-setup.ts'
 
 const add = ([x, y]: readonly unknown[]): number => Number(x) + Number(y)
 
@@ -97,6 +99,21 @@ test('Ignore stores nothing; Reject fails the task, or sends it back', async () 
   await expect.poll(() => Promise.all(ids.map(stateOf))).toEqual(['PENDING', 'FAILURE', 'SUCCESS'])
   expect(rejections).toBe(3)
   await worker.stop()
+})
+
+test('a result waits for an unreachable backend, and its task runs once', async () => {
+  const clock = new FakeClock()
+  const surroundings = inMemory(clock)
+  const { task, call, metaOf, startWorker } = await plainSetup(surroundings)
+  let runs = 0
+  task('count', () => ++runs)
+  const backend = surroundings.backend()
+  const store = vi.spyOn(backend, 'store')
+  for (let refusal = 0; refusal < 5; refusal++)
+    store.mockRejectedValueOnce(new AppError('STORE_UNAVAILABLE', 'the backend is down'))
+  await startWorker({ app: { backend } })
+  const id = await call('count')
+  await expect.poll(() => (clock.advance(10_000), metaOf(id))).toMatchObject({ status: 'SUCCESS', result: 1 })
 })
 
 test('a result that cannot be written fails the task instead of repeating it', async () => {
