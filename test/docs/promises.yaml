@@ -552,6 +552,7 @@ pages:
         tests:
           - packages/queue/test/app/own-worker.test.ts > what a handler calls is a child of its task
           - packages/queue/test/app/routing.test.ts > a second application that a handler uses publishes to its own broker
+          - 'packages/queue/test/canvas/result-types.test.ts > the type of a group says what comes: groups within it are dissolved'
       - says: [Ignored results |]
         tests:
           - packages/queue/test/app/calling.test.ts > what nobody stores is not waited for
@@ -579,7 +580,7 @@ pages:
         tests:
           - packages/broker/test/background-threads.itest.ts > threads reach the broker while the event loop is blocked, from %s
           - packages/broker/test/redis-faults.itest.ts > a thread renews the lease while the event loop is blocked
-          - 'packages/broker/test/fallbacks.test.ts > a worker logs that it has no heartbeat thread only with TLS: %s'
+          - packages/broker/test/broker-url.test.ts > a process that may block gets a long heartbeat over TLS, unless the URL names one
       - says: [app.worker() runs only tasks]
         tests:
           - packages/queue/test/app/embedded-worker.test.ts > isolated tasks without a module, and invalid options, are refused
@@ -593,6 +594,7 @@ pages:
       - says: [its process dies]
         tests:
           - 'packages/queue/test/worker/plain/worker-death.journey.ts > the process of a task is killed: the task fails as WorkerLostError, or is run again if it asks for it'
+          - packages/queue/test/worker/plain/bounded-returns.test.ts > a task that always loses its process fails, on a %s queue after %i returns
       - says: [the whole worker dies]
         tests:
           - 'packages/queue/test/worker/plain/worker-death.journey.ts > a worker is killed: what it ran is delivered to another one, and no child of it stays'
@@ -600,6 +602,7 @@ pages:
         tests:
           - 'packages/queue/test/worker/plain/on-rabbit.itest.ts > a connection that is cut again and again costs nothing: running tasks end once, waiting ones are run'
           - packages/queue/test/worker/plain/task-ends.test.ts > a result that cannot be written fails the task instead of repeating it
+          - packages/queue/test/worker/plain/task-ends.test.ts > a result waits for an unreachable backend, and its task runs once
       - says:
           [
             When a worker dies,
@@ -614,6 +617,7 @@ pages:
           - packages/queue/test/history/history-outcomes.test.ts > a task that kills the process that it is quarantined in is recorded as poison, and parked
           - packages/queue/test/history/history-outcomes.test.ts > a task at its delivery limit waits for a child process if its rescue is %s
           - test/e2e/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
+          - packages/queue/test/worker/plain/quarantine.test.ts > a marker in the data directory finds it too
       - says: [Every parked call]
         tests:
           - packages/queue/test/worker/plain/lasting-state.itest.ts > a large call that Redis has delivered too often fails, and is parked whole
@@ -624,6 +628,8 @@ pages:
           - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, calls are revoked and replaced while no worker runs
           - packages/queue/test/revocation/lasting-revocations.itest.ts > a worker that was disconnected during a revocation does not run the call
           - packages/queue/test/revocation/lasting-revocations.itest.ts > without a store, the caller is warned once and workers hand a replacement on
+          - packages/queue/test/revocation/revoked-calls.test.ts > a revocation is deleted after revocationExpires
+          - packages/queue/test/revocation/revoked-calls.test.ts > a revocation that cannot be stored rejects, and still reaches the running workers
       - says: [celeriac task revoke]
         tests:
           - apps/scheduler/test/tasks/task-calls.itest.ts > a revocation is stored and broadcast, also for an unknown id, until a worker reports the end
@@ -655,7 +661,7 @@ pages:
           - packages/queue/test/testing/rolling-deploys.test.ts > later steps, callbacks and chord bodies carry their declared queue
       - says: [You can bundle]
         tests:
-          - test/e2e/task-faults.e2e.ts > a caller that is bundled into one CommonJS file sends tasks
+          - test/e2e/task-faults.e2e.ts > a program that is bundled as %s calls and runs a task
           - packages/broker/test/fallbacks.test.ts > a bundle without the files of the drivers logs what it cannot do
       # Middleware
       - says: [call | task, A canvas passes through]
@@ -663,6 +669,7 @@ pages:
           - packages/queue/test/app/middleware.test.ts > nothing is sent, and the caller is told, if a middleware %s
           - packages/queue/test/app/middleware.test.ts > a header reaches every task of a canvas, and whatever those tasks call or are replaced with
           - packages/queue/test/app/middleware.test.ts > a call of a handler passes the middleware once, and names its parent
+          - packages/queue/test/app/middleware.test.ts > a canvas passes the middleware once under the name of its kind, and a retry does not pass it
       - says: [run | task]
         tests:
           - packages/queue/test/app/middleware.test.ts > the outcome of a task whose middleware %s
@@ -697,6 +704,7 @@ pages:
         tests:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > holds per key across workers, and across the tasks that share its name
           - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
+          - packages/queue/test/limits/limit-declarations.test.ts > are the same for the same arguments, however they are written, and hide them
       - says: [Store |]
         tests:
           - packages/queue/test/limits/limit-declarations.test.ts > rejects limits with only RabbitMQ and %s
@@ -734,16 +742,17 @@ pages:
           - packages/queue/test/limits/limits-under-kills.itest.ts > limits in %s hold across four workers of which two are killed
       - says: [ordered |]
         tests:
-          - packages/queue/test/limits/limit-declarations.test.ts > rejects %j
           - packages/queue/test/limits/retry-after-kill.test.ts > an ordered call that is retried after its worker was killed keeps its place
           - packages/queue/test/limits/repeated-delivery.test.ts > an ordered call keeps its place if it is claimed again while its retry is being sent
           - packages/broker/test/redis-faults.itest.ts > the turn of a holder that is cut off passes only after its batch is back in order
+          - packages/queue/test/limits/limit-declarations.test.ts > rejects an order that %s cannot keep with %j
       - says: [Lost retries |]
         tests:
           - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call whose message is lost
       - says: [Exceptions |]
         tests:
           - packages/queue/test/limits/concurrency-and-rate.test.ts > fails a call whose key cannot be made, and a map that would bypass the limit
+          - packages/queue/test/limits/limit-declarations.test.ts > rejects %j
       - says: ['With unique:', succeeds | is held]
         tests:
           - packages/queue/test/limits/unique-and-debounce.test.ts > runs once per key and period, and gives every duplicate the first result
@@ -762,8 +771,8 @@ pages:
           - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that ends with %s
       - says: [is purged |]
         tests:
-          - packages/queue/test/limits/backlog.test.ts > is emptied by a purge, after which new calls get the next turns
           - packages/queue/test/limits/memory-limit-store.test.ts
+          - packages/queue/test/limits/unique-and-debounce.test.ts > is purged with its duplicates, which frees its key
       - says: [If the limit store is a Redis, After a loss]
         tests:
           - packages/queue/test/limits/limit-stores.itest.ts > a copy finds its call in Redis again, or learns that it is lost, when %s was evicted
@@ -789,6 +798,8 @@ pages:
           - packages/queue/test/history/history-outcomes.test.ts > every other end is recorded, even when no success is
           - packages/store/test/task-history/task-history-store.itest.ts > records give the same call in any order, even if the caller’s clock is ahead
           - packages/store/test/task-history/task-history-store.itest.ts > a replacement decides the state, although it counts its retries from 0
+          - packages/queue/test/history/history-outcomes.test.ts > a call whose process ends is recorded with the reason %s
+          - packages/store/test/task-history/task-history-store.itest.ts > each filter selects its calls, latest first, and pages neither repeat nor skip
       - says: [The scheduler presumes, unreported |, worker_silent |]
         tests:
           - apps/scheduler/test/tasks/unreported-ends.itest.ts > a running call ends when its worker no longer has it, or stays silent
@@ -846,6 +857,7 @@ pages:
           - packages/queue/test/history/history-redaction.test.ts > a redacted value reaches the queue in no form, wherever it is and whatever repeats it
           - packages/queue/test/history/history-redaction.test.ts > the arguments of a task with %j stay private inside the signatures of other calls
           - apps/scheduler/test/tasks/task-calls.itest.ts > a call is shown with its attempts and relatives, never its message, and to viewers without arguments
+          - packages/queue/test/history/history-redaction.test.ts > a task's history takes precedence, but the lists of redact add up
       - says: [With the result backend postgres://]
         tests:
           - test/e2e/secrets.journey.ts > the stored result of a sensitive task is marked as hidden, and an admin can ask for it
@@ -874,13 +886,16 @@ pages:
       - says: [While a task is being sampled]
         tests:
           - packages/store/test/task-history/task-history-store.itest.ts > a call does not look waiting for ever when its success was sampled out, or its message expired
+      - says: [Calls from a DAG, Arguments are stored unencrypted]
+        tests:
+          - packages/queue/test/history/history-gaps.itest.ts > calls from an outbox, a chain or a handler are neither recorded nor stored as PENDING while they wait
+      - says: [Clocks |]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > answers a late call that was made %i ms from the end of a run with run %i
     advice:
       - The detailed rules
       - To monitor the outbox
-      - Arguments are stored unencrypted
-      - Clocks |
       - Mark the receiving task
-      - Calls from a DAG
 
 # Promises that other pages make.
 elsewhere:
@@ -994,9 +1009,12 @@ elsewhere:
       - packages/queue/test/worker/plain/worker-death.journey.ts > the body of a chord runs once although workers die between its header tasks
       - packages/broker/test/redis-kills.journey.ts > a process on Redis that is killed after any of its commands loses no message and leaves no key
       - packages/broker/test/amqp-reconnect.itest.ts > nothing is lost and no consumer falls silent when the connection is cut 20 times
-  - says: ['A backup restores runs, data and models']
+  - says: [celeriac replicate loses no message]
     tests:
-      - 'test/e2e/backup.journey.ts > %s: runs, data and models outlast their loss'
+      - apps/cli/test/replicate.itest.ts > replicate keeps the messages, their order and the binding, also after an interruption
+  - says: ['A backup restores runs, data, models and the history']
+    tests:
+      - 'test/e2e/backup.journey.ts > %s: runs, data, models and calls are restored'
       - apps/cli/test/backup/backup.test.ts > the copy has what is finished, continued and removed while the database is dumped
       - apps/cli/test/backup/backup.test.ts > a restore is refused over an installation and from a damaged copy
       - apps/cli/test/backup/verify.itest.ts > an embedded backup verifies until one of its files changes
@@ -1085,6 +1103,7 @@ elsewhere:
       - test/install/install.journey.ts > two that need the Python environment at once make one, and the demo runs in it
       - test/install/install.journey.ts > the tasks-only package is small, and its worker runs and reloads TypeScript tasks
       - test/install/install.journey.ts > the code and commands of README.md work as written
+      - test/e2e/demo.journey.ts > the demo trains, deploys and asks two models on the newest Node.js
   - says: [Operators run on Spark]
     tests:
       - test/compute/spark.journey.ts > an operator with a session runs on the cluster, and its output and its page reach the log
@@ -1108,7 +1127,7 @@ elsewhere:
   - says: [Changing the served version costs no request]
     tests:
       - test/e2e/canonical.e2e.ts > a new version, a canary of 10 %, a promotion and a rollback cost no request
-  - says: [Spark's stages are reported and can be cancelled]
+  - says: ['The operators of a stage share a job, and can be retried, adopted and cancelled']
     tests:
       - packages/executors/test/dc/stages.journey.ts
   - says: [The Python locks install on the supported machines]

@@ -150,33 +150,43 @@ async function setup(mode: Mode) {
   return { platform, run, stop, succeed, predict }
 }
 
-test.each<Mode>(['distributed', 'embedded'])('%s: runs, data and models outlast their loss', async (mode) => {
-  const { platform, run, stop, succeed, predict } = await setup(mode)
-  const predictions = await predict('kept')
-  // Both modes copy artifacts in the same way, so one of them is enough.
-  const own = mode === 'embedded' ? await runToSuccess(platform.api, ownTraining) : null
-  const inFlight = mode === 'distributed' ? await holdRuns(platform, run.operators[0]!.worker!) : null
-  if (mode === 'embedded') await stop()
-  await succeed('backup')
-  await stop()
-  await inFlight?.lose()
+test.each<Mode>(['distributed', 'embedded'])(
+  '%s: runs, data, models and calls are restored',
+  async (mode) => {
+    const { platform, run, stop, succeed, predict } = await setup(mode)
+    const predictions = await predict('kept')
+    // Both modes copy artifacts in the same way, so one of them is enough.
+    const own = mode === 'embedded' ? await runToSuccess(platform.api, ownTraining) : null
+    const inFlight = mode === 'distributed' ? await holdRuns(platform, run.operators[0]!.worker!) : null
+    // On RabbitMQ the call needs the default queue, which `holdRuns` has declared.
+    const call = await platform.api.json<{ id: string }>('POST', '/api/v1/task-calls', '{"name": "kept"}')
+    if (mode === 'embedded') await stop()
+    await succeed('backup')
+    await stop()
+    await inFlight?.lose()
 
-  await rm(platform.dataDir, { recursive: true })
-  if (mode === 'distributed')
-    await platform.withDatabase((client) => client.query('drop schema public cascade; create schema public'))
-  await succeed('restore')
-  await platform.start({ concurrency: 1 })
+    await rm(platform.dataDir, { recursive: true })
+    if (mode === 'distributed')
+      await platform.withDatabase((client) =>
+        client.query('drop schema public cascade; create schema public'),
+      )
+    await succeed('restore')
+    await platform.start({ concurrency: 1 })
 
-  expect(await platform.api.run(run.id)).toEqual(run)
-  expect(await predict('kept')).toEqual(predictions)
-  if (own) {
-    expect(await predict('own')).toEqual([{ predict_result: 45 }])
-    await expectOwnOutputs(platform.api, own.id)
-  }
-  await runToSuccess(platform.api, training)
-  for (const id of inFlight?.ids ?? [])
-    expect(await platform.api.waitFor(id, finalStates)).toMatchObject({
-      state: 'succeeded',
-      operators: [{ attempt: 1 }],
+    expect(await platform.api.run(run.id)).toEqual(run)
+    expect(await predict('kept')).toEqual(predictions)
+    expect(await platform.api.json('GET', '/api/v1/task-calls')).toMatchObject({
+      items: [{ id: call.id, name: 'kept' }],
     })
-})
+    if (own) {
+      expect(await predict('own')).toEqual([{ predict_result: 45 }])
+      await expectOwnOutputs(platform.api, own.id)
+    }
+    await runToSuccess(platform.api, training)
+    for (const id of inFlight?.ids ?? [])
+      expect(await platform.api.waitFor(id, finalStates)).toMatchObject({
+        state: 'succeeded',
+        operators: [{ attempt: 1 }],
+      })
+  },
+)

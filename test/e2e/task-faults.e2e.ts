@@ -120,19 +120,28 @@ test.each([
   },
 )
 
-test('a caller that is bundled into one CommonJS file sends tasks', async () => {
-  const { rabbit, jobs, directory, countMessages } = await setup()
-  const outfile = join(directory, 'caller.cjs')
+test.each([
+  ['cjs', 'program.cjs'],
+  ['esm', 'program.mjs'],
+] as const)('a program that is bundled as %s calls and runs a task', async (format, name) => {
+  const { rabbit, jobs, directory } = await setup()
+  const outfile = join(directory, name)
   const contents = `import { Celeriac } from 'celeriac'
-    const app = new Celeriac({ broker: process.argv[2], backend: 'disabled://', defaultQueue: process.argv[3] })
-    app.sendTask('any').finally(() => app.stop())`
+    import * as z from 'zod'
+    const [broker, prefix, defaultQueue] = process.argv.slice(2)
+    const app = new Celeriac({ broker, backend: 'rpc://', prefix, defaultQueue })
+    const double = app.task('double', z.tuple([z.number()]), ([x]) => 2 * x)
+    app.worker()
+      .then(async () => console.log('result: ' + await (await double.delay(21)).get()))
+      .finally(() => app.stop())`
   await build({
     stdin: { contents, resolveDir: root },
     bundle: true,
     platform: 'node',
+    format,
     outfile,
     logLevel: 'error',
   })
-  await run(process.execPath, [outfile, rabbit.url, jobs], { cwd: directory })
-  expect(await countMessages(jobs)).toBe(1)
+  const args = [outfile, rabbit.url, rabbit.topology.prefix, jobs]
+  expect((await run(process.execPath, args, { cwd: directory })).stdout).toContain('result: 42')
 })
