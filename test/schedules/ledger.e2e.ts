@@ -6,6 +6,10 @@ const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
 afterAll(() => platform.stop())
 
-test.for([0, 1, 2])('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
-  checkLedger(platform, seed),
+// The first two could load rows twice: seed 0 moves the times by 20 minutes, and the child fails after its write.
+// The others leave gaps. ledger.slow.ts plays every mishap under every policy.
+const mishaps = ['changed times', 'child retry', 'outage', 'failure']
+
+test.for([0])('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
+  checkLedger(platform, seed, mishaps),
 )

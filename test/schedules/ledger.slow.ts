@@ -6,7 +6,7 @@ const platform = new LedgerPlatform()
 beforeAll(() => platform.start())
 afterAll(() => platform.stop())
 
-const seeds = Array.from({ length: 18 }, (_, index) => 3 + index)
+const seeds = Array.from({ length: 21 }, (_, index) => index)
 
 test.for(seeds)('each row is loaded once, or attention names its interval (seed %i)', (seed) =>
   checkLedger(platform, seed),

@@ -30,9 +30,12 @@ const policies = [
   { catch_up: 'all' },
 ]
 
-/** Plays the history of one seed, and checks the table. */
-export const checkLedger = (platform: LedgerPlatform, seed: number): Promise<void> =>
-  new Ledger(platform, seed).check()
+/** Plays the history of one seed, and checks the table. By default it has each mishap once, in a drawn order. */
+export const checkLedger = (
+  platform: LedgerPlatform,
+  seed: number,
+  mishaps?: readonly string[],
+): Promise<void> => new Ledger(platform, seed).check(mishaps)
 
 class Ledger {
   readonly #platform: LedgerPlatform
@@ -43,7 +46,6 @@ class Ledger {
   #timetable: object = hourly
   #version = 0
 
-  /** Each history has each of these once, in a drawn order. */
   readonly #mishaps: Record<string, () => Promise<unknown>> = {
     outage: () => this.#pass(this.#draws.integer(3, 4) * hourMs),
     'changed times': () => this.#changeTimes(),
@@ -80,14 +82,11 @@ class Ledger {
     this.#policy = policies[seed % policies.length]!
   }
 
-  async check(): Promise<void> {
+  async check(mishaps = this.#shuffleMishaps()): Promise<void> {
     await this.#begin()
-    const shuffled = Object.entries(this.#mishaps)
-      .map(([name, happen]) => ({ name, happen, turn: this.#draws.unit() }))
-      .toSorted((a, b) => a.turn - b.turn)
-    for (const { name, happen } of shuffled) {
+    for (const name of mishaps) {
       this.#history.push(`${iso(this.#platform.now)} ${name}`)
-      await happen()
+      await this.#mishaps[name]!()
       await this.#settle()
       expect(await this.#findRows('> 1'), this.#explain('rows are there twice')).toEqual([])
     }
@@ -105,6 +104,13 @@ class Ledger {
     expect(await this.#findRows('<> 1'), this.#explain('the named backfill left wrong counts')).toEqual([])
     expect(await this.#listItems()).toEqual([])
     await this.#call('PATCH', `schedules/${this.#name}`, { enabled: false })
+  }
+
+  #shuffleMishaps(): readonly string[] {
+    return Object.keys(this.#mishaps)
+      .map((name) => ({ name, turn: this.#draws.unit() }))
+      .toSorted((a, b) => a.turn - b.turn)
+      .map(({ name }) => name)
   }
 
   /** There is a row every ten minutes, so many fall exactly on the end of an interval. */
