@@ -1,7 +1,7 @@
 import { test } from 'vitest'
 import { expectLedgerToHold } from './expect-ledger.ts'
 
-// These two faults reach the store: a worker that wakes up writes beside its successor. ledger.chaos.ts has the others.
+// These faults reach the store, where the first commit of an attempt must stand. ledger.chaos.ts has the others.
 test('without a shared directory and with MinIO killed too, every run ends right and every operator takes effect once', () =>
   expectLedgerToHold(['worker_frozen', 'store_killed'], {
     seed: 20_261_226,
@@ -10,4 +10,5 @@ test('without a shared directory and with MinIO killed too, every run ends right
     schedulers: 1,
     workers: 2,
     usesS3: true,
+    racesCommits: true,
   }))

@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Fleet } from '../support/fleet.ts'
 import { OwnMinio } from '../support/own-minio.ts'
 import { root } from '../support/processes.ts'
+import { raceCommits } from './commit-race.ts'
 import { gatherEvidence, type Evidence } from './evidence.ts'
 import { FaultInjector } from './fault-injector.ts'
 import { faultKindNames, planFaults, type Fault, type FaultKind } from './faults.ts'
@@ -32,6 +33,8 @@ export interface ChaosOptions {
   readonly concurrency: number
   /** Keeps the artifacts in a MinIO, so that schedulers and workers share no directory. */
   readonly usesS3?: boolean
+  /** Ends with one more run, in which two executions of one attempt both commit. */
+  readonly racesCommits?: boolean
   /** Default: all that apply. */
   readonly kinds?: readonly FaultKind[]
   /** Told about once a second. */
@@ -102,7 +105,7 @@ class Chaos {
   }
 
   async run(): Promise<ChaosReport> {
-    const { runs } = this.#options
+    const { runs, racesCommits = false } = this.#options
     await recordChanges(this.#fleet.platform.databaseUrl)
     const startedAt = performance.now()
     const watching = this.#watch()
@@ -115,7 +118,9 @@ class Chaos {
     }
     const seconds = Math.round((performance.now() - startedAt) / 1_000)
     const { faults } = this.#injector
-    const evidence = await gatherEvidence(this.#fleet, this.#submitter.accepted, faults, this.#ledger)
+    const races = racesCommits ? [await raceCommits(this.#fleet, this.#submitter, this.#ledger)] : []
+    const { accepted } = this.#submitter
+    const evidence = await gatherEvidence(this.#fleet, accepted, [...faults, ...races], this.#ledger)
     return {
       ...prove(evidence),
       seed: this.#options.seed,

@@ -36,5 +36,6 @@ def run(ctx):
         note("ended")
         raise InvalidInput("fails on purpose")
     columns = {"run": [ctx.run_id], "operator": [ctx.operator_id], "attempt": [ctx.attempt], "token": [token]}
+    ctx.after_commit.append(lambda: note("committed"))
     ctx.write_table(0, pa.table({**columns, "read": [json.dumps(read)]}))
     note("ended")
