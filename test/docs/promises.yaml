@@ -691,7 +691,7 @@ pages:
           - packages/queue/test/outbox/outbox.itest.ts > a program that stops right after its commit sends the call first
       - says: [A row is deleted after]
         tests:
-          - packages/queue/test/outbox/outbox-kills.journey.ts > while a caller and workers are killed, exactly the committed calls run
+          - packages/queue/test/outbox/outbox-kills.journey.ts > after a relay is killed between its publication and the confirm, exactly the committed calls run
       - says: [Calls wait in the table]
         tests:
           - packages/queue/test/outbox/outbox.itest.ts > a delayed call waits in the table until it is due, on %s
@@ -1037,6 +1037,7 @@ elsewhere:
   - says: ['A schedule covers each interval once, or reports it']
     tests:
       - test/schedules/ledger.e2e.ts > each row is loaded once, or attention names its interval (seed %i)
+      - apps/scheduler/test/schedules/coverage.itest.ts > is left to the schedule by a backfill, and a firing that waits keeps its own
   - says: [An apply changes all of a project or nothing]
     tests:
       - test/e2e/apply-atomicity.journey.ts > concurrent applies in opposite orders take turns
