@@ -75,6 +75,7 @@ test.each([
   [8_000_834, 'a resumed child keeps the items that succeeded in a rerun by hand'],
   [5_004_656, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
   [22_013_520, 'a child that ends an earlier cancel as its parent is rerun is not cancelled again'],
+  [41_017_049, 'a backlog is not resent after a takeover from a scheduler whose clock was ahead'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })

@@ -7,6 +7,7 @@ import {
   type PlanOperator,
   type Run,
 } from '@celeriac/core'
+import type { CachedRun } from '../runs/run-cache.ts'
 import type { Evidence } from './evidence.ts'
 
 /** A message that moves from a worker back to its queue can slip past one roll call. */
@@ -22,6 +23,8 @@ export interface SentAttempt {
   readonly queue: string
   /** This is null for an algorithm. */
   readonly plainName: string | null
+  /** Its `readyAt` may come from another scheduler's clock, and then says nothing about its place in the queue. */
+  readonly isInherited: boolean
   run: Run
   task: OperatorTask
   /** If its message is in the queue, it has been there since this time at least. */
@@ -50,12 +53,16 @@ export class SentAttempts {
   #passedAt = new Map<string, Instant>()
 
   /** Takes stock of the runs, and returns the attempts that have not moved since the last time. */
-  sweep(runs: Iterable<{ readonly run: Run }>, around: Surroundings, now: Instant): SentAttempt[] {
+  sweep(
+    runs: Iterable<Pick<CachedRun, 'run' | 'inheritedAttempts'>>,
+    around: Surroundings,
+    now: Instant,
+  ): SentAttempt[] {
     this.#notePassed()
     const known = this.#attempts
     this.#attempts = new Map()
     const quiet: SentAttempt[] = []
-    for (const { run } of runs)
+    for (const { run, inheritedAttempts } of runs)
       for (const task of run.tasks) {
         const { attemptId, state, worker } = task
         const operator = run.plan.operators[task.ordinal]
@@ -66,6 +73,7 @@ export class SentAttempts {
           attemptId,
           queue: around.queueOf(executedOperator(operator)),
           plainName: executedOperator(operator).task?.name ?? null,
+          isInherited: inheritedAttempts?.has(attemptId) ?? false,
           run,
           task,
           since: now,
@@ -120,14 +128,14 @@ export class SentAttempts {
 
   #notePassed(): void {
     const passedAt = new Map<string, Instant>()
-    for (const { attemptId, queue, run, task } of this.#attempts.values()) {
+    for (const { attemptId, queue, run, task, isInherited } of this.#attempts.values()) {
       const current = run.tasks[task.ordinal]
       const wasTaken =
         task.state === 'queued' &&
         current?.attemptId === attemptId &&
         (current.startedAt !== null || current.state === 'succeeded')
       const before = passedAt.get(queue) ?? this.#passedAt.get(queue) ?? -Infinity
-      passedAt.set(queue, wasTaken ? Math.max(before, task.readyAt ?? before) : before)
+      passedAt.set(queue, wasTaken && !isInherited ? Math.max(before, task.readyAt ?? before) : before)
     }
     this.#passedAt = passedAt
   }

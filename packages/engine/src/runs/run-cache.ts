@@ -19,6 +19,8 @@ export interface CachedRun {
   readonly run: Run
   readonly storedTasks: { state: OperatorTaskState; attempt: number }[]
   storedVersion: number
+  /** The ids of the attempts that were in flight when the run was loaded. Another scheduler may have sent them. */
+  readonly inheritedAttempts?: ReadonlySet<string | null>
   /** When the run was asked for, or asked for again. */
   acceptedAt: Instant
   /** A rerun has put it back into the queue. It must not start until it has been admitted and loaded again. */
@@ -96,10 +98,12 @@ export class RunCache {
 
   add(record: RunRecord): CachedRun {
     this.remove(record.id)
+    const inFlight = record.tasks.filter(({ state }) => isInFlightTaskState(state))
     const cached: CachedRun = {
       run: { ...assembleRun(record.head, this.#sharePlan(record), record.tasks), owner: runOwnerOf(record) },
       storedTasks: record.tasks.map(({ state, attempt }) => ({ state, attempt })),
       storedVersion: record.head.version,
+      ...(inFlight.length > 0 && { inheritedAttempts: new Set(inFlight.map(({ attemptId }) => attemptId)) }),
       acceptedAt: (isRerun(record) ? record.head.startedAt : null) ?? record.head.createdAt,
     }
     this.#runs.set(record.id, cached)

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { RunHarness } from '../../../core/test/builders.ts'
 import { LossWatch } from '../../src/lost/loss-watch.ts'
 import { RollCall } from '../../src/lost/roll-call.ts'
+import { RunCache } from '../../src/runs/run-cache.ts'
 
 /** Watches one attempt that so many workers say they hold, while so many messages wait in its queue. */
 function setup(holders, messages = 0) {
@@ -55,7 +56,7 @@ function setup(holders, messages = 0) {
     runs.push(later)
     return () => later.succeed('a')
   }
-  return { warnings, watch, marks, events, rollCalls, pass, enqueue }
+  return { warnings, watch, marks, events, rollCalls, pass, enqueue, runs, clock }
 }
 
 test('a loss is found within 30 seconds, but resent only once the event queue is read to its end', async () => {
@@ -101,4 +102,21 @@ test('in a queue that is never empty, a resend waits until it has been worked th
   }
   watch.marked(0, marks[0])
   expect(events).toMatchObject([{ type: 'message_lost', attempt: 1 }])
+})
+
+test('a backlog is not resent after a takeover from a scheduler whose clock was ahead', async () => {
+  const { marks, rollCalls, pass, runs, clock } = setup(0, 5)
+  const former = new RunHarness([{ id: 'a' }])
+  former.now = clock.now() + 3_600_000
+  former.ctx.newAttemptId = () => 'inherited'
+  former.start().tell('a', { type: 'published' })
+  const loaded = new RunCache().add({ ...former.run, id: former.run.head.id })
+  runs.push(loaded)
+  await pass(10)
+
+  former.succeed('a')
+  loaded.run.tasks[0] = former.task('a')
+  await pass(60)
+
+  expect({ rollCalls, marks }).toEqual({ rollCalls: [], marks: [] })
 })
