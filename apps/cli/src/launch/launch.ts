@@ -21,7 +21,9 @@ async function loadJoined(): Promise<unknown> {
 
 /** Asks Node.js, because the answer depends on its conditions as well as on the manifest. */
 function exportsChunks(): boolean {
-  const require = process.getBuiltinModule('node:module').createRequire(`${bundles}/../../../../package.json`)
+  // On Windows, Node.js finds the manifest of a path only if it is normalized.
+  const manifest = process.getBuiltinModule('node:path').join(bundles, '../../../../package.json')
+  const require = process.getBuiltinModule('node:module').createRequire(manifest)
   return /chunks.executors\.js$/.test(require.resolve('celeriac/executors'))
 }
 
