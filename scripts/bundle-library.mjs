@@ -64,9 +64,10 @@ export async function bundleModules(entryPoints, outdir) {
  * they find their files.
  * @param {string} directory the root of the package
  * @param {string} [chunksFolder] within it, if it exports chunks. Children and threads must then start from those too.
+ * @param {{ main: string, testing: string }} [entries]
  * @returns {Promise<Packages>}
  */
-export async function bundleCommonJs(directory, chunksFolder) {
+export async function bundleCommonJs(directory, chunksFolder, entries = libraryEntries) {
   const folder = 'packages/tasks/dist'
   const setup = (plugin) => {
     leaveOut(plugin, [...platform, exporters])
@@ -76,7 +77,7 @@ export async function bundleCommonJs(directory, chunksFolder) {
       return { contents: isOurs(path) ? adaptModule(text, pathFrom(join(root, folder), location)) : text }
     })
   }
-  const contents = Object.entries(libraryEntries)
+  const contents = Object.entries(entries)
     .map(([name, file]) => `exports.${name} = () => require(${JSON.stringify(file)})`)
     .join('\n')
   return listPackages(

@@ -31,9 +31,9 @@ async function useCompiled() {
 
 async function bundleAsLibrary() {
   const [main] = await useCompiled()
-  const library = join(main, '../library.cjs')
+  const library = join(main, '../packages/tasks/dist/library.cjs')
   await symlink(join(import.meta.dirname, '../../../node_modules'), join(main, '../node_modules'))
-  await bundleCommonJs({ main, testing: main }, library)
+  await bundleCommonJs(join(main, '..'), undefined, { main, testing: main })
   return ['--eval', 'require(process.argv[1]).main()', library]
 }
 
