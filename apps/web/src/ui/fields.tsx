@@ -86,6 +86,8 @@ export function Select<Value extends string>(props: SelectProps<Value>) {
   return (
     <AriaSelect
       {...rest}
+      // A list without choices does not open, so a click before they have loaded would be lost.
+      {...(choices.length === 0 && { isDisabled: true })}
       {...(isLabelHidden === true ? { 'aria-label': label } : {})}
       value={value}
       onChange={(key: Key | null) => key !== null && onChange(String(key) as Value)}
