@@ -29,6 +29,9 @@ import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
 
+/** If the last batch of a stopping scheduler takes longer than this, its events go to the next owners. */
+const lastBatchMs = 1_000
+
 export class Engine {
   readonly #state: EngineState
   readonly #runs: Runs
@@ -180,8 +183,10 @@ export class Engine {
     this.#state.dispatcher.itemLists.stop()
     await this.#state.database.stop()
     await this.#partitions.stop()
+    const cancelRequeue = this.#state.clock.after(lastBatchMs, () => this.#partitions.requeueEnded())
     await this.#state.dispatcher.pools.stop()
     await this.#batches.stop()
+    cancelRequeue()
     await this.#runs.children.stop()
   }
 

@@ -76,6 +76,7 @@ test.each([
   [5_004_656, 'a timeout holds when a scheduler whose clock is behind sees the child end'],
   [22_013_520, 'a child that ends an earlier cancel as its parent is rerun is not cancelled again'],
   [41_017_049, 'a backlog is not resent after a takeover from a scheduler whose clock was ahead'],
+  [52_012_420, 'a scheduler that stops during a slow batch hands its results to the next owner'],
 ])('seed %i: %s', async (seed) => {
   expect((await simulateSeed(seed)).violation).toBeNull()
 })

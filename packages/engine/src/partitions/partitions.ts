@@ -36,8 +36,7 @@ export class Partitions {
       onQueuedRuns: (queued, isAll, depth) => runs.takeUp(queued, isAll, depth),
       onBeat: () => {
         runs.retrySetAside()
-        // A slow batch must not keep results from the next owner, which would take their attempts for lost.
-        inbox.requeueEnded((partition) => ownership.termOf(partition))
+        this.requeueEnded()
       },
     })
   }
@@ -55,6 +54,12 @@ export class Partitions {
   stop(): Promise<void> {
     this.#layout.stop()
     return this.#consumers.stop()
+  }
+
+  /** A slow batch must not keep results from the next owner, which would take their attempts for lost. */
+  requeueEnded(): void {
+    const { inbox, ownership } = this.#state
+    inbox.requeueEnded((partition) => ownership.termOf(partition))
   }
 
   ownerOf(partition: number): string | null {
