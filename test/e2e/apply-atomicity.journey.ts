@@ -11,9 +11,8 @@ beforeAll(async () => {
 afterAll(() => platform?.destroy())
 
 const names = Array.from({ length: 12 }, (_, index) => `dag-${index + 10}`)
-// On a busy machine, an apply can wait longer for its turn than the client's default allows.
 const clientOf = (index: number) =>
-  createClient({ server: platform.schedulers[index]!.url, token: 'test-token', timeoutMs: null })
+  createClient({ server: platform.schedulers[index]!.url, token: 'test-token' })
 const projectOf = (release: number, members = names) => ({
   project: 'atomic',
   prune: true,
