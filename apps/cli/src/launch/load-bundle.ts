@@ -65,7 +65,7 @@ export function enableModuleCache(folder: string): void {
   if (enableCompileCache === undefined || user === undefined) return
   const cache = path.join(folder, `modules.${user}.cache`)
   try {
-    fs.mkdirSync(cache, { recursive: true, mode: 0o700 })
+    if (!fs.existsSync(cache)) fs.mkdirSync(cache, 0o700)
     const { uid, mode } = fs.lstatSync(cache)
     if (uid === user && (mode & 0o077) === 0) enableCompileCache(cache)
   } catch {
