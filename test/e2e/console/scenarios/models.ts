@@ -6,9 +6,15 @@ export async function trainByForm(scene: Scene): Promise<void> {
   const { platform } = scene
   await platform.api.uploadFile('id=7&name=iris', dataSet('iris'))
   const console = await openConsole(scene)
+  let release
+  const released = new Promise((resolve) => (release = resolve))
+  await console.page.route(/\/api\/v1\/datasets\?/, (route) => released.then(() => route.continue()))
   const page = await console.goto('/train')
   const form = page.getByRole('form', { name: 'Train a model' })
-  await form.getByRole('button', { name: /Choose a data set/ }).click()
+  const dataSets = form.getByRole('button', { name: /Choose a data set/ })
+  expect(await dataSets.isDisabled(), 'the list is disabled while its choices load').toBe(true)
+  release()
+  await dataSets.click()
   await page.getByRole('option', { name: 'iris' }).click()
   await form.getByRole('button', { name: /Choose the column to predict/ }).click()
   await page.getByRole('listbox', { name: 'Target' }).getByRole('option').last().click()
