@@ -1,12 +1,22 @@
 /** A service and the modules that it loads must get the same classes and state, whichever entries these import. */
 import { execFile } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { listNodes } from '../../../test/support/nodes.ts'
+import { asPacked, cliPath, root } from '../../../test/support/processes.ts'
 
-const root = join(import.meta.dirname, '../../..')
 const chunks = join(root, 'apps/cli/dist/bundles/chunks')
 let project: string
 
@@ -19,9 +29,6 @@ beforeAll(() => {
 })
 
 afterAll(() => rmSync(project, { recursive: true }))
-
-/** With this flag, a checkout exports the files that the packed package exports. */
-const asPacked = '--conditions=@celeriac/chunks'
 
 const node = (...args: string[]) =>
   promisify(execFile)(process.execPath, args, { cwd: project, env: { PATH: process.env.PATH } })
@@ -57,9 +64,14 @@ test.for([
   ['mixed.mjs', 'modules', `${imports}import '@celeriac/executors'`],
 ])('a worker and %s share one copy, the %s', async ([file, copy, header]) => {
   writeFileSync(join(project, file), `${header}\n${reportCopies}`)
-  const command = join(root, 'apps/cli/bin/celeriac.cjs')
   const flags = copy === 'chunks' ? [asPacked] : []
-  expect((await node(...flags, command, 'worker', '--import', file)).stdout).toBe(`${copy} `)
+  expect((await node(...flags, cliPath, 'worker', '--import', file)).stdout).toBe(`${copy} `)
+})
+
+test('a worker that is debugged in its source files loads no compiled copy', async () => {
+  writeFileSync(join(project, 'source.mjs'), `import 'celeriac'\nconsole.log('loaded')\n${reportCopies}`)
+  const flags = ['--import', 'tsx', '--conditions=@celeriac/source']
+  expect((await node(...flags, cliPath, 'worker', '--import', 'source.mjs')).stdout).toBe('loaded\n')
 })
 
 test('in a checkout, a program gets the same classes from the package and from its workspaces', async () => {
@@ -102,4 +114,29 @@ test('a worker loads few chunks, which use the installed zod and leave out the d
   expect(code).toMatch(/function\sstartDistributedWorker\(/)
   expect(code).toMatch(/from\s*"zod"/)
   expect(/function\sparseDagDocument\(/.test(code)).toBe(false)
+})
+
+test('a current Node.js caches compiled modules, unless other users can open the cache', async () => {
+  const newest = (await listNodes()).at(-1)!
+  const cache = join(project, `modules.${process.geteuid!()}.cache`)
+  const loadAndCount = async (name: string) => {
+    writeFileSync(join(project, name), 'export default 1')
+    const program = `require(process.argv[1]).enableModuleCache(process.cwd()); import('./${name}')`
+    const loader = join(root, 'apps/cli/dist/launch/load-bundle.js')
+    await promisify(execFile)(newest, ['--eval', program, loader], { cwd: project, env: {} })
+    return readdirSync(cache, { recursive: true, withFileTypes: true }).filter((each) => each.isFile()).length
+  }
+
+  expect(await loadAndCount('first.mjs')).toBe(1)
+  expect(await loadAndCount('second.mjs')).toBe(2)
+  chmodSync(cache, 0o750)
+  expect(await loadAndCount('third.mjs')).toBe(2)
+})
+
+test('a worker has turned that cache on when it imports its tasks', async () => {
+  const program = "console.log(require('node:module').getCompileCacheDir()); process.exit(0)"
+  writeFileSync(join(project, 'cached.cjs'), program)
+  const args = [asPacked, cliPath, 'worker', '--import', 'cached.cjs']
+  const { stdout } = await promisify(execFile)((await listNodes()).at(-1)!, args, { cwd: project, env: {} })
+  expect(stdout).toContain(`modules.${process.geteuid!()}.cache`)
 })
