@@ -71,7 +71,7 @@ function states(core) {
     ].join('\n')
   return `# States\n\n${note}
 ## Operator task\n\n${diagram(core.operatorTaskTransitions)}\n
-Final: ${core.finalOperatorTaskStates.join(', ')}. Only a rerun leaves a final state. \`packages/core/src/states.ts\` documents each state.
+Final: ${core.finalOperatorTaskStates.join(', ')}. Only a rerun leaves a final state. \`packages/core/src/state-machine/states.ts\` documents each state.
 
 ${table(
   ['from', 'to'],

@@ -1,8 +1,10 @@
 /** Released names that have been replaced. */
-import { grantSlots } from './dispatch-policy.ts'
-import type { ExecutorUsage, Surpluses, WaitingRun } from './pool-shares.ts'
+import { grantSlots } from './dispatch/dispatch-policy.ts'
+import type { ExecutorUsage, Surpluses, WaitingRun } from './dispatch/pool-shares.ts'
 
-export { /** @deprecated Use `compareRuns`. */ compareRuns as compareClaims } from './dispatch-policy.ts'
+export {
+  /** @deprecated Use `compareRuns`. */ compareRuns as compareClaims,
+} from './dispatch/dispatch-policy.ts'
 export {
   /** @deprecated Use `accrueSurpluses`. */ accrueSurpluses as carryLeads,
   /** @deprecated Use `measureUsage`. */ measureUsage as standingsOf,
@@ -12,7 +14,7 @@ export {
   /** @deprecated Use `ResourceClass`. */ type ResourceClass as OperatorKind,
   /** @deprecated Use `Surpluses`. */ type Surpluses as Leads,
   /** @deprecated Use `WaitingRun`. */ type WaitingRun as Claim,
-} from './pool-shares.ts'
+} from './dispatch/pool-shares.ts'
 
 /** @deprecated Pass these to `grantSlots` as arguments. */
 export interface Contest {

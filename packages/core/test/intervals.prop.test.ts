@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { findDay, subtractIntervals, type Interval } from '../src/intervals.ts'
+import { findDay, subtractIntervals, type Interval } from '../src/schedules/intervals.ts'
 
 const intervals = fc.record({ startAt: fc.nat(30), endAt: fc.nat(30) })
 const points = Array.from({ length: 31 }, (_, at) => at)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { roundFigures } from '../src/round-figures.ts'
+import { roundFigures } from '../src/encoding/round-figures.ts'
 
 test('computed figures are rounded and marked', () => {
   expect(roundFigures('AUC 0.9166666666666666, gain -0.000123456789012, sum 12345.670000000002.')).toBe(

@@ -8,7 +8,7 @@ import {
   type EventFiring,
   type EventSource,
   type ScheduleEvent,
-} from '../src/schedule-events.ts'
+} from '../src/schedules/schedule-events.ts'
 
 /** `a1` is a run of the DAG a for January 1, `a1w` one that wrote data set 7, and `7` a write by somebody else. */
 const eventsOf = (names: readonly string[]): ScheduleEvent[] =>

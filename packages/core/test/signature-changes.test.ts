@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { compareSignatures } from '../src/signature-changes.ts'
+import { compareSignatures } from '../src/models/signature-changes.ts'
 
 const column = (name: string, more = {}) => ({ name, type: 'number', nullable: false, ...more })
 const [a, b] = [column('a'), column('b')]

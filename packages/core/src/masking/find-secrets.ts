@@ -1,4 +1,4 @@
-import type { JsonValue } from '../json.ts'
+import type { JsonValue } from '../encoding/json.ts'
 import { endsWithSecret, isSecretSetting } from './secret-names.ts'
 import { findSecretSpans } from './secret-patterns.ts'
 import { rateSecret } from './secret-strength.ts'

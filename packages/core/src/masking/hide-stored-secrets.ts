@@ -1,5 +1,5 @@
 /** Applies the rules of `stored-secrets.ts` to the values of a document. */
-import type { JsonObject, JsonValue } from '../json.ts'
+import type { JsonObject, JsonValue } from '../encoding/json.ts'
 import { maskSpans } from './secret-patterns.ts'
 import { findInFile, findInText } from './stored-secrets.ts'
 

@@ -1,4 +1,4 @@
-import type { JsonValue } from '../json.ts'
+import type { JsonValue } from '../encoding/json.ts'
 
 /** Applies `mask` to every string and key. Numbers are never changed. */
 export function maskJson<T extends JsonValue>(value: T, mask: (text: string) => string): T {

@@ -1,4 +1,4 @@
-import type { Site } from '../run.ts'
+import type { Site } from '../runs/run.ts'
 import { localityLevels, localityOf, type LocalityLevel } from './locality.ts'
 import { fitsInto, timesItFits, type Amounts, type Resources } from './resources.ts'
 

@@ -1,8 +1,8 @@
-import { isAppError } from '../app-error.ts'
-import type { JsonObject } from '../json.ts'
-import type { PlanOperator } from '../plan.ts'
-import { filledOperator } from '../resolved-operator.ts'
-import type { RunHead } from '../run.ts'
+import { isAppError } from '../errors/app-error.ts'
+import type { JsonObject } from '../encoding/json.ts'
+import type { PlanOperator } from '../plans/plan.ts'
+import { filledOperator } from '../values/resolved-operator.ts'
+import type { RunHead } from '../runs/run.ts'
 
 export const connectionPrefix = 'CELERIAC_CONNECTION_'
 export const connectionNameForm =

@@ -1,4 +1,4 @@
-import type { HeldCopy, Run, Site } from '../run.ts'
+import type { HeldCopy, Run, Site } from '../runs/run.ts'
 
 /** How near a worker is to the data of an operator, the nearest first. */
 export const localityLevels = ['process', 'node', 'zone', 'any'] as const

@@ -1,7 +1,7 @@
-import type { Grant, Role } from '../access.ts'
-import type { Instant, JsonObject } from '../json.ts'
+import type { Grant, Role } from '../access/access.ts'
+import type { Instant, JsonObject } from '../encoding/json.ts'
 import type { Page } from './page.ts'
-import type { TeamRole } from '../teams.ts'
+import type { TeamRole } from '../access/teams.ts'
 
 export interface UserRecord {
   readonly id: string

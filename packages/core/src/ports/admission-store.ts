@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant } from '../encoding/json.ts'
 
 /** What a new run has to pass. Left out where nothing limits runs. */
 export interface SubmissionGate {

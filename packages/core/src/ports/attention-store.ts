@@ -1,5 +1,5 @@
-import type { Instant } from '../json.ts'
-import type { ScheduleRecord } from '../schedule.ts'
+import type { Instant } from '../encoding/json.ts'
+import type { ScheduleRecord } from '../schedules/schedule.ts'
 
 /** One failure, or one episode of a condition. If the same thing fails again, it gets another key. */
 export interface Occurrence {

@@ -1,6 +1,6 @@
-import type { AppError } from '../app-error.ts'
-import type { JsonValue } from '../json.ts'
-import type { ValueForm } from '../value-form.ts'
+import type { AppError } from '../errors/app-error.ts'
+import type { JsonValue } from '../encoding/json.ts'
+import type { ValueForm } from '../encoding/value-form.ts'
 
 /** AMQP message properties that Celeriac uses, under their AMQP names in camel case. */
 export interface MessageProperties {

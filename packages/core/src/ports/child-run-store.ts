@@ -1,7 +1,7 @@
-import type { JsonObject } from '../json.ts'
-import type { PoolChoice } from '../plan.ts'
-import type { RunOrigin, RunStamp } from '../run-origin.ts'
-import type { RunHead, RunParent } from '../run.ts'
+import type { JsonObject } from '../encoding/json.ts'
+import type { PoolChoice } from '../plans/plan.ts'
+import type { RunOrigin, RunStamp } from '../runs/run-origin.ts'
+import type { RunHead, RunParent } from '../runs/run.ts'
 
 export interface NewChildRun
   extends PoolChoice, RunOrigin, Pick<RunHead, 'id' | 'dagId' | 'dagVersion' | 'context' | 'datasets'> {

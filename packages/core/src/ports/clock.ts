@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant } from '../encoding/json.ts'
 
 /** Source of time, so that tests need no sleeping. */
 export interface Clock {

@@ -1,6 +1,6 @@
-import { AppError } from '../app-error.ts'
-import type { Instant, JsonObject } from '../json.ts'
-import type { DagPlan } from '../plan.ts'
+import { AppError } from '../errors/app-error.ts'
+import type { Instant, JsonObject } from '../encoding/json.ts'
+import type { DagPlan } from '../plans/plan.ts'
 
 export const dagOriginKinds = ['file', 'console', 'sdk', 'api'] as const
 

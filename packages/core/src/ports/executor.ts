@@ -1,12 +1,12 @@
-import type { TraceContext } from '../trace-context.ts'
-import type { JsonObject, JsonValue } from '../json.ts'
-import type { RunContext } from '../run-context.ts'
-import type { CacheRequest } from '../reuse.ts'
+import type { TraceContext } from '../runs/trace-context.ts'
+import type { JsonObject, JsonValue } from '../encoding/json.ts'
+import type { RunContext } from '../runs/run-context.ts'
+import type { CacheRequest } from '../runs/reuse.ts'
 import type { Resources } from '../placement/resources.ts'
-import type { TaskFailure, TaskProgress, TaskResult } from '../run.ts'
-import type { StagePlace } from '../stages.ts'
-import type { ValueForm } from '../value-form.ts'
-import type { RunOwner } from '../allow-list.ts'
+import type { TaskFailure, TaskProgress, TaskResult } from '../runs/run.ts'
+import type { StagePlace } from '../plans/stages.ts'
+import type { ValueForm } from '../encoding/value-form.ts'
+import type { RunOwner } from '../access/allow-list.ts'
 
 /** An attempt of an operator task, as a worker hands it to an executor: kwargs of `celeriac.run_operator`. */
 export interface OperatorAttempt {

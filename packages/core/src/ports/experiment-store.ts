@@ -1,6 +1,6 @@
-import type { Instant, JsonObject } from '../json.ts'
-import type { PlanOperator } from '../plan.ts'
-import type { RunHead } from '../run.ts'
+import type { Instant, JsonObject } from '../encoding/json.ts'
+import type { PlanOperator } from '../plans/plan.ts'
+import type { RunHead } from '../runs/run.ts'
 
 /** The tags and the note that people have put on a run. They are deleted with the run. */
 export interface RunAnnotations {

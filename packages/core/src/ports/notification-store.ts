@@ -1,5 +1,5 @@
-import type { Instant } from '../json.ts'
-import type { NotificationRecord, NotificationRules, NotificationState } from '../notification.ts'
+import type { Instant } from '../encoding/json.ts'
+import type { NotificationRecord, NotificationRules, NotificationState } from '../runs/notification.ts'
 import type { Page } from './page.ts'
 
 export type NotificationOutcome =

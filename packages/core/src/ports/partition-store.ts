@@ -1,4 +1,4 @@
-import type { PartitionLayout } from '../partition.ts'
+import type { PartitionLayout } from '../dispatch/partition.ts'
 
 export interface PartitionStore {
   readPartitionLayout(): Promise<PartitionLayout>

@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant } from '../encoding/json.ts'
 
 /** Records that workers of an executor have declared resources. */
 export interface ResourceDeclaration {

@@ -1,4 +1,4 @@
-import type { Pool } from '../pool.ts'
+import type { Pool } from '../dispatch/pool.ts'
 
 /** The settings to change. A pool that is new has its defaults for the others. */
 export type PoolChange = Pick<Pool, 'name'> & Partial<Pool>

@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant } from '../encoding/json.ts'
 import type { CallExpiry } from './task-history-store.ts'
 
 /**

@@ -1,9 +1,9 @@
-import type { Instant } from '../json.ts'
-import type { Reuse } from '../reuse.ts'
-import type { RunContext } from '../run-context.ts'
-import type { RunTrigger } from '../run-origin.ts'
-import type { ScheduleRecord } from '../schedule.ts'
-import type { OperatorTaskState, RunState } from '../states.ts'
+import type { Instant } from '../encoding/json.ts'
+import type { Reuse } from '../runs/reuse.ts'
+import type { RunContext } from '../runs/run-context.ts'
+import type { RunTrigger } from '../runs/run-origin.ts'
+import type { ScheduleRecord } from '../schedules/schedule.ts'
+import type { OperatorTaskState, RunState } from '../state-machine/states.ts'
 import type { Page } from './page.ts'
 
 /** A run at its place in the history of its DAG. */

@@ -1,5 +1,5 @@
-import type { RunContext } from '../run-context.ts'
-import type { HoldReason, RunOrigin } from '../run-origin.ts'
+import type { RunContext } from '../runs/run-context.ts'
+import type { HoldReason, RunOrigin } from '../runs/run-origin.ts'
 
 export interface HeldVersion {
   readonly operatorId: string

@@ -1,7 +1,7 @@
-import type { Role } from '../access.ts'
-import type { Instant } from '../json.ts'
-import type { OperatorTask, RunHead } from '../run.ts'
-import type { OperatorTaskState } from '../states.ts'
+import type { Role } from '../access/access.ts'
+import type { Instant } from '../encoding/json.ts'
+import type { OperatorTask, RunHead } from '../runs/run.ts'
+import type { OperatorTaskState } from '../state-machine/states.ts'
 import type { Page } from './page.ts'
 
 /** States that no item is in are left out. */

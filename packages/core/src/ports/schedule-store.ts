@@ -1,9 +1,9 @@
-import type { TraceContext } from '../trace-context.ts'
-import type { Interval } from '../intervals.ts'
-import type { Instant, JsonObject, JsonValue } from '../json.ts'
-import type { RunOrigin } from '../run-origin.ts'
-import type { RunContext } from '../run-context.ts'
-import type { RunState } from '../states.ts'
+import type { TraceContext } from '../runs/trace-context.ts'
+import type { Interval } from '../schedules/intervals.ts'
+import type { Instant, JsonObject, JsonValue } from '../encoding/json.ts'
+import type { RunOrigin } from '../runs/run-origin.ts'
+import type { RunContext } from '../runs/run-context.ts'
+import type { RunState } from '../state-machine/states.ts'
 import type {
   FiringCause,
   FiringRecord,
@@ -11,8 +11,8 @@ import type {
   ScheduleSettings,
   ScheduleTarget,
   TaskTarget,
-} from '../schedule.ts'
-import type { PendingEvent, ScheduleEvent } from '../schedule-events.ts'
+} from '../schedules/schedule.ts'
+import type { PendingEvent, ScheduleEvent } from '../schedules/schedule-events.ts'
 import type { SubmissionGate } from './admission-store.ts'
 import type { Page } from './page.ts'
 import type { TeamPageQuery } from './team-store.ts'

@@ -1,4 +1,4 @@
-import type { Instant, JsonObject } from '../json.ts'
+import type { Instant, JsonObject } from '../encoding/json.ts'
 import type { Page } from './page.ts'
 
 /**

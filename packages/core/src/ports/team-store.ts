@@ -1,5 +1,5 @@
-import type { Role } from '../access.ts'
-import type { Owned, TeamRole } from '../teams.ts'
+import type { Role } from '../access/access.ts'
+import type { Owned, TeamRole } from '../access/teams.ts'
 
 export interface TeamMember extends TeamRole {
   readonly username: string

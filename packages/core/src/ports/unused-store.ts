@@ -1,4 +1,4 @@
-import type { Instant } from '../json.ts'
+import type { Instant } from '../encoding/json.ts'
 
 export interface DagVersionKey {
   readonly dagId: string

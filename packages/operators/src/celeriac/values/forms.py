@@ -1,6 +1,6 @@
 """Splits a value into plain JSON and its form, which holds what JavaScript and jsonb would lose. See ADR 0039.
 
-The twin of this module is packages/core/src/value-form.ts. Both pass test/data/value-forms.json.
+The twin of this module is packages/core/src/encoding/value-form.ts. Both pass test/data/value-forms.json.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Fills in `${{ … }}` as packages/core/src/template.ts does. The differential test keeps the two alike."""
+"""Fills in `${{ … }}` as packages/core/src/values/template.ts does. The differential test keeps the two alike."""
 
 from __future__ import annotations
 

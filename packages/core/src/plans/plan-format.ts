@@ -1,0 +1,39 @@
+import { parseDateShift } from '../time/date-shift.ts'
+import { isMapping } from '../encoding/json.ts'
+import type { DagPlan, PlanOperator } from './plan.ts'
+import { isLateReference } from '../runs/run-context.ts'
+import { placeholdersIn, type Placeholder } from '../values/template.ts'
+
+export const newestPlanFormat = 3
+
+/**
+ * Returns 2 for a plan that a scheduler of release 0.2 would run wrongly, because it ignores what it does not know, and 3
+ * if one of 0.3 would. The database keeps such a scheduler from writing the runs of these plans.
+ */
+export const planFormatOf = ({ timeoutMs, operators }: DagPlan): 1 | 2 | 3 =>
+  operators.some(needsFormat3) ? 3 : timeoutMs !== undefined || operators.some(needsFormat2) ? 2 : 1
+
+const needsFormat3 = (operator: PlanOperator): boolean =>
+  operator.triggerRule === 'unless_failed' ||
+  operator.sensitivity !== undefined ||
+  operator.forEach?.allowsItemFailure === true ||
+  operator.algoName === 'algo_local_execute_sql' ||
+  hasStoredOutput(operator) ||
+  [...placeholdersIn(operator), ...(operator.condition?.references ?? [])].some(
+    ({ part }) => parseDateShift(part) !== null,
+  ) ||
+  placeholdersIn(operator).some(({ encoding }) => encoding !== undefined)
+
+/** Release 0.3 takes a result with these types for malformed. */
+const hasStoredOutput = ({ algoName, params: { outputs } }: PlanOperator): boolean =>
+  algoName === 'algo_local_python' &&
+  Array.isArray(outputs) &&
+  outputs.filter(isMapping).some(({ type }) => type === 'Files' || type === 'Object')
+
+const needsFormat2 = (operator: PlanOperator): boolean =>
+  (operator.wait ?? operator.forEach ?? operator.allowFailure ?? operator.onTimeout) !== undefined ||
+  operator.triggerRule === 'finally' ||
+  placeholdersIn(operator).some(isUnknownToFormat1)
+
+const isUnknownToFormat1 = (placeholder: Placeholder): boolean =>
+  isLateReference(placeholder) || placeholder.place === 'url_segment' || 'part' in placeholder

@@ -1,0 +1,69 @@
+/** The names under which operators keep their write receipts. `celeriac/data/work.py` turns them into ids. */
+import { workOf } from './inherit-origin.ts'
+import type { JsonValue } from '../encoding/json.ts'
+import type { AttemptWork } from '../ports/executor.ts'
+import type { OperatorTask, Run, TaskResult } from './run.ts'
+
+/** The names of the items of each reading of a list. */
+const itemNames = new WeakMap<object, readonly string[]>()
+
+/** The database sorts the keys of a mapping, so their order must not count. */
+export const canonicalJson = (value: JsonValue): string =>
+  JSON.stringify(value, (_key, part: unknown) =>
+    typeof part === 'object' && part !== null && !Array.isArray(part)
+      ? Object.fromEntries(Object.entries(part).toSorted(([a], [b]) => (a < b ? -1 : 1)))
+      : part,
+  )
+
+/** Names an operator within its run's work. An item goes by its value, because the list may differ in a later run. */
+export function workStep({ plan, tasks, fanOuts }: Run, ordinal: number): string {
+  const item = tasks[ordinal]?.item
+  const { id = '' } = plan.operators[item?.of ?? ordinal] ?? {}
+  if (item === undefined) return id
+  const reading = tasks[item.of]?.wait ?? item
+  let names = itemNames.get(reading)
+  if (names === undefined) {
+    const counts = new Map<string, number>()
+    names = (fanOuts.get(item.of)?.ordinals ?? []).map((each) => {
+      const name = `${id}[${canonicalJson(tasks[each]?.item?.value ?? null)}]`
+      const earlier = counts.get(name) ?? 0
+      counts.set(name, earlier + 1)
+      return earlier === 0 ? name : `${name}${earlier}`
+    })
+    itemNames.set(reading, names)
+  }
+  return names[item.index] ?? id
+}
+
+export function attemptWork(run: Run, ordinal: number): AttemptWork {
+  const { runId, createdAt, path = [], former = [] } = workOf(run.head)
+  const callVersion = run.tasks[ordinal]?.callVersion
+  return {
+    run_id: runId,
+    created_at: Math.round(createdAt),
+    operator: [...path, workStep(run, ordinal)].join('/'),
+    started_at: Math.round(run.head.startedAt ?? run.head.createdAt),
+    ...(callVersion !== undefined && { call_version: callVersion }),
+    former: former.map((each) => ({ run_id: each.runId, created_at: each.createdAt })),
+  }
+}
+
+const skippedWriteCodes: ReadonlySet<string> = new Set([
+  'sql_already_written',
+  'sql_already_executed',
+  'already_written',
+  'later_run_wrote',
+  'dataset_held',
+])
+const maxLiftedWarnings = 3
+
+/** A write that an item or a child left out must show on the run that people look at. */
+export function withSkippedWrites(result: TaskResult, parts: readonly OperatorTask[]): TaskResult {
+  const own = result.warnings ?? []
+  const lifted = parts
+    .flatMap((part) => part.result?.warnings ?? [])
+    .filter((warning) => skippedWriteCodes.has(warning.code) && !own.includes(warning))
+  return lifted.length === 0
+    ? result
+    : { ...result, warnings: [...own, ...lifted.slice(0, maxLiftedWarnings)] }
+}

@@ -1,0 +1,51 @@
+import type { Instant } from '../encoding/json.ts'
+
+/** The time from `startAt` up to, but not including, `endAt`. */
+export interface Interval {
+  readonly startAt: Instant
+  readonly endAt: Instant
+}
+
+/**
+ * The schedule name of a run that is due between two due times, such as a triggered one. The next due time covers its interval
+ * again, so it counts for no schedule.
+ */
+export const extraRunMark = ''
+
+export const overlaps = (one: Interval, other: Interval): boolean =>
+  Math.max(one.startAt, other.startAt) < Math.min(one.endAt, other.endAt)
+
+/** The parts of `whole` that none of `covers` includes, in ascending order. The covers may overlap and be in any order. */
+export function subtractIntervals(whole: Interval, covers: readonly Interval[]): Interval[] {
+  const rest: Interval[] = []
+  let { startAt } = whole
+  for (const cover of covers
+    .filter((each) => overlaps(each, whole))
+    .toSorted((a, b) => a.startAt - b.startAt)) {
+    if (cover.startAt > startAt) rest.push({ startAt, endAt: cover.startAt })
+    startAt = Math.max(startAt, cover.endAt)
+  }
+  return startAt < whole.endAt ? [...rest, { startAt, endAt: whole.endAt }] : rest
+}
+
+const dayMs = 86_400_000
+
+/**
+ * The instants of a date, where `dateOf` gives the local date of an instant. The edges are searched for, because in some time
+ * zones a change of the clocks leaves midnight out.
+ */
+export function findDay(date: string, dateOf: (instant: Instant) => string): Interval {
+  const [year = 0, month = 0, day = 0] = date.split('-').map(Number)
+  // Average lengths of years and months are off by three days at most.
+  const near = Math.round((year - 1970) * 365.2425 + (month - 1) * 30.437 + day) * dayMs
+  const findFirst = (holds: (at: Instant) => boolean): Instant => {
+    let [before, first] = [near - 7 * dayMs, near + 7 * dayMs]
+    while (first - before > 1) {
+      const middle = Math.floor((before + first) / 2)
+      if (holds(middle)) first = middle
+      else before = middle
+    }
+    return first
+  }
+  return { startAt: findFirst((at) => dateOf(at) >= date), endAt: findFirst((at) => dateOf(at) > date) }
+}
