@@ -4,6 +4,7 @@ import {
   clockMetricTable,
   diskMetricTable,
   artifactStoreMetricTable,
+  passMetricTable,
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
@@ -26,6 +27,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   platformMetricTable,
   poolMetricTable,
   retentionMetricTable,
+  passMetricTable,
   notificationMetricTable,
   httpMetricTable,
   accountMetricTable,

@@ -16,6 +16,7 @@ import {
   DiskGuard,
   type HttpServer,
   newId,
+  passMetricTable,
   reportArtifactStore,
   reportBuild,
   reportDisk,
@@ -88,7 +89,8 @@ export interface RunningScheduler {
 /** Starts engine and API on an opened store and broker. */
 export async function startScheduler(given: SchedulerParts): Promise<RunningScheduler> {
   await requireOwnStore(given.artifacts.root, given.store)
-  const parts = { ...given, store: withResolvedReferences(given.store, given.artifacts) }
+  const passMetrics = given.metrics.register(passMetricTable)
+  const parts = { ...given, passMetrics, store: withResolvedReferences(given.store, given.artifacts) }
   const { store, topology, clock, metrics } = parts
   const broker = measureBroker(parts.broker, metrics)
   const name = `scheduler-${hostname()}-${process.pid}-${newId().slice(-6)}`
@@ -98,7 +100,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const taskBroker = taskBrokerUrl ? createTaskBroker(taskBrokerUrl, { topology, clock, logger }) : broker
   const checkTaskBroker = (): string | null => (hasTaskBroker ? taskBrokerChecks[taskBroker.state] : null)
   const history = parts.isHistoryOn === false ? null : (parts.history ?? null)
-  const recording = { taskBroker, topology, clock, name, logger: logger.child({ component: 'history' }) }
+  const historyLogger = logger.child({ component: 'history' })
+  const recording = { taskBroker, topology, clock, name, passMetrics, logger: historyLogger }
   const liveDeps = { broker, topology, clock, logger: logger.child({ component: 'live' }) }
   const livePublisher = new LivePublisher(liveDeps)
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
@@ -354,8 +357,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     pools,
     accounts.teams,
     new DeclarationRecorder({
-      store,
-      clock,
+      ...parts,
       offers: engine.offers,
       logger: logger.child({ component: 'engine' }),
     }),

@@ -9,21 +9,22 @@ const callsAtOnce = 500
 
 /**
  * Ends the calls that waited in a queue when it was purged. A worker may have fetched one just before, and its report then
- * replaces this end. Only Redis also drops delayed calls.
+ * replaces this end. Only Redis also drops delayed calls. Returns how many calls it marked.
  */
 export async function markPurgedCalls(
   history: Pick<TaskHistoryStore, 'listCalls' | 'recordCalls'>,
   { queue, at }: Purge,
   dropsDelayed: boolean,
-): Promise<void> {
+): Promise<number> {
   // The worker of a retrying call may be that of an earlier attempt.
   const wasInQueue = ({ state, worker, eta, finishedAt }: RecordedCall): boolean =>
     finishedAt === null && (worker === null || state === 'retrying') && (dropsDelayed || (eta ?? 0) <= at)
   const filter = { queue, states: ['waiting', 'retrying'], until: at + 1, limit: callsAtOnce } as const
+  let marked = 0
   let cursor: string | null = null
   do {
     const page = await history.listCalls({ ...filter, ...(cursor !== null && { cursor }) })
-    await history.recordCalls(
+    const recorded = await history.recordCalls(
       page.items.filter(wasInQueue).map(({ taskId, source, state }): CallReport => ({
         taskId,
         source,
@@ -33,6 +34,8 @@ export async function markPurgedCalls(
         inferredFrom: state,
       })),
     )
+    marked += recorded.length
     cursor = page.cursor
   } while (cursor !== null)
+  return marked
 }

@@ -52,11 +52,13 @@ export class RecorderWriter {
   }
 
   /** Applies each purge in the next two rounds too, because callers report their calls a moment after sending them. */
-  async repeatPurges(): Promise<void> {
+  async repeatPurges(): Promise<number> {
     const purges = [...this.#olderPurges, ...this.#newPurges]
     this.#olderPurges = this.#newPurges
     this.#newPurges = []
-    for (const purge of purges) await markPurgedCalls(this.#history, purge, this.#isRedis)
+    let marked = 0
+    for (const purge of purges) marked += await markPurgedCalls(this.#history, purge, this.#isRedis)
+    return marked
   }
 
   #isInternal({ taskId, name }: CallReport): boolean {

@@ -7,7 +7,7 @@ import {
   type Consumer,
   type TaskHistoryStore,
 } from '@celeriac/core'
-import { Loop, within, type Logger, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, within, type PassDeps, type Service } from '@celeriac/runtime'
 import { hasRecordsInstead, readEvents } from './event-reports.ts'
 import { EventSecrets } from './event-secrets.ts'
 import type { HistoryMetrics } from './metrics.ts'
@@ -15,7 +15,7 @@ import { readRecords } from './record-reports.ts'
 import { RecorderBuffer } from './recorder-buffer.ts'
 import { RecorderWriter } from './recorder-writer.ts'
 
-export interface RecorderDeps {
+export interface RecorderDeps extends PassDeps {
   /** Null: the history is switched off. */
   readonly history: TaskHistoryStore | null
   readonly taskBroker: Broker
@@ -24,7 +24,6 @@ export interface RecorderDeps {
   readonly topology: Topology
   readonly name: string
   readonly clock: Clock
-  readonly logger: Logger
   readonly metrics: HistoryMetrics
 }
 
@@ -168,8 +167,9 @@ export class Recorder implements Service {
     const { history, logger } = this.#deps
     const batch = { quietMs: upkeepEveryMs, limit: resolvedAtOnce }
     try {
-      await this.#writer?.repeatPurges()
-      return ((await history?.resolveWaitingCalls(batch)) ?? 0) >= resolvedAtOnce
+      reportChanges(this.#deps, 'purged_calls_revoked', (await this.#writer?.repeatPurges()) ?? 0)
+      const resolved = (await history?.resolveWaitingCalls(batch)) ?? 0
+      return reportChanges(this.#deps, 'waiting_calls_resolved', resolved) >= resolvedAtOnce
     } catch (err) {
       logger.warn({ err }, 'waiting calls in the task history could not be checked')
       return false

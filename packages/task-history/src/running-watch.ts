@@ -5,10 +5,10 @@
 import { historyEventQueue, historyQueue } from '@celeriac/broker'
 import type { CallReport, Instant, RecordedCall, TaskHistoryStore } from '@celeriac/core'
 import type { Site } from '@celeriac/fleet'
-import { Loop, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
 import { findStoredEnds, type CallDeps } from './call-selection.ts'
 
-export interface RunningWatchDeps extends Pick<CallDeps, 'taskBroker' | 'topology' | 'clock' | 'logger'> {
+export interface RunningWatchDeps extends PassDeps, Pick<CallDeps, 'taskBroker' | 'topology' | 'clock'> {
   readonly history: Pick<TaskHistoryStore, 'listCalls' | 'recordCalls'>
   readonly store: CallDeps['store']
   /** The broker of plain tasks and its workers. */
@@ -61,10 +61,13 @@ export class RunningWatch implements Service {
     void this.#loop.stop()
   }
 
-  /** A call must be absent in two checks in a row, because its end may be on its way. */
-  async check(): Promise<void> {
+  /** Returns how many calls it ended. A call must be absent in two checks in a row, because its end may be on its way. */
+  async check(): Promise<number> {
     const { history, taskBroker, clock } = this.#deps
-    if (taskBroker.state !== 'open') return this.#absences.clear()
+    if (taskBroker.state !== 'open') {
+      this.#absences.clear()
+      return 0
+    }
     const now = clock.now()
     const searchesAll = now - this.#searchedAllAt >= searchAllEveryMs
     const filter = {
@@ -74,6 +77,7 @@ export class RunningWatch implements Service {
     } as const
     const absences = new Map<string, Absence>()
     let oldest = now - lateReportsMs
+    let ended = 0
     let cursor: string | null = null
     do {
       const page = await history.listCalls({
@@ -90,13 +94,14 @@ export class RunningWatch implements Service {
         const waitMs = kind === 'worker_silent' && call.revokedAt === null ? silenceMs : everyMs
         if (now - absence.since >= waitMs) overdue.push([call, absence])
       }
-      await this.#end(overdue)
+      ended += await this.#end(overdue)
       oldest = Math.min(oldest, page.items.at(-1)?.changedAt ?? oldest)
       cursor = page.cursor
     } while (cursor !== null && !this.#loop.signal.aborted)
     this.#absences = absences
     this.#since = oldest
     if (searchesAll) this.#searchedAllAt = now
+    return ended
   }
 
   async #findAbsent(calls: readonly RecordedCall[]): Promise<[RecordedCall, Absence['kind']][]> {
@@ -119,17 +124,17 @@ export class RunningWatch implements Service {
     })
   }
 
-  async #end(overdue: readonly [RecordedCall, Absence][]): Promise<void> {
+  async #end(overdue: readonly [RecordedCall, Absence][]): Promise<number> {
     const { history, taskBroker, topology, clock } = this.#deps
-    if (overdue.length === 0) return
+    if (overdue.length === 0) return 0
     const backlog = await taskBroker.depths([historyQueue(topology).name, historyEventQueue(topology).name])
     // The real ends may be among the reports that are still unread.
-    if (backlog.some(({ messages }) => messages > 0)) return
+    if (backlog.some(({ messages }) => messages > 0)) return 0
     const stored = await findStoredEnds(
       overdue.map(([{ taskId }]) => taskId),
       this.#deps,
     )
-    await history.recordCalls(
+    const recorded = await history.recordCalls(
       overdue.map(([{ taskId, source }, { kind }]): CallReport => {
         const report = { taskId, source, at: clock.now(), inferredFrom: 'running' } as const
         const state = stored.get(taskId)
@@ -142,5 +147,11 @@ export class RunningWatch implements Service {
         }
       }),
     )
+    const calls = recorded.map(({ report, name }) => ({
+      task_id: report.taskId,
+      name,
+      reason: report.reason,
+    }))
+    return reportChanges(this.#deps, 'running_calls_ended', calls.length, { calls })
   }
 }

@@ -1,16 +1,15 @@
 /** Fails the operators whose calls ended in a way that sends the engine no answer, but that the history has recorded. */
 import type { Clock, RecordedCallDetails, TaskFailure, TaskHistoryStore } from '@celeriac/core'
-import { Loop, type Logger, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
 import { mapInBatches } from './call-selection.ts'
 
-export interface UnansweredOperatorsDeps {
+export interface UnansweredOperatorsDeps extends PassDeps {
   readonly history: Pick<TaskHistoryStore, 'findCalls'>
   readonly engine: {
     listAwaitedCalls(): readonly string[]
     reportFailed(taskId: string, failure: TaskFailure, worker: string | null): void
   }
   readonly clock: Pick<Clock, 'after'>
-  readonly logger: Logger
 }
 
 const everyMs = 5_000
@@ -41,8 +40,11 @@ export class UnansweredOperators implements Service {
     return this.#loop.stop()
   }
 
-  /** An end counts at its second sighting, so that an answer which the task sent before `Ignore` comes first. */
-  async check(): Promise<void> {
+  /**
+   * Returns how many operators it failed. An end counts at its second sighting, so that an answer which the task sent
+   * before `Ignore` comes first.
+   */
+  async check(): Promise<number> {
     const { history, engine } = this.#deps
     const seen = new Set<string>()
     for (const call of await mapInBatches(engine.listAwaitedCalls(), (ids) => history.findCalls(ids))) {
@@ -51,7 +53,9 @@ export class UnansweredOperators implements Service {
       if (this.#seen.has(call.taskId)) engine.reportFailed(call.taskId, failure, call.worker)
       seen.add(call.taskId)
     }
+    const failed = [...seen].filter((taskId) => this.#seen.has(taskId))
     this.#seen = seen
+    return reportChanges(this.#deps, 'operators_failed', failed.length, { task_ids: failed })
   }
 }
 

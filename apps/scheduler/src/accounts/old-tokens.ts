@@ -1,10 +1,9 @@
 import type { AccountStore, Clock } from '@celeriac/core'
-import { Loop, type Logger, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
 
-export interface OldTokensDeps {
+export interface OldTokensDeps extends PassDeps {
   readonly store: Pick<AccountStore, 'deleteOldTokens'>
   readonly clock: Clock
-  readonly logger: Logger
 }
 
 const hourMs = 3_600_000
@@ -23,7 +22,13 @@ export class OldTokens implements Service {
   }
 
   async start(): Promise<void> {
-    this.#loop.start(this.#deps.clock, hourMs, () => this.#passAndTell().then(() => hourMs))
+    const { clock, logger } = this.#deps
+    this.#loop.start(clock, hourMs, async () => {
+      await this.runOnce().catch((err: unknown) =>
+        logger.warn({ err }, 'tokens that ended long ago were not deleted'),
+      )
+      return hourMs
+    })
   }
 
   async stop(): Promise<void> {
@@ -35,19 +40,9 @@ export class OldTokens implements Service {
     let deleted = 0
     while (!this.#loop.signal.aborted) {
       const batch = await this.#deps.store.deleteOldTokens({ olderThanMs: keptMs, limit: batchSize })
-      deleted += batch
+      deleted += reportChanges(this.#deps, 'tokens_deleted', batch, { deleted: batch })
       if (batch < batchSize) break
     }
     return deleted
-  }
-
-  async #passAndTell(): Promise<void> {
-    const { logger } = this.#deps
-    try {
-      const deleted = await this.runOnce()
-      if (deleted > 0) logger.info({ deleted }, 'tokens that ended long ago were deleted')
-    } catch (err) {
-      logger.warn({ err }, 'tokens that ended long ago were not deleted')
-    }
   }
 }

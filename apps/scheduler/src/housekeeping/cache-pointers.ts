@@ -12,22 +12,26 @@ const folders = ['cache/v2', 'cache']
 
 /**
  * Where the listing has times, as in an object store, only pointers that were written before `writtenBefore` are read. A
- * pointer that a worker renews in the same moment may be deleted too, which costs one miss.
+ * pointer that a worker renews in the same moment may be deleted too, which costs one miss. Returns how many it deleted.
  */
 export async function removeDeadCachePointers(
   artifacts: ArtifactLayout,
   signal: AbortSignal,
   writtenBefore = Number.POSITIVE_INFINITY,
-): Promise<void> {
+): Promise<number> {
   const [store, resolver] = [openStore(artifacts.root), new ReferenceResolver(artifacts)]
   const dead: string[] = []
+  let count = 0
   for (const folder of folders)
     for await (const { key, name, isFolder, modifiedAt = Number.NEGATIVE_INFINITY } of store.list(folder)) {
       signal.throwIfAborted()
       if (isFolder || !pointerName.test(name) || modifiedAt >= writtenBefore) continue
       const uri = await resolver.resolve((await store.get(key))?.toString() ?? '')
-      if (keyOf(uri, artifacts) === null || !(await exists(uri))) dead.push(key)
+      if (keyOf(uri, artifacts) !== null && (await exists(uri))) continue
+      dead.push(key)
+      count += 1
       if (dead.length === pointersAtOnce) await store.deleteObjects(dead.splice(0))
     }
   await store.deleteObjects(dead)
+  return count
 }

@@ -6,16 +6,15 @@ import {
   type AttemptKey,
 } from '@celeriac/artifacts'
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
-import { Loop, type Logger, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
 import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findExports, findLeftovers, type Leftover } from './leftovers.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
 
-export interface HousekeeperDeps {
+export interface HousekeeperDeps extends PassDeps {
   readonly store: Pick<Store, 'findOperatorTask'>
   readonly artifacts: ArtifactLayout
   readonly clock: Clock
-  readonly logger: Logger
   /** Without it, a cache pointer of any age may be dead. */
   readonly policy?: Pick<RetentionPolicy, 'runsMs' | 'artifactsMs'>
 }
@@ -55,7 +54,13 @@ export class Housekeeper implements Service {
 
   /** Does not wait for the first sweep. */
   async start(): Promise<void> {
-    this.#loop.start(this.#deps.clock, 0, () => this.#sweepAndTell().then(() => hourMs))
+    const { clock, logger } = this.#deps
+    this.#loop.start(clock, 0, async () => {
+      await this.sweepOnce().catch((err: unknown) => {
+        if (!this.#loop.signal.aborted) logger.warn({ err }, 'the sweep of the artifact store failed')
+      })
+      return hourMs
+    })
   }
 
   async stop(): Promise<void> {
@@ -74,30 +79,26 @@ export class Housekeeper implements Service {
       if (await this.#remove(leftover)) removed += 1
       else failed += 1
     }
-    for await (const found of findExports(artifacts, signal))
-      if (clock.now() - found.touchedAt >= exportAgeMs && !(await this.#remove(found))) failed += 1
+    reportChanges(this.#deps, 'leftovers_removed', removed, { removed, failed })
+    let oldExports = 0
+    for await (const found of findExports(artifacts, signal)) {
+      if (clock.now() - found.touchedAt < exportAgeMs) continue
+      if (await this.#remove(found)) oldExports += 1
+      else failed += 1
+    }
+    removed += reportChanges(this.#deps, 'exports_removed', oldExports)
     // Retention has not touched the attempt of a younger pointer.
     const keptMs = Math.min(
       policy.runsMs ?? Number.POSITIVE_INFINITY,
       policy.artifactsMs ?? Number.POSITIVE_INFINITY,
     )
-    await removeDeadCachePointers(
+    const pointers = await removeDeadCachePointers(
       artifacts,
       signal,
       isObjectStore(artifacts.root) ? clock.now() - keptMs : undefined,
     )
+    removed += reportChanges(this.#deps, 'cache_pointers_removed', pointers)
     return { removed, failed }
-  }
-
-  async #sweepAndTell(): Promise<void> {
-    const { logger } = this.#deps
-    try {
-      const sweep = await this.sweepOnce()
-      if (sweep !== null && (sweep.removed > 0 || sweep.failed > 0))
-        logger.info({ ...sweep }, 'leftovers of killed processes were removed')
-    } catch (err) {
-      if (!this.#loop.signal.aborted) logger.warn({ err }, 'the sweep of the artifact store failed')
-    }
   }
 
   /** Two schedulers that ask at the same moment both sweep: they find less, and do no harm. */

@@ -123,7 +123,7 @@ test('cache pointers stay as long as their attempt, in whatever form they name i
       await writeFile(join(root, folder, name.repeat(64)), start + relative(attempt))
   }
   await writeFile(join(root, 'cache/v2', 'd'.repeat(64)), relative(2))
-  await newHousekeeper().sweepOnce()
+  expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 4, failed: 0 })
   expect((await namesOf(join(root, 'cache/v2'))).map(([first]) => first)).toEqual(['a', 'b', 'c'])
   expect(await namesOf(join(root, 'cache'))).toEqual(['v2'])
 })
@@ -169,6 +169,6 @@ test('exports are deleted after two hours, also those that a killed worker left 
   await put(join(root, 'exports/old/table.csv'), 3 * hourMs)
   await put(join(root, `exports/killed/.${runId}`), 3 * hourMs)
   await put(join(root, 'exports/new/table.csv'), hourMs)
-  await newHousekeeper().sweepOnce()
+  expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 2, failed: 0 })
   expect(await namesOf(join(root, 'exports'))).toEqual(['new'])
 })

@@ -1,3 +1,4 @@
+import { createMetrics, passMetricTable } from '@celeriac/runtime'
 import { RunningWatch, UnansweredOperators } from '@celeriac/task-history'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startApi, type Harness } from '../api/api-harness.ts'
@@ -56,8 +57,12 @@ test('a running call ends when its worker no longer has it, or stays silent', as
   await record(...Object.entries(calls).map(([id, worker]) => running(id, worker)))
   await post('task-revocations', { ids: ['dead-revoked'] })
   let now = Date.now() + 20_000
+  const [counts, logged] = [[], []]
+  const metrics = createMetrics({ processMetrics: false })
   const watch = new RunningWatch({
     ...api.deps,
+    logger: { info: (fields) => logged.push(fields) },
+    passMetrics: metrics.register(passMetricTable),
     clock: { now: () => now },
     site: {
       control: { request: async () => new Map([['py', { held: ['active', {}] }]]) },
@@ -66,12 +71,18 @@ test('a running call ends when its worker no longer has it, or stays silent', as
   })
   const statesAfter = async (ms: number) => {
     now += ms
-    await watch.check()
+    counts.push(await watch.check())
     return Promise.all(Object.keys(calls).map(async (id) => (await get(`task-calls/${id}`)).state))
   }
   expect(await statesAfter(0)).toEqual(['running', 'running', 'running', 'running', 'running'])
   expect(await statesAfter(15_000)).toEqual(['ignored', 'running', 'running', 'running', 'revoked'])
   expect(await statesAfter(300_000)).toEqual(['ignored', 'running', 'running', 'failed', 'revoked'])
+  expect(counts).toEqual([0, 2, 1])
+  expect(logged).toMatchObject([
+    { count: 2 },
+    { count: 1, calls: [{ task_id: 'dead', reason: 'worker_silent' }] },
+  ])
+  expect(await metrics.expose()).toContain('background_changes_total{change="running_calls_ended"} 3\n')
   expect(await post('task-calls/ignored/retry', { args: [1] })).toMatchObject({ outcome: 'retried' })
   expect((await post('task-revocations', { ids: ['dead'] })).items).toMatchObject([{ outcome: 'revoked' }])
 })
@@ -131,9 +142,9 @@ test('an operator fails when its task was unknown or raised Ignore, but not if i
     reportFailed: (id, { excType }) => (failed[id] = excType),
   }
   const operators = new UnansweredOperators({ ...api.deps, engine })
-  await operators.check()
+  expect(await operators.check()).toBe(0)
   expect(failed).toEqual({})
-  await operators.check()
+  expect(await operators.check()).toBe(2)
   expect(failed).toEqual({ 'op-unknown': 'NotRegistered', 'op-ignored': 'Ignore' })
 })
 

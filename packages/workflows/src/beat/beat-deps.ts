@@ -1,11 +1,11 @@
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock, Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
-import type { Logger } from '@celeriac/runtime'
+import type { PassDeps } from '@celeriac/runtime'
 import type { Admission } from '../runs/admission.ts'
 import type { BeatMetrics } from './metrics.ts'
 
-export interface BeatDeps {
+export interface BeatDeps extends PassDeps {
   readonly store: Store
   readonly broker: Broker
   /** Scheduled plain tasks go here. @default `broker` */
@@ -14,7 +14,6 @@ export interface BeatDeps {
   readonly algorithms: AlgorithmCatalog
   readonly clock: Clock
   readonly hasTeams?: () => boolean
-  readonly logger: Logger
   readonly metrics: BeatMetrics
   readonly admission: Pick<Admission, 'gate' | 'kick'>
   /** Name of the scheduler: origin of the messages. */

@@ -14,7 +14,7 @@
  * no longer than a second, since entries are edited through other schedulers too.
  */
 import { createMessageCodec, type MessageCodec } from '@celeriac/queue'
-import { Loop, type Service } from '@celeriac/runtime'
+import { Loop, reportChanges, type Service } from '@celeriac/runtime'
 import { maxGaps } from '../schedules/coverage.ts'
 import type { BeatDeps, Look } from './beat-deps.ts'
 import { fireDue } from './fire-due.ts'
@@ -113,7 +113,9 @@ export class Beat implements Service {
     const { store, clock } = this.#deps
     if (clock.now() < this.#cleanAt) return
     const firings = await store.deleteOldFirings({ olderThanMs: firingRetentionMs, limit: deleteBatch })
+    reportChanges(this.#deps, 'firings_deleted', firings)
     const events = await store.deleteOldEvents({ olderThanMs: newsRetentionMs, limit: deleteBatch })
+    reportChanges(this.#deps, 'schedule_events_deleted', events)
     // A full batch: more are left for the next pass.
     if (Math.max(firings, events) >= deleteBatch) return
     await store.pruneCoveredIntervals(maxGaps)
