@@ -1,5 +1,5 @@
 /**
- * Versions of the messages between schedulers and workers of ours; the rules are in CONTRIBUTING.md. New optional fields
+ * Versions of the messages between schedulers and workers of ours; the rules are in docs/contributing/changes.md. New optional fields
  * raise nothing: readers ignore what they do not know. A number goes up when a reader that does not know of the change
  * would do something wrong, and readers learn it one release before writers use it.
  *
