@@ -52,7 +52,7 @@ const aDocument = (name: string, algorithm: string, params = '{}'): string =>
 /** Checks what a command printed against its documented shape: all of it, and nothing beside it. */
 function holds(name: Name, stdout: string): void {
   tested.add(name)
-  const { form, schema } = jsonOutputs[name]
+  const { form, schema } = jsonOutputs[name]!
   const documents = form === 'document' ? [stdout] : stdout.trimEnd().split('\n')
   for (const document of documents) {
     const printed: unknown = JSON.parse(document)

@@ -1,9 +1,7 @@
 import type { Command } from 'commander'
 import { once } from 'node:events'
-import { clientConfigSchema } from './config.ts'
 import type { ExitReason } from './exit-codes.ts'
 import type { Io } from './io.ts'
-import { withSettings } from './setting-options.ts'
 
 /** What the commands share. */
 export interface Cli {
@@ -29,13 +27,7 @@ export interface RemoteFlags {
   readonly json?: boolean
 }
 
-/** Options of every command that talks to a server. */
-export const withServer = (command: Command): Command => withSettings(withJson(command), clientConfigSchema)
-
-export const withJson = (command: Command): Command =>
-  command.option('--json', 'machine-readable output: see docs/reference/json-output.md')
-
-/** JSON for programs: one document, stable keys as in the HTTP interface. `json-output.ts` has the shapes. */
+/** JSON for programs: one document, stable keys as in the HTTP interface. */
 export const printJson = (io: Io, value: unknown): void => io.out(JSON.stringify(value, null, 2))
 
 /** JSON for programs that read a stream: one document per line. */

@@ -1,4 +1,12 @@
-import { userSchema, logPageSchema, problemSchema, runSchema } from '@celeriac/contracts/http'
+/** The shapes of `--json` output that the HTTP API does not have. Commands import only their types, to start fast. */
+import {
+  userSchema,
+  logPageSchema,
+  previewSchema,
+  problemSchema,
+  runSchema,
+  taskErrorSchema,
+} from '@celeriac/contracts/http'
 import { z } from 'zod'
 import { exitCodes, type ExitReason } from './exit-codes.ts'
 
@@ -6,6 +14,10 @@ export const logLineSchema = z.object({
   attempt: z.int().describe('Number of the attempt that wrote the line.'),
   ...logPageSchema.shape.lines.element.shape,
 })
+
+export const logErrorSchema = taskErrorSchema.nullable()
+
+export const completionSchema = z.object({ shell: z.string(), script: z.string() })
 
 export const generatedSchema = z.object({
   file: z.string(),
@@ -25,6 +37,27 @@ export const templateSchema = z.object({
   document: z.string(),
   data: z.string(),
   dataset_id: z.int().describe('The id under which the document expects the data.'),
+})
+
+export const templateDataSchema = templateSchema.omit({ document: true })
+
+export const createdProjectSchema = z.object({ project: z.string(), files: z.array(z.string()) })
+
+export const validatedFileSchema = previewSchema.partial({ unchecked: true, operators: true })
+
+export const validatedFolderSchema = z.object({
+  valid: z.boolean(),
+  name: z.null(),
+  operator_count: z.int(),
+  dags: z.array(z.object({ name: z.string().nullable(), file: z.string(), operator_count: z.int() })),
+  problems: z.array(z.object({ ...problemSchema.shape, file: z.string() })),
+})
+
+export const compiledSchema = z.object({
+  name: z.string().nullable(),
+  source: z.string(),
+  bundles: z.record(z.string(), z.unknown()).describe('The files of each bundle, by its id.'),
+  outline: z.string().describe('For the Python SDK of the same release.'),
 })
 
 export const pulledDagSchema = z.object({
@@ -165,10 +198,10 @@ export const purgedSchema = z.object({
   queues: z.array(z.object({ queue: z.string(), messages: z.int().describe('Messages that were dropped.') })),
 })
 
-export const queuePauseSchema = z.object({ queue: z.string(), is_paused: z.boolean() })
+export const pausedQueueSchema = z.object({ queue: z.string(), is_paused: z.boolean() })
 
 const callCount = z.int().nullable().describe('Null if it is unknown.')
-export const queueCountsSchema = queuePauseSchema.extend({
+export const countedQueueSchema = pausedQueueSchema.extend({
   waiting: callCount,
   delayed: callCount,
   limited: callCount,
@@ -187,7 +220,7 @@ export const replicatedSchema = z.object({
   ),
 })
 
-export const parkedListSchema = z.object({
+export const listedParkedSchema = z.object({
   messages: z.array(
     z.object({
       id: z.string().describe('For `parked replay --id`; identical messages share an id.'),

@@ -3,7 +3,6 @@ import { Command, CommanderError } from 'commander'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
 import { clientCommands, findClientCommands } from './client-commands.ts'
-import { addCommandHelp } from './command-tree.ts'
 import { exitCodeHelp, exitCodes, type ExitReason } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { legibleIo } from './output/legible.ts'
@@ -92,7 +91,6 @@ export function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
     .helpCommand(true)
     .addHelpText('after', `\n${exitCodeHelp()}\n\nceleriac <command> --help shows options and examples`)
   for (const add of commands) add(program, cli)
-  addCommandHelp(program)
   prepare(program, cli.io)
   return program
 }

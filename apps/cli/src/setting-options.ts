@@ -1,5 +1,5 @@
-import { flagOf, type ConfigSchema, type Setting } from '@celeriac/runtime/config'
-import { Option, type Command } from 'commander'
+import { flagOf, type Setting } from '@celeriac/runtime/config'
+import { Option } from 'commander'
 
 /** Short forms that users of Celery have in their fingers. */
 const shortFlags: Readonly<Record<string, string>> = {
@@ -29,12 +29,6 @@ export class SettingOption extends Option {
     if (isSwitch) this.preset('true')
     if (repeatable.has(name)) this.argParser(collect)
   }
-}
-
-/** One option per setting of the schema, so that every setting can be given as a flag. */
-export function withSettings(command: Command, schema: ConfigSchema): Command {
-  for (const [name, setting] of Object.entries(schema)) command.addOption(new SettingOption(name, setting))
-  return command.option('--config <file>', 'configuration file, JSON (CELERIAC_CONFIG)')
 }
 
 function helpOf(setting: Setting<unknown>): string {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { noteServer, readAdminToken } from '../src/client/admin-token-file.ts'
 import { readLogin, removeLogin, writeLogin } from '../src/client/login-file.ts'
-import { runCommandLine } from '../src/index.ts'
+import { runCommandLine } from '../src/program.ts'
 import { problem, recordedIo, runCli, stubServer, type Respond, type StubServer } from './cli-harness.ts'
 
 let directory: string

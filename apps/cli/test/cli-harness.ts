@@ -1,7 +1,7 @@
 import type { OperatorTaskView, RunView } from '@celeriac/contracts'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { runCommandLine } from '../src/index.ts'
+import { runCommandLine } from '../src/program.ts'
 import type { Io } from '../src/io.ts'
 
 export interface Recorded extends Io {

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { runCommandLine } from '../src/index.ts'
+import { runCommandLine } from '../src/program.ts'
 import { recordedIo, runCli, stubServer, type StubServer } from './cli-harness.ts'
 
 let home: string

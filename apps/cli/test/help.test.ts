@@ -1,6 +1,9 @@
+import * as api from '@celeriac/contracts/http'
 import type { Command } from 'commander'
 import { expect, test } from 'vitest'
+import * as backup from '../src/backup/manifest.ts'
 import { buildProgram, commandHelp, commandsOf, jsonOutputs } from '../src/index.ts'
+import * as local from '../src/json-schemas.ts'
 import { recordedIo, runCli } from './cli-harness.ts'
 
 const program = await buildProgram({
@@ -18,7 +21,10 @@ const leaf = (name: string): Command => {
 
 test('every command has a group and examples, and no others have', () => {
   expect([...all.keys()].toSorted()).toEqual(Object.keys(commandHelp).toSorted())
-  for (const { examples } of Object.values(commandHelp)) expect(examples.length).toBeGreaterThan(0)
+  const incomplete = Object.entries(commandHelp).filter(
+    ([, { group, examples }]) => group === '' || examples.length === 0,
+  )
+  expect(incomplete).toEqual([])
 })
 
 /** The words of a shell line, without what the shell itself takes: variables before it and redirections. */
@@ -55,6 +61,11 @@ test('every command takes --json, and says what it prints then', () => {
     expect(all.has(name)).toBe(true)
     if (option?.startsWith('--')) expect(leaf(name).options.map(({ long }) => long)).toContain(option)
   }
+})
+
+test('the name of a schema means only one schema', () => {
+  const names = [api, backup, local].flatMap((schemas) => Object.keys(schemas))
+  expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
 })
 
 test('without a command the help is shown, in groups, within the width of the terminal', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { runCommandLine } from '../src/index.ts'
+import { runCommandLine } from '../src/program.ts'
 import { recordedIo, stubServer, type StubServer } from './cli-harness.ts'
 
 const pages = 3

@@ -20,12 +20,12 @@ test('the queue commands and purge reach the limit store that only the worker kn
   const { url, topology } = rabbit
   const { prefix, celeryQueue: queue } = topology
   const servers = ['--amqp-url', url, '--queue-prefix', prefix]
-  const run = async (name: keyof typeof jsonOutputs, ...args: string[]): Promise<unknown> => {
+  const run = async (name: string, ...args: string[]): Promise<unknown> => {
     const [io, { signal }] = [recordedIo(), new AbortController()]
     const interrupt = { signal: () => signal, isInterrupted: () => false }
     const line = [...name.split(' '), queue, ...args, '--json', ...servers]
     expect([await runCommandLine(line, { io, interrupt }), io.errLines]).toEqual([0, expect.anything()])
-    return jsonOutputs[name].schema.parse(JSON.parse(io.outLines.join('\n')))
+    return jsonOutputs[name]!.schema.parse(JSON.parse(io.outLines.join('\n')))
   }
   const expectCounts = (counts: object) => expect.poll(() => run('queue counts')).toMatchObject(counts)
 

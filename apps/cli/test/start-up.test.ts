@@ -33,6 +33,7 @@ test('commands that only call a server load neither the document parser nor the 
   const workspaces = new Set(loaded.flatMap((path) => /^(?:apps|packages)\/([^/]+)/.exec(path)?.[1] ?? []))
   expect([...workspaces].toSorted()).toEqual(['cli', 'client', 'contracts', 'core', 'dag', 'runtime'])
   expect(loaded.filter((path) => /node_modules\/(ajv|js-yaml|log-update|pino)\//.test(path))).toEqual([])
+  expect(loaded).not.toContain('apps/cli/src/json-schemas.ts')
 })
 
 test('the fast path for widths agrees with the library', () => {

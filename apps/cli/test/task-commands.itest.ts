@@ -66,8 +66,7 @@ async function run(
   })
   return { code, out: io.outLines.join('\n'), err: io.errLines.join('\n') }
 }
-const holds = (name: keyof typeof jsonOutputs, out: string): unknown =>
-  jsonOutputs[name].schema.parse(JSON.parse(out))
+const holds = (name: string, out: string): unknown => jsonOutputs[name]!.schema.parse(JSON.parse(out))
 
 test('inspect shows what every worker answers, as a table and as JSON', async () => {
   const shown = await run(['inspect', 'active', '--limit', '2', '--timeout', '20'])
@@ -288,7 +287,7 @@ test('events come as JSON lines, until there are enough', async () => {
   for (const clock of [1, 2, 3]) await sendEvent('task-started', clock)
   const { code, out } = await listening
   expect(code).toBe(0)
-  const lines = out.split('\n').map((line) => jsonOutputs.events.schema.parse(JSON.parse(line)))
+  const lines = out.split('\n').map((line) => jsonOutputs['events']!.schema.parse(JSON.parse(line)))
   expect(lines).toMatchObject([
     { type: 'task-started', clock: 1 },
     { type: 'task-started', clock: 2 },

@@ -1,12 +1,12 @@
 import type { AlgorithmManifest, ParamSpec } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
-import { printResult, withJson, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
 import { CliFault } from '../cli-fault.ts'
+import { defineCommand } from '../define-command.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
-import { withSettings } from '../setting-options.ts'
 
 const algorithmsConfigSchema = { algorithmsDir: serviceSettings.algorithmsDir } as const
 
@@ -17,8 +17,11 @@ interface ListFlags {
 
 /** Works without a server, from the manifests of this machine. */
 export const algorithmCommands: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('algorithms')), algorithmsConfigSchema)
+  defineCommand(program, 'algorithms', { group: 'Data and models', json: 'algorithmList' })
     .description('list the algorithms, or describe one (offline)')
+    .examples('celeriac algorithms', 'celeriac algorithms gbdt')
+    .jsonWith('<name>', 'algorithm')
+    .settings(algorithmsConfigSchema)
     .argument('[name]', 'plain or full name')
     .option('--all', 'include algorithms meant for tests')
     .action(async (name: string | undefined, flags: ListFlags) => {

@@ -1,8 +1,9 @@
 import { access } from 'node:fs/promises'
 import { usageFault } from '../cli-fault.ts'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { placeOf } from '../client/place.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { applyLines } from '../output/apply-lines.ts'
 import type { ApplyFlags } from '../project/apply-folder.ts'
 import {
@@ -15,8 +16,10 @@ import {
 } from '../project/targets.ts'
 
 export const applyCommand: AddCommands = (program, { io, end }) => {
-  withTarget(withServer(program.command('apply')))
+  withTarget(defineClientCommand(program, 'apply', { group: 'Runs', json: 'applyResult' }))
     .description('publish all YAML and Python DAGs of a folder, or none if one has a problem')
+    .examples('celeriac apply dags --dry-run', 'celeriac apply . --target production --prune --strict')
+    .jsonNote('Also printed when the folder has problems (exit code 4).')
     .argument('<folder>', 'the folder to search, with its subfolders')
     .option('--dry-run', 'check everything and show the plan, but change nothing')
     .option('--prune', 'archive the DAGs that have left this folder')

@@ -1,10 +1,11 @@
 import type { Client } from '@celeriac/client'
 import type { ApprovalView, DecisionView } from '@celeriac/contracts/http'
 import { roundFigures, spellParameters, type JsonObject, type ValueForm } from '@celeriac/core'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, exampleId } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { elapsedText, localTime } from '../output/duration.ts'
 import { oneLine } from '../output/legible.ts'
@@ -17,13 +18,22 @@ interface DecisionFlags extends RemoteFlags {
 }
 
 const decisions = [
-  ['approve', 'approve an operator that waits for a decision, so that its run goes on'],
-  ['reject', 'reject an operator that waits for a decision, so that it fails'],
+  [
+    'approve',
+    'approve an operator that waits for a decision, so that its run goes on',
+    ['celeriac approve latest', `celeriac approve ${exampleId} sign_off --comment checked`],
+  ],
+  [
+    'reject',
+    'reject an operator that waits for a decision, so that it fails',
+    [`celeriac reject ${exampleId} sign_off --comment outdated`],
+  ],
 ] as const
 
 export const approvalCommands: AddCommands = (program, { io }) => {
-  withPage(withServer(program.command('approvals')))
+  withPage(defineClientCommand(program, 'approvals', { group: 'Runs', json: 'approvalPage' }))
     .description('list the operators of all runs that wait for a decision, oldest first')
+    .examples('celeriac approvals', 'celeriac approvals --run latest --json')
     .option('--run <run>', 'only those of this run: its id, an id prefix, or latest')
     .action(async (flags: PageFlags & { readonly run?: string }) => {
       const client = await connect(flags)
@@ -35,9 +45,10 @@ export const approvalCommands: AddCommands = (program, { io }) => {
       if (flags.json !== true && page.next_cursor !== null) io.out(`more with --cursor ${page.next_cursor}`)
     })
 
-  for (const [verb, description] of decisions)
-    withServer(program.command(verb))
+  for (const [verb, description, examples] of decisions)
+    defineClientCommand(program, verb, { group: 'Runs', json: 'decision' })
       .description(description)
+      .examples(...examples)
       .argument(...runArgument)
       .argument('[operator]', 'id of the operator (default: the only one that waits)')
       .option('-m, --comment <text>', 'kept with the decision and in the audit log')

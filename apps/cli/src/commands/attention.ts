@@ -1,7 +1,8 @@
 import type { AttentionItem, AttentionView } from '@celeriac/contracts/http'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
+import { defineClientCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { describeIntervals, formatBackfill } from '../output/backfill-lines.ts'
 import { localTime } from '../output/duration.ts'
@@ -126,8 +127,10 @@ function describeAttention(
 }
 
 export const attentionCommand: AddCommands = (program, cli) => {
-  withServer(program.command('attention'))
+  defineClientCommand(program, 'attention', { group: 'Fleet', json: 'attention' })
     .description('list what needs a person, grouped by cause')
+    .examples('celeriac attention', 'celeriac attention --days 1 --check')
+    .jsonNote('Also printed when `--check` finds something (exit code 1).')
     .option('--days <count>', 'how far to look back for failures (default: 7)', wholeNumber)
     .option('--all', 'also list the acknowledged items')
     .option('--check', 'exit code 1 if anything needs attention, or a source could not be read')
@@ -140,8 +143,12 @@ export const attentionCommand: AddCommands = (program, cli) => {
       if (flags.check === true && open.length + attention.unknown.length > 0) cli.end('runFailed')
     })
 
-  withServer(program.command('acknowledge'))
+  defineClientCommand(program, 'acknowledge', { group: 'Fleet', json: 'attentionItem' })
     .description('take an item off the attention list; later failures are listed again')
+    .examples(
+      "celeriac acknowledge 5d1c09e47ab2 --note 'the warehouse is being moved'",
+      'celeriac acknowledge 5d1c09e47ab2 --undo',
+    )
     .argument('<id>', 'the id that celeriac attention prints')
     .option('-m, --note <text>', 'shown with the item, and kept in the audit log')
     .option('--days <count>', 'the --days of the list that gave the id (default: 7)', wholeNumber)

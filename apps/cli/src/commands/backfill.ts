@@ -1,8 +1,9 @@
 import type { BodyOf } from '@celeriac/client'
 import { reprocessKinds } from '@celeriac/contracts/http'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { backfillSummary, backfillTable } from '../output/backfill-lines.ts'
 import { paramOption, type ParamFlags, wholeNumber } from './options.ts'
 import { whenOf, type AddFlags } from './schedule-body.ts'
@@ -25,8 +26,12 @@ interface BackfillFlags
 const timeoutMs = 600_000
 
 export const backfillCommands: AddCommands = (program, { io }) => {
-  withServer(program.command('backfill'))
+  defineClientCommand(program, 'backfill', { group: 'Runs', json: 'backfill' })
     .description('run a DAG for past scheduled times that have no run; safe to repeat')
+    .examples(
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan',
+      'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed',
+    )
     .argument('<dag>', 'name or id of a published DAG')
     .requiredOption(
       '--from <time>',

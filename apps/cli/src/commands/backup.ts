@@ -7,14 +7,14 @@ import { join, resolve } from 'node:path'
 import type { BackupProgress, Installation } from '../backup/backup.ts'
 import type { Backup } from '../backup/manifest.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
-import { printResult, withJson, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { askYesOrNo } from '../client/confirm.ts'
 import { isTyped } from '../client/read-secret.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { closeNewFiles } from '../services/data-directory.ts'
 import { migrateConfigSchema } from '../services/migrate-config.ts'
-import { withSettings } from '../setting-options.ts'
 
 type Flags = Readonly<Record<string, unknown>>
 
@@ -28,8 +28,10 @@ const revokeAll = 'revoke all API tokens and logins'
 const revokedText = (count: number): string => `API tokens and logins revoked: ${count}`
 
 export const backupCommands: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('backup')), settings)
+  defineCommand(program, 'backup', { group: 'Services', json: 'backup' })
     .description('back up the database and files to a folder; with PostgreSQL, runs can continue meanwhile')
+    .examples('celeriac backup /backups/monday')
+    .settings(settings)
     .argument('<folder>', 'a new or empty folder')
     .option(
       '--verify',
@@ -46,8 +48,10 @@ export const backupCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, backup, () => lines.join('\n'))
     })
 
-  withSettings(withJson(program.command('restore')), settings)
+  defineCommand(program, 'restore', { group: 'Services', json: 'restore' })
     .description('restore a backup into an empty database, along with its files')
+    .examples('celeriac restore /backups/monday', 'celeriac restore /backups/monday --revoke-tokens')
+    .settings(settings)
     .argument('<folder>', 'a folder created by `celeriac backup`')
     .addOption(
       new Option('--revoke-tokens', 'revoke all API tokens and logins of the backup').conflicts('keepTokens'),
@@ -64,8 +68,10 @@ export const backupCommands: AddCommands = (program, { io }) => {
     })
 
   const { databaseUrl, dataDir } = settings
-  withSettings(withJson(program.command('revoke-tokens')), { databaseUrl, dataDir })
+  defineCommand(program, 'revoke-tokens', { group: 'Services', json: 'revokedTokens' })
     .description('revoke all API tokens and logins directly in the database, as after a restore')
+    .examples('celeriac revoke-tokens --yes')
+    .settings({ databaseUrl, dataDir })
     .option('-y, --yes', 'do not ask for confirmation')
     .action(async (flags: Flags) => {
       const { database } = await openInstallation(flags)
@@ -81,8 +87,12 @@ export const backupCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, { revoked_tokens: revoked }, () => revokedText(revoked))
     })
 
-  withJson(program.command('store').description('move the artifact store').command('copy'))
+  const store = defineCommand(program, 'store', { group: 'Services' })
+    .description('move the artifact store')
+    .examples('celeriac store copy .celeriac/artifacts s3://my-bucket/celeriac')
+  defineCommand(store, 'copy', { json: 'storeCopy' })
     .description('copy an artifact store to another folder or bucket; run it again to resume or catch up')
+    .examples('celeriac store copy .celeriac/artifacts s3://my-bucket/celeriac')
     .argument('<from>', 'the current store: a folder, file:///path or s3://bucket/prefix')
     .argument('<to>', 'a new folder or prefix, or an earlier copy')
     .option('--checksum', 'also compare the content of files that the target has already')

@@ -1,6 +1,7 @@
-import { withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import type { AddCommands, RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { collect } from '../setting-options.ts'
 import { modelName, wholeNumber } from './options.ts'
 import { chooseFormat, formatOption, type FormatFlags } from './table-options.ts'
@@ -18,8 +19,12 @@ interface BatchFlags extends RemoteFlags, FormatFlags {
 
 export const batchPredictCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  withServer(program.command('batch-predict'))
+  defineClientCommand(program, 'batch-predict', { group: 'Data and models', json: 'submittedTask' })
     .description('score a whole data set with a deployed model, as a run')
+    .examples(
+      'celeriac batch-predict breast-cancer-gbdt --dataset 570 --keep patient --format csv -o scored.csv',
+    )
+    .jsonWith('--watch', 'task', 'The finished task.')
     .argument('<model>', 'name of the model', modelName)
     .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)

@@ -2,11 +2,11 @@ import { createBroker, isRedisUrl } from '@celeriac/broker'
 import { sleep, systemClock } from '@celeriac/runtime'
 import { TaskError, TaskRevokedError, type AsyncResult, type OpenResultStore } from '@celeriac/tasks'
 import { InvalidArgumentError } from 'commander'
-import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type Cli } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { callConfigSchema, requireBrokerUrl } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
-import { withSettings } from '../setting-options.ts'
+import { defineCommand } from '../define-command.ts'
 import { argsOf, callOptionsOf, fitToSerializer, type CallFlags } from '../tasks/call-arguments.ts'
 import { plainJson } from '../tasks/plain-json.ts'
 import { secondsOption } from '../tasks/target-options.ts'
@@ -35,8 +35,14 @@ const openResultStore: OpenResultStore = async (options) =>
   (await import('@celeriac/store/task-results')).createPgTaskResultStore(options)
 
 export const callCommand: AddCommands = (program, cli) => {
-  withSettings(withJson(program.command('call')), callConfigSchema)
+  defineCommand(program, 'call', { group: 'Tasks', json: 'called' })
     .description('call a task by name; --wait prints its result, with exit code 1 if it fails')
+    .examples(
+      "celeriac call tasks.add '[2, 3]' --wait",
+      `celeriac call shop.pay --kwargs '{"to": "ann"}' --countdown 60 -Q payments`,
+    )
+    .jsonWith('--wait', 'calledResult', 'Also printed when the task fails (exit code 1).')
+    .settings(callConfigSchema)
     .argument('<task>', 'name of the task')
     .argument('[args]', 'positional arguments as a JSON array; same as --args')
     .option('--args <json>', 'positional arguments as a JSON array')

@@ -1,14 +1,19 @@
 import { Argument, type Command, type Option } from 'commander'
-import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
+import { defineCommand } from '../define-command.ts'
 
 const shells = ['bash', 'zsh', 'fish'] as const
 type Shell = (typeof shells)[number]
 
 /** Prints what a shell needs to complete command lines. Everything is in it, so the key answers without a start of Node. */
 export const completionCommand: AddCommands = (program, { io }) => {
-  withJson(program.command('completion'))
+  defineCommand(program, 'completion', { group: 'Services', json: 'completion' })
     .description(
       'print a shell completion script; in ~/.bashrc or ~/.zshrc: eval "$(celeriac completion bash)"',
+    )
+    .examples(
+      'celeriac completion bash',
+      'celeriac completion fish > ~/.config/fish/completions/celeriac.fish',
     )
     .addArgument(new Argument('<shell>', 'the shell').choices([...shells]))
     .action((shell: Shell, flags: { readonly json?: boolean }) => {

@@ -3,12 +3,12 @@ import type { Finding } from '@celeriac/worker'
 import { workerConfigSchema } from '@celeriac/worker/config'
 import { Help } from 'commander'
 import { CliFault } from '../cli-fault.ts'
-import { printJson, withJson, type AddCommands } from '../cli.ts'
+import { printJson, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { closeNewFiles } from '../services/data-directory.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
-import { withSettings } from '../setting-options.ts'
 import { secondsOption } from '../tasks/target-options.ts'
 
 const STYLES = { ok: 'green', warning: 'yellow', failed: 'red' } as const
@@ -20,11 +20,19 @@ type CheckFlags = Readonly<{ json?: boolean; session: boolean; timeout: number }
 export const computeCommands: AddCommands = (program, cli) => {
   const { io } = cli
   const { platforms, artifactUrl, dataDir, python } = workerConfigSchema
-  const compute = program.command('compute').description('compute platforms: Spark, Livy, Ray')
-  withSettings(withJson(compute.command('check')), { platforms, artifactUrl, dataDir, python })
+  const compute = defineCommand(program, 'compute', { group: 'Services' })
+    .description('compute platforms: Spark, Livy, Ray')
+    .examples('celeriac compute check')
+  defineCommand(compute, 'check', { json: 'computeCheck' })
     .description(
       "test compute platforms with a small job and DAG; run this on a worker's machine, with its settings",
     )
+    .examples(
+      'celeriac compute check --config worker.json',
+      'celeriac compute check --platforms spark=http://master:6066 --no-session',
+    )
+    .jsonNote('Also printed when a check fails (exit code 1).')
+    .settings({ platforms, artifactUrl, dataDir, python })
     .argument('[platform]', 'name of a configured platform; default: all')
     .option('--no-session', 'skip the Spark session and the operators, the slowest checks')
     .option(

@@ -1,7 +1,8 @@
 import { describeAllowList } from '@celeriac/core'
 import type { ConnectionCheckView, ConnectionView } from '@celeriac/contracts/http'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import { oneLine } from '../output/legible.ts'
 import { renderTable } from '../output/table.ts'
 import { wholeNumber } from './options.ts'
@@ -16,12 +17,13 @@ const resultLine = ({ name, worker, ok, message }: ConnectionCheckView): string 
 
 export const connectionCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const connections = program
-    .command('connections')
+  const connections = defineCommand(program, 'connections', { group: 'Fleet' })
     .description('list and check the connections of the workers')
+    .examples('celeriac connections list')
 
-  withServer(connections.command('list'))
+  defineClientCommand(connections, 'list', { json: 'connectionList' })
     .description('list connections, and the workers that have them')
+    .examples('celeriac connections list --json')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listConnections()
@@ -40,8 +42,10 @@ export const connectionCommands: AddCommands = (program, cli) => {
       printResult(io, flags, list, () => table || none)
     })
 
-  withServer(connections.command('check'))
+  defineClientCommand(connections, 'check', { json: 'connectionCheck' })
     .description('try connections from every worker that has them; a command is found, not run')
+    .examples('celeriac connections check', 'celeriac connections check shop --timeout 30')
+    .jsonNote('Also printed when a check fails (exit code 1).')
     .argument('[name]', 'name of the connection; default: all')
     .option('--timeout <seconds>', 'how long to wait for each server, at most 60', wholeNumber, 10)
     .action(async (name: string | undefined, flags: RemoteFlags & { readonly timeout: number }) => {

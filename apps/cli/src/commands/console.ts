@@ -1,10 +1,12 @@
 import type { Client } from '@celeriac/client'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand } from '../define-command.ts'
 
 export const consoleCommand: AddCommands = (program, { io }) => {
-  withServer(program.command('console'))
+  defineClientCommand(program, 'console', { group: 'Accounts', json: 'consoleLink' })
     .description('print a sign-in link to the console; it works once and expires in ten minutes')
+    .examples('celeriac console')
     .action(async (flags: RemoteFlags) => {
       const link = await consoleLink(await connect(flags))
       printResult(io, flags, link, () => link.url)

@@ -1,10 +1,11 @@
 import { resolve } from 'node:path'
 import type { z } from 'zod'
-import { printJson, withJson, withServer, type AddCommands, type RemoteFlags, printResult } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { readContexts, writeContexts, type Contexts } from '../client/contexts-file.ts'
 import { findContext } from '../client/place.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
 import type { contextSchema } from '../json-schemas.ts'
@@ -13,19 +14,26 @@ import { teamColumn } from '../output/team-column.ts'
 type ContextRow = z.output<typeof contextSchema>
 
 export const contextCommands: AddCommands = (program, { io }) => {
-  const context = program.command('context').description('manage named servers, and choose the default one')
+  const context = defineCommand(program, 'context', { group: 'Accounts' })
+    .description('manage named servers, and choose the default one')
+    .examples('celeriac context list')
 
-  withJson(context.command('list'))
+  defineCommand(context, 'list', { json: 'contextList' })
     .description('list the named servers')
+    .examples('celeriac context list --json')
     .action(async (flags: RemoteFlags) => {
       const rows = rowsOf(await readContexts())
       const none = 'no contexts; add one with celeriac context add NAME --server URL'
       printResult(io, flags, { items: rows }, () => contextTable(rows, io) || none)
     })
 
-  withServer(context.command('add'))
+  defineClientCommand(context, 'add', { json: 'context' })
     .description(
       'add a named server and make it the default; with --data-dir (or a server on this machine), use its admin token too',
+    )
+    .examples(
+      'celeriac context add production --server https://celeriac.example.org',
+      'celeriac context add here --data-dir .celeriac',
     )
     .argument('<name>', 'context name; an existing context is updated')
     .action(async (name: string, flags: RemoteFlags) => {
@@ -46,8 +54,9 @@ export const contextCommands: AddCommands = (program, { io }) => {
       await keep({ current: name, contexts: { ...contexts, [name]: added } }, name, flags, io)
     })
 
-  withJson(context.command('use'))
+  defineCommand(context, 'use', { json: 'context' })
     .description('make this context the default')
+    .examples('celeriac context use production')
     .argument('<name>', 'name of the context')
     .action(async (name: string, flags: RemoteFlags) => {
       const contexts = await readContexts()
@@ -55,8 +64,10 @@ export const contextCommands: AddCommands = (program, { io }) => {
       await keep({ ...contexts, current: name }, name, flags, io)
     })
 
-  withJson(context.command('remove'))
+  defineCommand(context, 'remove', { json: 'context' })
     .description('remove a context; your login to its server is kept')
+    .examples('celeriac context remove production')
+    .jsonNote('The removed context.')
     .argument('<name>', 'name of the context')
     .action(async (name: string, flags: RemoteFlags) => {
       const before = await readContexts()

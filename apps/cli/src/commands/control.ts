@@ -1,6 +1,7 @@
 import type { RequestOptions, Verdict } from '@celeriac/tasks'
 import { Argument } from 'commander'
 import { printJson, type AddCommands } from '../cli.ts'
+import { defineCommand, exampleId } from '../define-command.ts'
 import { renderTable } from '../output/table.ts'
 import {
   controlCallOf,
@@ -18,7 +19,7 @@ type Told = readonly (readonly [node: string, verdict: Verdict])[]
 
 export const controlCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  withTarget(program.command('control'))
+  withTarget(defineCommand(program, 'control', { group: 'Tasks', json: 'control' }))
     .description(
       'send a control command to workers, including Python Celery workers; exit code 1 if one refuses, 69 if none replies',
     )
@@ -27,6 +28,11 @@ export const controlCommand: AddCommands = (program, cli) => {
     .option('--terminate', 'with revoke: also terminate running tasks')
     .option('--signal <name>', 'with --terminate: the signal to send', 'SIGTERM')
     .addHelpText('after', `\nCommands:\n${controlUsage()}`)
+    .examples(
+      `celeriac control revoke ${exampleId} --terminate`,
+      "celeriac control rate_limit tasks.add 10/m --pattern 'celery@host*'",
+      'celeriac control shutdown -d celery@host1',
+    )
     .action(async (name: ControlName, args: readonly string[], flags: TargetFlags & TerminateFlags) => {
       const call = controlCallOf(name, args, flags)
       const told = await perform(call, flags, requestOptions(flags, cli.signal()))

@@ -4,8 +4,9 @@ import { maxChangedRuns, type ChangedRunsView, type ChangedRunView } from '@cele
 import { runStates, type RunState } from '@celeriac/core'
 import { Option, type Command } from 'commander'
 import { usageFault } from '../cli-fault.ts'
-import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { gridLines, runChangeLines } from '../output/grid-lines.ts'
 import { readDueRange, withDueRange, type DueRangeFlags } from './due-range.ts'
@@ -26,13 +27,10 @@ interface ChangeFlags extends RangeFlags {
 /** Small requests stay far below the time limit of the server. */
 const runsPerRequest = 25
 
-const withRange = (command: Command): Command =>
-  withDueRange(withServer(command).argument('<dag>', 'name or id of the DAG')).option(
-    '--drafts',
-    'include draft runs',
-  )
+const withRange = (command: CliCommand): CliCommand =>
+  withDueRange(command.argument('<dag>', 'name or id of the DAG')).option('--drafts', 'include draft runs')
 
-const withChange = (command: Command): Command =>
+const withChange = (command: CliCommand): CliCommand =>
   withRange(command)
     .option('--all', 'every matching run; required without a range')
     .option('--plan', 'dry run: show what would happen to each run')
@@ -41,8 +39,9 @@ const stateOption = (description: string, states: readonly RunState[]): Option =
   new Option('--state <state>', description).choices(states)
 
 export function addHistoryCommands(dags: Command, cli: Cli): void {
-  withPage(withRange(dags.command('grid')))
+  withPage(withRange(defineClientCommand(dags, 'grid', { json: 'dagGrid' })))
     .description('show the runs of a DAG by due time, with the state of each operator')
+    .examples('celeriac dags grid sales', 'celeriac dags grid sales --state failed')
     .addOption(stateOption('only runs in this state', runStates))
     .action(async (dag: string, flags: RangeFlags & PageFlags) => {
       const { limit, cursor, state, drafts } = flags
@@ -52,15 +51,22 @@ export function addHistoryCommands(dags: Command, cli: Cli): void {
       printResult(cli.io, flags, grid, () => gridLines(grid, cli.io))
     })
 
-  withChange(dags.command('rerun'))
+  withChange(defineClientCommand(dags, 'rerun', { json: 'changedRuns' }))
     .description('rerun the failed runs of a DAG, from the earliest due time on')
+    .examples(
+      'celeriac dags rerun sales --from 2026-01-01 --plan',
+      'celeriac dags rerun sales --from 2026-01-01 --until 2026-02-01 --newest',
+    )
+    .jsonNote('Also printed when some runs are refused (exit code 1).')
     .addOption(stateOption('which runs to rerun (default: failed)', ['failed', 'cancelled']))
     .option('--newest', 'replace runs of older versions with new runs of the newest version')
     .option('--superseded', 'also rerun runs that were replaced, or whose due time has a later run')
     .action((dag: string, flags: ChangeFlags) => change('rerun', dag, [flags.state ?? 'failed'], flags, cli))
 
-  withChange(dags.command('cancel'))
+  withChange(defineClientCommand(dags, 'cancel', { json: 'changedRuns' }))
     .description('cancel the unfinished runs of a DAG')
+    .examples('celeriac dags cancel sales --all --plan')
+    .jsonNote('Also printed when some runs are refused (exit code 1).')
     .addOption(stateOption('which runs to cancel (default: both)', ['queued', 'running']))
     .action((dag: string, flags: ChangeFlags) =>
       change('cancel', dag, flags.state === undefined ? ['queued', 'running'] : [flags.state], flags, cli),

@@ -1,6 +1,7 @@
 import type { DagSummaryView, DagView, ListedDagView } from '@celeriac/contracts/http'
-import { printJson, printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { algorithmColumn } from '../output/algorithm-name.ts'
 import { describeOrigin, describeReplacement } from '../output/dag-versions.ts'
@@ -43,12 +44,13 @@ const dagArgument = ['<dag>', 'name or id of the DAG'] as const
 
 export const dagCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const dags = program
-    .command('dags')
+  const dags = defineCommand(program, 'dags', { group: 'Runs' })
     .description('published DAGs: list, show, register, run, rename, archive and more')
+    .examples('celeriac dags list')
 
-  withPage(withServer(dags.command('list')))
+  withPage(defineClientCommand(dags, 'list', { json: 'dagPage' }))
     .description('list DAGs with their newest version, newest first')
+    .examples('celeriac dags list -n 10')
     .option('--search <text>', 'only DAGs whose name contains this text')
     .option('--tag <tag>', 'only DAGs with this tag')
     .option('--owner <owner>', 'only DAGs with this owner')
@@ -69,8 +71,9 @@ export const dagCommands: AddCommands = (program, cli) => {
       )
     })
 
-  withPage(withServer(dags.command('versions')))
+  withPage(defineClientCommand(dags, 'versions', { json: 'dagVersionPage' }))
     .description('list the versions of a DAG, newest first')
+    .examples('celeriac dags versions credit')
     .argument(...dagArgument)
     .action(async (name: string, { limit, cursor, ...flags }: PageFlags) => {
       const client = await connect(flags)
@@ -78,8 +81,9 @@ export const dagCommands: AddCommands = (program, cli) => {
       printResult(io, flags, page, () => dagTable(page.items, io, versionColumns))
     })
 
-  withServer(dags.command('show'))
+  defineClientCommand(dags, 'show', { json: 'dag' })
     .description("show a DAG's operators and their dependencies")
+    .examples('celeriac dags show credit', 'celeriac dags show credit --version 2 --source > credit.yaml')
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version', wholeNumber)
     .option('--source', 'print only the document, as it was submitted')
@@ -97,8 +101,9 @@ export const dagCommands: AddCommands = (program, cli) => {
         )
     })
 
-  withServer(dags.command('pull'))
+  defineClientCommand(dags, 'pull', { json: 'pulledDag' })
     .description("write a DAG's document and the files of its Python operators to a folder")
+    .examples('celeriac dags pull credit credit-project')
     .argument(...dagArgument)
     .argument('<folder>', 'a new or empty folder')
     .option('--version <number>', 'an earlier version', wholeNumber)
@@ -115,9 +120,10 @@ export const dagCommands: AddCommands = (program, cli) => {
       ])
     })
 
-  withTarget(withServer(dags.command('register')))
+  withTarget(defineClientCommand(dags, 'register', { json: 'registeredDag' }))
     .addOption(syntaxOption())
     .description('publish a DAG document without running it; unchanged content creates no new version')
+    .examples('celeriac dags register examples/demo.yaml')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('--name <name>', 'name of the DAG (default: from the document)')
     .option('--comment <text>', 'why you publish it; shown in the list of versions')
@@ -146,8 +152,15 @@ export const dagCommands: AddCommands = (program, cli) => {
       io.out(`run it with: celeriac dags run ${name}`)
     })
 
-  withSelection(withServer(dags.command('run')))
+  withSelection(defineClientCommand(dags, 'run', { json: 'submittedRun' }))
     .description('run a published DAG')
+    .examples(
+      'celeriac dags run credit --watch',
+      'celeriac dags run credit --from train --plan',
+      'celeriac dags run credit --version 2 --json',
+    )
+    .jsonWith('--plan', 'runPlan')
+    .jsonWith('--watch', 'run', 'The finished run.')
     .argument(...dagArgument)
     .option('--version <number>', 'an earlier version (default: the newest)', wholeNumber)
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')

@@ -1,7 +1,8 @@
 import type { Command } from 'commander'
-import { printResult, withServer, type RemoteFlags } from '../cli.ts'
+import { printResult, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { writeWhole } from '../client/download-file.ts'
+import { defineClientCommand, type CliCommand, type CommandTraits } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { renderChart, renderPage } from '../output/table-rows.ts'
 import { wholeNumber } from './options.ts'
@@ -18,27 +19,30 @@ import {
 } from './table-options.ts'
 
 export function addDatasetTableCommands(datasets: Command, io: Io): void {
-  const add = (name: string): Command =>
-    withServer(datasets.command(name)).argument('<id>', 'id of the data set', wholeNumber)
+  const add = (name: string, traits: CommandTraits): CliCommand =>
+    defineClientCommand(datasets, name, traits).argument('<id>', 'id of the data set', wholeNumber)
 
-  withPageOptions(add('rows'))
+  withPageOptions(add('rows', { json: 'tableRows' }))
     .description('show a range of rows from a data set')
+    .examples('celeriac datasets rows 40 --where AGE=30 --sort LIMIT_BAL:desc')
     .action(async (id: number, { offset, limit, ...flags }: PageFlags & RemoteFlags) => {
       const client = await connect(flags)
       const page = await client.getDatasetRows(id, { offset, limit, ...toSelectionQuery(flags) })
       printResult(io, flags, page, () => renderPage(page, flags.where !== undefined, io))
     })
 
-  withChartOptions(add('chart'))
+  withChartOptions(add('chart', { json: 'tableChart' }))
     .description('chart one or two columns of a data set')
+    .examples('celeriac datasets chart 40 --x AGE')
     .action(async (id: number, { x, y, bins, ...flags }: ChartFlags & RemoteFlags) => {
       const client = await connect(flags)
       const chart = await client.getDatasetChart(id, { x, y, bins, ...toSelectionQuery(flags) })
       printResult(io, flags, chart, () => renderChart(chart, io))
     })
 
-  withExportOptions(add('download'), 'csv')
+  withExportOptions(add('download', { json: 'downloaded' }), 'csv')
     .description('download a data set as CSV, Excel or Parquet')
+    .examples('celeriac datasets download 40 --format xlsx')
     .option('-o, --out <file>', 'file to write (default: dataset-<id>.<format>)')
     .action(async (id: number, flags: FormatFlags & SelectionFlags & RemoteFlags) => {
       const client = await connect(flags)

@@ -5,7 +5,7 @@ import { createWriteStream } from 'node:fs'
 import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import { printJson, printResult, withJson, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { aboutFile, usageFault } from '../cli-fault.ts'
 import { connect, loadTeam } from '../client/connect.ts'
 import { creditDefaultCsv } from '../datasets/credit-default.ts'
@@ -13,6 +13,7 @@ import { provideCreditDefault } from '../datasets/provide-credit-default.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
 import { readingLines } from '../datasets/reading-lines.ts'
 import { uploadDataset, type UploadFlags } from '../datasets/upload-dataset.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { localTime } from '../output/duration.ts'
 import { oneLine } from '../output/legible.ts'
@@ -30,10 +31,14 @@ interface GenerateFlags {
 }
 
 export const datasetCommands: AddCommands = (program, { io }) => {
-  const datasets = program.command('datasets').description('upload, list and generate data sets')
+  const datasets = defineCommand(program, 'datasets', { group: 'Data and models' })
+    .description('upload, list and generate data sets')
+    .examples('celeriac datasets list')
 
-  const add = withServer(datasets.command('add').alias('upload'))
+  const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
+    .alias('upload')
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
+    .examples('celeriac datasets add credit.csv --id 40 --rename default.payment.next.month:next_month')
     .argument('<file>')
     .option('--id <number>', 'id that documents use as dataset (default: the next free one)', wholeNumber)
     .option('--name <name>', 'default: the file name, also with --replace')
@@ -62,8 +67,9 @@ export const datasetCommands: AddCommands = (program, { io }) => {
     })
   for (const flag of readingFlags()) add.addOption(flag)
 
-  withServer(datasets.command('list'))
+  defineClientCommand(datasets, 'list', { json: 'datasetPage' })
     .description('list data sets, newest first')
+    .examples('celeriac datasets list -n 5')
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .action(async (flags: RemoteFlags & { readonly limit: number }) => {
       const client = await connect(flags)
@@ -76,8 +82,9 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       )
     })
 
-  withServer(datasets.command('show'))
+  defineClientCommand(datasets, 'show', { json: 'dataset' })
     .description('show a data set and its columns')
+    .examples('celeriac datasets show 40')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -90,8 +97,9 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   addDatasetTableCommands(datasets, io)
 
-  withServer(datasets.command('readers'))
+  defineClientCommand(datasets, 'readers', { json: 'datasetReaders' })
     .description('list the DAGs and schedules that read a data set')
+    .examples('celeriac datasets readers 40')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const readers = await (await connect(flags)).getDatasetReaders(id)
@@ -102,8 +110,10 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, readers, () => lines.join('\n') || 'no DAG or schedule reads it')
     })
 
-  withServer(datasets.command('remove'))
+  defineClientCommand(datasets, 'remove', { json: 'removedDataset' })
     .description('remove a data set; its file is kept while another data set or a run uses it')
+    .examples('celeriac datasets remove 40')
+    .jsonNote('The removed data set.')
     .argument('<id>', 'id of the data set', wholeNumber)
     .action(async (id: number, flags: RemoteFlags) => {
       const dataset = await (await connect(flags)).deleteDataset(id)
@@ -114,10 +124,11 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, dataset, () => `removed data set ${dataset.id}, ${dataset.name}`)
     })
 
-  withServer(datasets.command('provide'))
+  defineClientCommand(datasets, 'provide', { json: 'dataset' })
     .description(
       'upload the credit default data for the example DAG: the real file if present, otherwise a synthetic stand-in',
     )
+    .examples('celeriac datasets provide credit-default --file UCI_Credit_Card.csv')
     .argument('<kind>', 'credit-default')
     .option('--file <file>', 'file with the real data, used if it exists', 'UCI_Credit_Card.csv')
     .option('--id <number>', 'id that documents use as dataset', wholeNumber, 40)
@@ -127,8 +138,10 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, dataset, () => datasetTable([dataset], io))
     })
 
-  withJson(datasets.command('generate'))
+  defineCommand(datasets, 'generate', { json: 'generated' })
     .description('write a synthetic table as CSV (to standard output unless --out)')
+    .examples('celeriac datasets generate credit-default --rows 1000 -o credit.csv')
+    .jsonNote('Only with --out; otherwise the table itself is written to standard output.')
     .argument('<kind>', 'credit-default: same columns and shape as the UCI credit card data; not real data')
     .option('--rows <count>', 'number of rows', wholeNumber, 30_000)
     .option('--seed <number>', 'the same seed gives the same table', wholeNumber, 1)

@@ -1,8 +1,9 @@
 /** The range of due times by which `dags grid`, `dags rerun` and `dags cancel` choose runs. */
 import type { Client } from '@celeriac/client'
 import { findDay, zoneClock } from '@celeriac/core'
-import { InvalidArgumentError, Option, type Command } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
 import { usageFault } from '../cli-fault.ts'
+import type { CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { zoneOf } from '../output/schedule-tables.ts'
 
@@ -22,7 +23,7 @@ function checkBound(text: string): string {
   throw new InvalidArgumentError('expected a date such as 2026-01-31 or a time such as 2026-01-31T02:00:00Z')
 }
 
-export const withDueRange = (command: Command): Command =>
+export const withDueRange = (command: CliCommand): CliCommand =>
   command
     .option(
       '--from <time>',

@@ -1,6 +1,6 @@
-import { withJson, type AddCommands, untilAborted } from '../cli.ts'
+import { untilAborted, type AddCommands } from '../cli.ts'
 import { taskClientConfigSchema } from '../broker-config.ts'
-import { withSettings } from '../setting-options.ts'
+import { defineCommand } from '../define-command.ts'
 import { countOption } from '../tasks/target-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
 import { EventLines, eventScreenOutlet } from '../watch/event-outlet.ts'
@@ -13,8 +13,10 @@ interface EventFlags {
 
 export const eventsCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  withSettings(withJson(program.command('events')), taskClientConfigSchema)
+  defineCommand(program, 'events', { group: 'Tasks', jsonLines: 'eventLine' })
     .description('show worker and task events live: a dashboard on a terminal, otherwise one line per event')
+    .examples('celeriac events --enable', 'celeriac events --json --limit 100')
+    .settings(taskClientConfigSchema)
     .option('--enable', 'enable task events on the workers first; they stay enabled')
     .option('--limit <count>', 'exit after this many events', countOption)
     .action(async (flags: EventFlags) => {

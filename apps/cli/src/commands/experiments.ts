@@ -2,10 +2,11 @@ import { ApiError, mergeExperimentPages, type Client, type QueryOf } from '@cele
 import type { ExperimentPageView, ExperimentView, RunAnnotationsView } from '@celeriac/contracts/http'
 import { groupByLabel, measuredLabel, runStates, type RunState } from '@celeriac/core'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
 import { dagColumn, tagColumn } from '../output/run-table.ts'
@@ -24,8 +25,9 @@ interface ExperimentFlags extends PageFlags {
 }
 
 export const experimentCommands: AddCommands = (program, { io }) => {
-  withServer(program.command('experiments'))
+  defineClientCommand(program, 'experiments', { group: 'Runs', json: 'experimentPage' })
     .description('list runs with their metrics, and the parameters in which they differ')
+    .examples('celeriac experiments --dag credit --sort auc', 'celeriac experiments --tag baseline --json')
     .option('--dag <dag>', 'only runs of this DAG, or of all whose name contains this text')
     .addOption(tagOption('only runs with this tag'))
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
@@ -46,8 +48,9 @@ export const experimentCommands: AddCommands = (program, { io }) => {
         io.err(`only ${page.items.length} runs were sorted; for older ones use --cursor ${page.next_cursor}`)
     })
 
-  withServer(program.command('tag'))
+  defineClientCommand(program, 'tag', { group: 'Runs', json: 'runAnnotations' })
     .description('add tags to a run, remove them, or show its tags and its note')
+    .examples('celeriac tag latest baseline', 'celeriac tag latest --remove baseline')
     .argument(...runArgument)
     .argument('[tags...]', 'tags to add', collectTag)
     .option('--remove <tag>', 'remove this tag; repeatable', collectTag)
@@ -61,8 +64,9 @@ export const experimentCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, annotations, () => annotationLines(annotations))
     })
 
-  withServer(program.command('note'))
+  defineClientCommand(program, 'note', { group: 'Runs', json: 'runAnnotations' })
     .description('write the note of a run')
+    .examples("celeriac note latest 'Without the age column'")
     .argument(...runArgument)
     .argument('<text>', 'replaces the note; an empty text removes it')
     .action(async (given: string, text: string, flags: RemoteFlags) => {

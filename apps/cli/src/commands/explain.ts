@@ -1,7 +1,8 @@
 import type { OperatorExplanationView, RunExplanationView } from '@celeriac/contracts/http'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, exampleId } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
 import { stateColumn, stateSign, stateStyle } from '../output/state-style.ts'
@@ -13,8 +14,10 @@ interface ExplainFlags extends RemoteFlags {
 }
 
 export const explainCommand: AddCommands = (program, { io }) => {
-  withServer(program.command('explain'))
+  defineClientCommand(program, 'explain', { group: 'Runs', json: 'runExplanation' })
     .description('explain why a run or an operator is in its current state, and what it is waiting for')
+    .examples(`celeriac explain ${exampleId}`, `celeriac explain ${exampleId} gbdt --json`)
+    .jsonWith('<operator>', 'operatorExplanation')
     .argument(...runArgument)
     .argument('[operator]', 'operator id (default: the run and all its unfinished operators)')
     .option('-n, --limit <count>', 'maximum number of operators to explain', wholeNumber, 100)

@@ -1,7 +1,8 @@
 import type { QueueListView, QueueView, WorkerView } from '@celeriac/contracts/http'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { readTaskBrokerState } from '../client/task-broker-state.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { localTime } from '../output/duration.ts'
 import { legible } from '../output/legible.ts'
 import { offerLines } from '../output/offer-table.ts'
@@ -23,8 +24,9 @@ function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView
 }
 
 export const fleetCommands: AddCommands = (program, { io }) => {
-  withServer(program.command('workers'))
+  defineClientCommand(program, 'workers', { group: 'Fleet', json: 'workerList' })
     .description('list live workers')
+    .examples('celeriac workers')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listWorkers()
@@ -50,8 +52,9 @@ export const fleetCommands: AddCommands = (program, { io }) => {
       ])
     })
 
-  withServer(program.command('queues'))
+  defineClientCommand(program, 'queues', { group: 'Fleet', json: 'queueList' })
     .description('show depth and consumers of the queues that workers, DAGs, schedules and calls name')
+    .examples('celeriac queues --json')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const list = await client.listQueues()

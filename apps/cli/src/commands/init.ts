@@ -2,8 +2,9 @@ import { Argument } from 'commander'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
+import { defineCommand } from '../define-command.ts'
 import { writeProject } from '../project/write-project.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 
@@ -20,8 +21,11 @@ const templates = {
 } as const
 
 export const initCommand: AddCommands = (program, { io }) => {
-  withJson(program.command('init'))
+  defineCommand(program, 'init', { group: 'Runs', json: 'template' })
     .description('create a starter DAG document with sample data, or a project to deploy from git')
+    .examples('celeriac init credit', 'celeriac init clustering flowers', 'celeriac init project shop')
+    .jsonWith('--data-only', 'templateData')
+    .jsonWith('<project>', 'createdProject')
     .addArgument(
       new Argument(
         '<template>',

@@ -1,14 +1,20 @@
 import { Argument } from 'commander'
 import { printResult, type AddCommands } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
+import { defineCommand, exampleId } from '../define-command.ts'
 import { inspections, inspectTable, type Inspection } from '../tasks/inspect-table.ts'
 import { plainJson } from '../tasks/plain-json.ts'
 import { nobodyAnswered, requestOptions, withTarget, type TargetFlags } from '../tasks/target-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
 
 export const inspectCommand: AddCommands = (program, { io, signal }) => {
-  withTarget(program.command('inspect'))
+  withTarget(defineCommand(program, 'inspect', { group: 'Tasks', json: 'inspection' }))
     .description('query workers, including Python Celery workers; exit code 69 if none replies')
+    .examples(
+      'celeriac inspect ping',
+      'celeriac inspect active -d celery@host1,celery@host2 --timeout 5',
+      `celeriac inspect query_task ${exampleId} --json`,
+    )
     .addArgument(new Argument('<what>', 'what to inspect').choices(inspections))
     .argument('[items...]', 'ids for query_task; attributes for registered')
     .action(async (what: Inspection, items: readonly string[], flags: TargetFlags) => {

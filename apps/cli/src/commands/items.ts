@@ -1,9 +1,10 @@
 import type { OperatorTaskView } from '@celeriac/contracts/http'
 import { operatorTaskStates, type OperatorTaskState } from '@celeriac/core'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { attemptText } from '../output/duration.ts'
 import { oneLine } from '../output/legible.ts'
@@ -14,8 +15,9 @@ import { valueText } from '../output/wait-lines.ts'
 import { withPage, type PageFlags } from './options.ts'
 
 export const itemsCommand: AddCommands = (program, { io }) => {
-  withPage(withServer(program.command('items')))
+  withPage(defineClientCommand(program, 'items', { group: 'Runs', json: 'itemPage' }))
     .description('list the items of a for_each operator, in the order of its list')
+    .examples('celeriac items latest train --state failed')
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator')
     .addOption(new Option('--state <state>', 'only items in this state').choices(operatorTaskStates))

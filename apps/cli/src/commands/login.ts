@@ -1,6 +1,6 @@
 import type { Client } from '@celeriac/client'
 import type { CallerView, LoginView } from '@celeriac/contracts/http'
-import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, findLogin } from '../client/connect.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { removeLogin, writeLogin } from '../client/login-file.ts'
@@ -10,6 +10,7 @@ import { loginWithSso } from '../client/sso-login.ts'
 import { usageFault } from '../cli-fault.ts'
 import { InvalidArgumentError, Option } from 'commander'
 import { userInfo } from 'node:os'
+import { defineClientCommand } from '../define-command.ts'
 
 /** A password from the terminal without an echo, or from standard input. */
 export const passwordOf = async (cli: Cli, prompt: string): Promise<string> =>
@@ -49,10 +50,11 @@ async function logIn(client: Client, flags: LoginFlags, cli: Cli): Promise<Login
 
 export const loginCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withServer(program.command('login'))
+  defineClientCommand(program, 'login', { group: 'Accounts', json: 'loggedIn' })
     .description(
       'log in through your browser, or with a password that is prompted for or read from standard input',
     )
+    .examples('celeriac login --username ann', 'celeriac login --username ci --json < password.txt')
     .option('--username <name>', 'default: your user name on this machine')
     .addOption(
       new Option('--sso', 'use single sign-on (default at a terminal, if the server has it)').conflicts(
@@ -87,8 +89,9 @@ export const loginCommands: AddCommands = (program, cli) => {
         io.err('CELERIAC_API_TOKEN or --token is set, and takes precedence over the login')
     })
 
-  withServer(program.command('logout'))
+  defineClientCommand(program, 'logout', { group: 'Accounts', json: 'loggedOut' })
     .description('log out of this server')
+    .examples('celeriac logout', 'celeriac logout --all')
     .option('--all', 'log out on all machines')
     .action(async (flags: RemoteFlags & { readonly all?: boolean }) => {
       const place = await placeOf(flags)
@@ -105,10 +108,11 @@ export const loginCommands: AddCommands = (program, cli) => {
       }
     })
 
-  withServer(program.command('password'))
+  defineClientCommand(program, 'password', { group: 'Accounts', json: 'loggedOut' })
     .description(
       'change your password and end your other logins; prompts for the old and new password, or reads two lines of input',
     )
+    .examples('celeriac password', 'celeriac password --json < two-lines.txt')
     .action(async (flags: RemoteFlags) => {
       const client = await connect(flags)
       const prompts = ['current password: ', 'new password: ', ...(isTyped() ? ['new password again: '] : [])]
@@ -118,8 +122,9 @@ export const loginCommands: AddCommands = (program, cli) => {
       printResult(io, flags, ended, () => `password changed; other logins ended: ${ended.revoked}`)
     })
 
-  withServer(program.command('whoami'))
+  defineClientCommand(program, 'whoami', { group: 'Accounts', json: 'caller' })
     .description('show the current user and permissions')
+    .examples('celeriac whoami')
     .action(async (flags: RemoteFlags) => {
       const caller = await (await connect(flags)).me()
       printResult(io, flags, caller, () => callerLine(caller))

@@ -3,10 +3,11 @@ import type { LogPageView } from '@celeriac/contracts/http'
 import { isFinalTaskState } from '@celeriac/core'
 import { Option } from 'commander'
 import { setTimeout as delay } from 'node:timers/promises'
-import { withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import type { AddCommands, Cli, RemoteFlags } from '../cli.ts'
 import { toFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, exampleId } from '../define-command.ts'
 import { wholeNumber } from './options.ts'
 
 interface LogFlags extends RemoteFlags {
@@ -23,8 +24,10 @@ const pageLines = 10_000
 const restFactor = 4
 
 export const logsCommand: AddCommands = (program, cli) => {
-  withServer(program.command('logs'))
+  defineClientCommand(program, 'logs', { group: 'Runs', jsonLines: 'logLine' })
     .description("print an operator's log; with --json one object per line")
+    .examples(`celeriac logs ${exampleId} gbdt -f`, `celeriac logs ${exampleId} gbdt --attempt 1 --json`)
+    .jsonWith('--error', 'logError')
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator, or of an item such as train.3')
     .option('-f, --follow', 'keep printing until the operator finishes')

@@ -1,16 +1,19 @@
 import { hideUrlSecrets } from '@celeriac/runtime/config'
 import type { MigrationStatus } from '@celeriac/store'
 import { join } from 'node:path'
-import { printJson, printResult, withJson, type AddCommands } from '../cli.ts'
+import { printJson, printResult, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import { migrateConfigSchema } from '../services/migrate-config.ts'
-import { withSettings } from '../setting-options.ts'
 
 type Flags = Readonly<Record<string, unknown>>
 
 export const migrateCommand: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('migrate')), migrateConfigSchema)
+  defineCommand(program, 'migrate', { group: 'Services', json: 'migrated' })
     .description('migrate the database to this version; safe to run repeatedly or concurrently')
+    .examples('celeriac migrate', 'celeriac migrate --status --json')
+    .jsonWith('--status', 'migrationStatus')
+    .settings(migrateConfigSchema)
     .option(
       '--status',
       'only show pending migrations, and whether this version can use the database as it is',

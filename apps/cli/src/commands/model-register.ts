@@ -1,11 +1,12 @@
 import type { Client, QueryOf } from '@celeriac/client'
 import type { Command } from 'commander'
 import { basename } from 'node:path'
-import { withServer, type Cli, type RemoteFlags } from '../cli.ts'
+import type { Cli, RemoteFlags } from '../cli.ts'
 import { aboutFile } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { openModelFile } from '../client/model-file.ts'
 import { uploadDataset } from '../datasets/upload-dataset.ts'
+import { defineClientCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
 import { collect } from '../setting-options.ts'
@@ -28,8 +29,13 @@ interface RegisterFlags extends RemoteFlags {
 }
 
 export function addRegisterCommand(models: Command, cli: Cli): void {
-  withServer(models.command('register'))
+  defineClientCommand(models, 'register', { json: 'task' })
     .description('upload a model trained elsewhere, and wait until it is registered')
+    .examples(
+      'celeriac models register churn churn.skops --sample rows.csv --expect score',
+      'celeriac models register churn mlflow-model/ --alias champion',
+    )
+    .jsonNote('The finished task.')
     .argument('<name>', 'name of the model')
     .argument('<file>', 'skops, joblib, ONNX, XGBoost or LightGBM file, or an MLflow model directory')
     .option('--sample <table>', 'sample rows to test the model on: a file or a data set id')

@@ -2,10 +2,11 @@ import type { Client } from '@celeriac/client'
 import type { ModelStateView } from '@celeriac/contracts/http'
 import { championAlias } from '@celeriac/core'
 import { Option, type Command } from 'commander'
-import { printResult, withServer, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
+import { defineClientCommand, defineCommand, type CliCommand } from '../define-command.ts'
 import { driftLines } from '../output/drift-lines.ts'
 import { oneLine } from '../output/legible.ts'
 import { describeDifferences } from '../output/model-differences.ts'
@@ -32,7 +33,7 @@ interface Share {
 const nameArgument = ['<name>', 'name of the model'] as const
 const versionArgument = ['<version>', 'version number', wholeNumber] as const
 
-const withVersion = (command: Command, otherwise: string): Command =>
+const withVersion = (command: CliCommand, otherwise: string): CliCommand =>
   command
     .addOption(
       new Option('--version <number>', `version of the model (default: ${otherwise})`)
@@ -70,16 +71,18 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     await warnOfMove(client, name, from, state.aliases[alias])
   }
 
-  withVersion(withServer(models.command('show')), 'the newest')
+  withVersion(defineClientCommand(models, 'show', { json: 'model' }), 'the newest')
     .description('show a model version: its origin, metrics and how it is served')
+    .examples('celeriac models show credit', 'celeriac models show credit --alias champion --json')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const model = await (await connect(flags)).getModel(name, { version, alias })
       printResult(io, flags, model, () => modelLines(model))
     })
 
-  withVersion(withServer(models.command('promote')), 'the candidate')
+  withVersion(defineClientCommand(models, 'promote', { json: 'modelStateAnswer' }), 'the candidate')
     .description('make a version the champion, which serves requests by default')
+    .examples('celeriac models promote credit', 'celeriac models promote credit --version 3')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       await moveAlias({ name, alias: championAlias, flags }, (client) =>
@@ -87,32 +90,42 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       )
     })
 
-  withServer(models.command('rollback'))
+  defineClientCommand(models, 'rollback', { json: 'modelStateAnswer' })
     .description('restore the previous champion; repeat to go further back')
+    .examples('celeriac models rollback credit')
     .argument(...nameArgument)
     .action(async (name: string, flags: RemoteFlags) => {
       await moveAlias({ name, alias: championAlias, flags }, (client) => client.rollBackModel(name))
     })
 
-  const aliases = models.command('alias').description('manage the aliases of model versions')
-  withServer(aliases.command('set'))
+  const aliases = defineCommand(models, 'alias')
+    .description('manage the aliases of model versions')
+    .examples('celeriac models alias set credit blue 2')
+  defineClientCommand(aliases, 'set', { json: 'modelStateAnswer' })
     .description('point an alias at a version')
+    .examples('celeriac models alias set credit candidate 3')
     .argument(...nameArgument)
     .argument('<alias>', 'alias name; cannot be a number')
     .argument(...versionArgument)
     .action(async (name: string, alias: string, version: number, flags: RemoteFlags) => {
       await moveAlias({ name, alias, flags }, (client) => client.setModelAlias(name, alias, { version }))
     })
-  withServer(aliases.command('remove'))
+  defineClientCommand(aliases, 'remove', { json: 'modelStateAnswer' })
     .description('remove an alias; the version is kept')
+    .examples('celeriac models alias remove credit blue')
     .argument(...nameArgument)
     .argument('<alias>', 'the alias')
     .action(async (name: string, alias: string, flags: RemoteFlags) => {
       printState(await (await connect(flags)).removeModelAlias(name, alias), flags)
     })
 
-  withServer(models.command('traffic'))
+  defineClientCommand(models, 'traffic', { json: 'modelRoute' })
     .description('show or set how requests without a version are routed')
+    .examples(
+      'celeriac models traffic credit',
+      'celeriac models traffic credit --canary candidate:10 --shadow 3:100',
+      'celeriac models traffic credit --none',
+    )
     .argument(...nameArgument)
     .option(
       '--canary <version:percent>',
@@ -138,8 +151,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     ['archive', 'archive a version: it is kept, but cannot be served or given an alias'],
     ['restore', 'restore an archived version'],
   ] as const)
-    withServer(models.command(verb))
+    defineClientCommand(models, verb, { json: 'model' })
       .description(description)
+      .examples(`celeriac models ${verb} credit 1`)
       .argument(...nameArgument)
       .argument(...versionArgument)
       .action(async (name: string, version: number, flags: RemoteFlags) => {
@@ -147,8 +161,10 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
         printResult(io, flags, model, () => `${verb}d ${model.name}, version ${model.version}`)
       })
 
-  withServer(models.command('delete'))
+  defineClientCommand(models, 'delete', { json: 'model' })
     .description('permanently delete an archived version')
+    .examples('celeriac models delete credit 1')
+    .jsonNote('The deleted version.')
     .argument(...nameArgument)
     .argument(...versionArgument)
     .action(async (name: string, version: number, flags: RemoteFlags) => {
@@ -156,8 +172,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       printResult(io, flags, model, () => `deleted ${model.name}, version ${model.version}`)
     })
 
-  withVersion(withServer(models.command('download')), 'the newest')
+  withVersion(defineClientCommand(models, 'download', { json: 'downloadedModel' }), 'the newest')
     .description('download the files of a version as a compressed tar archive')
+    .examples('celeriac models download credit --alias champion -o credit.tar.gz')
     .argument(...nameArgument)
     .option('-o, --out <file>', 'where to write it (default: <name>-<version>.tar.gz)')
     .action(
@@ -175,8 +192,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       },
     )
 
-  withPage(withServer(models.command('changes')))
+  withPage(defineClientCommand(models, 'changes', { json: 'modelChangePage' }))
     .description("show a model's history, newest first")
+    .examples('celeriac models changes credit -n 10')
     .argument(...nameArgument)
     .action(async (name: string, flags: PageFlags) => {
       const { limit, cursor } = flags
@@ -185,8 +203,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
     })
 
-  withVersion(withServer(models.command('drift')), 'the serving version')
+  withVersion(defineClientCommand(models, 'drift', { json: 'modelDrift' }), 'the serving version')
     .description('compare the scores and inputs of the last 24 hours with their reference')
+    .examples('celeriac models drift credit', 'celeriac models drift credit --version 3')
     .argument(...nameArgument)
     .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
       const client = await connect(flags)

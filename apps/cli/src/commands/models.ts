@@ -1,8 +1,8 @@
 import type { BodyOf } from '@celeriac/client'
 import { stringifyDecoded } from '@celeriac/core'
-import type { Command } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
+import { defineClientCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
 import { explanationTables } from '../output/explanation-tables.ts'
@@ -24,8 +24,8 @@ interface PredictFlags extends RemoteFlags {
 
 export const modelCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const listing = (command: Command): Command =>
-    withServer(command)
+  const listing = (command: CliCommand): CliCommand =>
+    command
       .option('--name <name>', 'only this model')
       .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 20)
       .action(async (flags: RemoteFlags & { readonly name?: string; readonly limit: number }) => {
@@ -42,15 +42,23 @@ export const modelCommands: AddCommands = (program, cli) => {
           () => modelTable(page.items, io) || 'no models; deploy one with a deploy operator',
         )
       })
-  const models = listing(program.command('models')).description(
-    'list model versions, newest first; see also the subcommands below',
+  const models = listing(
+    defineClientCommand(program, 'models', { group: 'Data and models', json: 'modelPage' }),
   )
-  listing(models.command('list')).description('list model versions, newest first')
+    .description('list model versions, newest first; see also the subcommands below')
+    .examples('celeriac models --name breast-cancer-gbdt')
+  listing(defineClientCommand(models, 'list', { json: 'modelPage' }))
+    .description('list model versions, newest first')
+    .examples('celeriac models list --name breast-cancer-gbdt')
   addRegisterCommand(models, cli)
   addRegistryCommands(models, cli)
 
-  withServer(program.command('predict'))
+  defineClientCommand(program, 'predict', { group: 'Data and models', json: 'prediction' })
     .description('score rows with a deployed model')
+    .examples(
+      `celeriac predict breast-cancer-gbdt --row '{"mean_radius": 11.42, "mean_texture": 20.38}'`,
+      'celeriac predict breast-cancer-gbdt --version 3 --row - --json < rows.json',
+    )
     .argument('<name>', 'name of the model', modelName)
     .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)

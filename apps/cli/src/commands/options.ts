@@ -1,5 +1,6 @@
-import { InvalidArgumentError, type Command, Option } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
 import type { RemoteFlags } from '../cli.ts'
+import type { CliCommand } from '../define-command.ts'
 
 export const wholeNumber = (text: string): number => {
   const value = Number(text)
@@ -25,7 +26,7 @@ export interface PageFlags extends RemoteFlags {
 }
 
 /** Options of commands that list something page by page. */
-export const withPage = (command: Command): Command =>
+export const withPage = (command: CliCommand): CliCommand =>
   command
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
     .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')

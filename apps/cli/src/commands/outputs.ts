@@ -1,10 +1,10 @@
 import { storedFileName, type OutputView, type StoredSidecar } from '@celeriac/contracts/http'
-import type { Command } from 'commander'
 import type { z } from 'zod'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, defineCommand, exampleId, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
 import { renderChart, renderPage, rowTable } from '../output/table-rows.ts'
@@ -28,17 +28,20 @@ interface OutputFlags extends RemoteFlags {
 
 type DownloadFlags = OutputFlags & SelectionFlags & FormatFlags
 
-const withPort = (command: Command): Command =>
+const withPort = (command: CliCommand): CliCommand =>
   command
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator, or of an item such as train.3')
     .option('--port <number>', 'number of the output port', wholeNumber, 0)
 
 export const outputCommands: AddCommands = (program, { io }) => {
-  const outputs = program.command('outputs').description('tables, models and reports that operators wrote')
+  const outputs = defineCommand(program, 'outputs', { group: 'Runs' })
+    .description('tables, models and reports that operators wrote')
+    .examples('celeriac outputs list latest')
 
-  withServer(outputs.command('list'))
+  defineClientCommand(outputs, 'list', { json: 'outputList' })
     .description("list the outputs of a run's operators")
+    .examples(`celeriac outputs list ${exampleId}`)
     .argument(...runArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -55,16 +58,18 @@ export const outputCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, { items }, () => listTable(items, io) || 'no outputs yet')
     })
 
-  withPort(withServer(outputs.command('show')))
+  withPort(defineClientCommand(outputs, 'show', { json: 'output' }))
     .description('show an output: its kind, its size, and the first rows of a table')
+    .examples('celeriac outputs show latest split --port 1')
     .action(async (given: string, operatorId: string, { port, ...flags }: OutputFlags) => {
       const client = await connect(flags)
       const output = await client.getOutput(await runIdOf(client, given), operatorId, port)
       printResult(io, flags, output, () => outputText(output, io))
     })
 
-  withPageOptions(withPort(withServer(outputs.command('rows'))))
+  withPageOptions(withPort(defineClientCommand(outputs, 'rows', { json: 'tableRows' })))
     .description('show a range of rows from a table')
+    .examples('celeriac outputs rows latest split --offset 1000 -n 20')
     .action(async (given: string, operatorId: string, flags: PageFlags & OutputFlags) => {
       const client = await connect(flags)
       const query = { offset: flags.offset, limit: flags.limit, ...toSelectionQuery(flags) }
@@ -72,8 +77,9 @@ export const outputCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, page, () => renderPage(page, flags.where !== undefined, io))
     })
 
-  withChartOptions(withPort(withServer(outputs.command('chart'))))
+  withChartOptions(withPort(defineClientCommand(outputs, 'chart', { json: 'tableChart' })))
     .description('chart one or two columns of a table')
+    .examples('celeriac outputs chart latest split --x AGE')
     .action(async (given: string, operatorId: string, { x, y, bins, ...flags }: ChartFlags & OutputFlags) => {
       const client = await connect(flags)
       const query = { x, y, bins, ...toSelectionQuery(flags) }
@@ -81,8 +87,12 @@ export const outputCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, chart, () => renderChart(chart, io))
     })
 
-  withExportOptions(withPort(withServer(outputs.command('download'))), 'parquet')
+  withExportOptions(withPort(defineClientCommand(outputs, 'download', { json: 'downloaded' })), 'parquet')
     .description('download a table, a file, a folder as a tar archive, or an object as a pickle')
+    .examples(
+      'celeriac outputs download latest split --port 1 -o test.parquet',
+      'celeriac outputs download latest split --where AGE=30 --format xlsx',
+    )
     .option(
       '-o, --out <file>',
       'file to write (default: <operator>-<port>.<format>, or <operator>-<port>-<name>)',

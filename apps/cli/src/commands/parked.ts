@@ -11,14 +11,13 @@ import {
   type ReplayOutcome,
 } from '@celeriac/broker'
 import { silentLogger } from '@celeriac/runtime'
-import type { Command } from 'commander'
-import { printJson, printResult, withJson, type AddCommands, type Cli } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type Cli } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { requireBrokerUrl, taskClientConfigSchema } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand, type CliCommand } from '../define-command.ts'
 import { durationText } from '../output/duration.ts'
 import { renderTable } from '../output/table.ts'
-import { withSettings } from '../setting-options.ts'
 import { countOption } from '../tasks/target-options.ts'
 
 interface ListFlags {
@@ -36,11 +35,12 @@ interface ReplayFlags extends ListFlags {
 const mostHeld = 10_000
 
 export const parkedCommands: AddCommands = (program, cli) => {
-  const parked = program
-    .command('parked')
+  const parked = defineCommand(program, 'parked', { group: 'Tasks' })
     .description('list unreadable (parked) messages, and replay them after an upgrade')
-  withCommon(parked.command('list'), 100)
+    .examples('celeriac parked list')
+  withCommon(defineCommand(parked, 'list', { json: 'listedParked' }), 100)
     .description('list parked messages, oldest first, without removing them')
+    .examples('celeriac parked list', 'celeriac parked list --json')
     .action(async (flags: ListFlags) => {
       const messages = await withHeld(flags, async (held) => held.map(({ message }) => message))
       printResult(
@@ -50,15 +50,21 @@ export const parkedCommands: AddCommands = (program, cli) => {
         () => messageTable(messages, cli) || 'nothing is parked',
       )
     })
-  withCommon(parked.command('replay'), 1_000)
+  withCommon(defineCommand(parked, 'replay', { json: 'replayed' }), 1_000)
     .description('send parked messages back to their original queues')
+    .examples(
+      'celeriac parked replay --all --reason unknown_version',
+      'celeriac parked replay --id 4f9c1f6c6a2f83d1 --json',
+    )
+    .jsonNote('Also printed when some messages stay parked (exit code 1) or are not found (3).')
     .option('--id <id...>', 'only these messages, by the ids that list shows')
     .option('--all', 'all parked messages')
     .action((flags: ReplayFlags) => replay(flags, cli))
 }
 
-const withCommon = (command: Command, limit: number): Command =>
-  withSettings(withJson(command), taskClientConfigSchema)
+const withCommon = (command: CliCommand, limit: number): CliCommand =>
+  command
+    .settings(taskClientConfigSchema)
     .option('--reason <reason>', 'only messages parked for this reason, such as unknown_version')
     .option('-n, --limit <count>', `how many messages to scan, up to ${mostHeld}`, countOption, limit)
 

@@ -4,13 +4,13 @@ import { silentLogger, systemClock } from '@celeriac/runtime'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import type { z } from 'zod'
 import { usageFault } from '../cli-fault.ts'
-import { printResult, withJson, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { amqpClientConfigSchema } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import type { partitionsSchema } from '../json-schemas.ts'
 import { renderTable } from '../output/table.ts'
-import { withSettings } from '../setting-options.ts'
 
 type Flags = Readonly<Record<string, unknown>> & { readonly set?: string; readonly json?: boolean }
 type Report = z.output<typeof partitionsSchema>
@@ -21,8 +21,10 @@ const settings = {
 } as const
 
 export const partitionsCommand: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('partitions')), settings)
+  defineCommand(program, 'partitions', { group: 'Services', json: 'partitions' })
     .description("show the engine's partitions, or change their number without stopping runs")
+    .examples('celeriac partitions', 'celeriac partitions --set 16')
+    .settings(settings)
     .option(
       '--set <count>',
       `spread new runs over 1 to ${maxPartitionCount} partitions; releases without this command cannot use the database afterwards`,

@@ -3,8 +3,9 @@ import type { PoolView } from '@celeriac/contracts/http'
 import { poolModes, sumOf } from '@celeriac/core'
 import { InvalidArgumentError, Option } from 'commander'
 import { aboutFile } from '../cli-fault.ts'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import { renderTable, type Column } from '../output/table.ts'
 import { readInput } from './read-input.ts'
 import { teamColumn } from '../output/team-column.ts'
@@ -42,19 +43,26 @@ const columns: readonly Column<PoolView>[] = [
 ]
 
 export const poolCommands: AddCommands = (program, { io }) => {
-  const pools = program.command('pools').description('manage the pools through which runs share worker slots')
+  const pools = defineCommand(program, 'pools', { group: 'Services' })
+    .description('manage the pools through which runs share worker slots')
+    .examples('celeriac pools list')
   const table = (items: readonly PoolView[]): string =>
     renderTable<PoolView>([...columns, ...teamColumn(items)], items, io)
 
-  withServer(pools.command('list'))
+  defineClientCommand(pools, 'list', { json: 'poolList' })
     .description('list pools with their running and waiting operators')
+    .examples('celeriac pools list --json')
     .action(async (flags: RemoteFlags) => {
       const list = await (await connect(flags)).listPools()
       printResult(io, flags, list, () => `${table(list.items)}${list.in_use ? '' : `\n${notInUse}`}`)
     })
 
-  withServer(pools.command('set'))
+  defineClientCommand(pools, 'set', { json: 'pool' })
     .description('create a pool or change its settings (admin only)')
+    .examples(
+      'celeriac pools set production --weight 3 --min-share 2',
+      'celeriac pools set warehouse --max-running 4',
+    )
     .argument('<pool>', 'name of the pool')
     .option('--weight <number>', 'busy pools share slots in proportion to their weights', amount)
     .option('--min-share <slots>', 'slots that the pool gets before weights apply', amount)
@@ -78,16 +86,19 @@ export const poolCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, pool, () => table([pool]))
     })
 
-  withServer(pools.command('remove'))
+  defineClientCommand(pools, 'remove', { json: 'pool' })
     .description('remove a pool; its runs continue with default settings (admin only)')
+    .examples('celeriac pools remove warehouse')
+    .jsonNote('The pool with its default settings.')
     .argument('<pool>', 'name of the pool')
     .action(async (name: string, flags: RemoteFlags) => {
       const pool = await (await connect(flags)).removePool(name)
       printResult(io, flags, pool, () => `removed the pool ${pool.name}`)
     })
 
-  withServer(pools.command('import'))
+  defineClientCommand(pools, 'import', { json: 'importedPools' })
     .description("import pools from Spark's fairscheduler.xml (admin only)")
+    .examples('celeriac pools import fairscheduler.xml')
     .argument('<file>', 'the XML file; - reads standard input')
     .action(async (file: string, flags: RemoteFlags) => {
       const client = await connect(flags)

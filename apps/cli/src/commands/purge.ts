@@ -1,10 +1,10 @@
 import { isRedisUrl } from '@celeriac/broker'
-import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { requireBrokerUrl, taskClientConfigSchema } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import { renderTable, type Column } from '../output/table.ts'
-import { withSettings } from '../setting-options.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
 
 interface PurgeFlags {
@@ -18,10 +18,12 @@ const columns: readonly Column<{ queue: string; messages: number }>[] = [
 ]
 
 export const purgeCommand: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('purge')), taskClientConfigSchema)
+  defineCommand(program, 'purge', { group: 'Tasks', json: 'purged' })
     .description(
       'delete the messages waiting in queues; messages already delivered to workers, and delayed calls on RabbitMQ, are not affected',
     )
+    .examples('celeriac purge celery --force')
+    .settings(taskClientConfigSchema)
     .argument('<queues...>', 'queue names, including the prefix')
     .option('-f, --force', 'confirm the deletion, which cannot be undone')
     .action(async (queues: readonly string[], flags: PurgeFlags) => {

@@ -1,7 +1,7 @@
 import type { QueueHandle } from '@celeriac/tasks'
 import { taskClientConfigSchema } from '../broker-config.ts'
-import { printResult, withJson, type AddCommands } from '../cli.ts'
-import { withSettings } from '../setting-options.ts'
+import { printResult, type AddCommands } from '../cli.ts'
+import { defineCommand, type CommandTraits } from '../define-command.ts'
 import { withTaskApp } from '../tasks/task-app.ts'
 
 interface QueueFlags {
@@ -15,30 +15,36 @@ const withQueue = <Result>(
 ): Promise<Result> => withTaskApp({ ...flags }, (app) => work(app.queue(name)))
 
 export const queueCommands: AddCommands = (program, { io }) => {
-  const group = program.command('queue').description('count, pause and resume a queue of plain tasks')
-  const add = (name: string, description: string): typeof group =>
-    withSettings(withJson(group.command(name)), taskClientConfigSchema)
+  const group = defineCommand(program, 'queue', { group: 'Tasks' })
+    .description('count, pause and resume a queue of plain tasks')
+    .examples('celeriac queue counts celery')
+  const add = (name: string, description: string, traits: CommandTraits): typeof group =>
+    defineCommand(group, name, traits)
       .description(description)
+      .settings(taskClientConfigSchema)
       .argument('<queue>', 'queue name, including the prefix')
 
-  add('counts', 'count the waiting, delayed, limited and running calls').action(
-    async (queue: string, flags: QueueFlags) => {
+  add('counts', 'count the waiting, delayed, limited and running calls', { json: 'countedQueue' })
+    .examples('celeriac queue counts celery')
+    .action(async (queue: string, flags: QueueFlags) => {
       const { isPaused, ...counts } = await withQueue(queue, flags, (each) => each.counts())
       printResult(io, flags, { queue, ...counts, is_paused: isPaused }, () => [
         ...Object.entries(counts).map(([name, count]) => `${name.padEnd(9)}${count ?? 'unknown'}`),
         `paused   ${isPaused ? 'yes' : 'no'}`,
       ])
-    },
-  )
+    })
   for (const [name, description] of [
     ['pause', 'start no more calls until the queue is resumed, also on workers that start later'],
     ['resume', 'let workers start the calls of a paused queue again'],
   ] as const)
-    add(name, description).action(async (queue: string, flags: QueueFlags) => {
-      await withQueue(queue, flags, (each) => each[name]())
-      printResult(io, flags, { queue, is_paused: name === 'pause' }, () => `${queue} is ${name}d`)
-    })
-  add('remove', 'revoke a call that has not started')
+    add(name, description, { json: 'pausedQueue' })
+      .examples(`celeriac queue ${name} celery`)
+      .action(async (queue: string, flags: QueueFlags) => {
+        await withQueue(queue, flags, (each) => each[name]())
+        printResult(io, flags, { queue, is_paused: name === 'pause' }, () => `${queue} is ${name}d`)
+      })
+  add('remove', 'revoke a call that has not started', { json: 'removedCall' })
+    .examples('celeriac queue remove celery album-7')
     .argument('<id>', 'task id')
     .action(async (queue: string, id: string, flags: QueueFlags) => {
       await withQueue(queue, flags, (each) => each.remove(id))

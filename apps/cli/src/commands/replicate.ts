@@ -1,16 +1,18 @@
 import { createAmqpBroker } from '@celeriac/broker'
 import type { ReplicatedQueue } from '@celeriac/broker'
-import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { amqpClientConfigSchema } from '../broker-config.ts'
 import { readSettings } from '../config.ts'
-import { withSettings } from '../setting-options.ts'
+import { defineCommand } from '../define-command.ts'
 import { withBroker } from '../tasks/task-end.ts'
 
 export const replicateCommand: AddCommands = (program, { io }) => {
-  withSettings(withJson(program.command('replicate')), amqpClientConfigSchema)
+  defineCommand(program, 'replicate', { group: 'Tasks', json: 'replicated' })
     .description(
       'convert classic queues of plain tasks into quorum queues and keep their messages; stop their workers and callers first',
     )
+    .examples('celeriac replicate celery')
+    .settings(amqpClientConfigSchema)
     .argument('<queues...>', 'queue names, including the prefix')
     .action(async (names: readonly string[], flags: { readonly json?: boolean }) => {
       const { config } = await readSettings(amqpClientConfigSchema, { ...flags })

@@ -1,9 +1,10 @@
 import type { Client } from '@celeriac/client'
 import type { RetentionPreviewView, RetentionView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { CliFault } from '../cli-fault.ts'
+import { defineClientCommand } from '../define-command.ts'
 
 interface RetentionFlags extends RemoteFlags {
   readonly dryRun?: boolean
@@ -14,10 +15,13 @@ const pollMs = 500
 const previewTimeoutMs = 120_000
 
 export const retentionCommand: AddCommands = (program, { io, signal }) => {
-  withServer(program.command('retention'))
+  defineClientCommand(program, 'retention', { group: 'Services', json: 'retention' })
     .description(
       'apply the retention policy now to finished runs, logs, artifacts, results and history of plain tasks, the audit log, archived model versions',
     )
+    .examples('celeriac retention --dry-run', 'celeriac retention --json')
+    .jsonNote('Printed when the retention pass finishes.')
+    .jsonWith('--dry-run', 'retentionPreview')
     .option('--dry-run', 'only show what would be deleted')
     .action(async (flags: RetentionFlags) => {
       const client = await connect(flags)

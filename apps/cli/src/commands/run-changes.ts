@@ -1,9 +1,10 @@
 import type { Client } from '@celeriac/client'
 import type { RunView } from '@celeriac/contracts/http'
 import { AppError, type ErrorCode } from '@celeriac/core'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, exampleId } from '../define-command.ts'
 import { oneLine } from '../output/legible.ts'
 import { planTable } from '../output/plan-table.ts'
 import { runHeadline } from '../output/run-table.ts'
@@ -18,10 +19,11 @@ interface RerunFlags extends RemoteFlags {
 
 export const runChangeCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withServer(program.command('cancel'))
+  defineClientCommand(program, 'cancel', { group: 'Runs', json: 'run' })
     .description(
       'cancel a run: stop its running operators and start no new ones; repeat it to end finally operators too',
     )
+    .examples(`celeriac cancel ${exampleId}`)
     .argument(...runArgument)
     .option('--keep-cleanup', 'never end finally operators, so that the command is safe to repeat')
     .action(async (given: string, flags: RemoteFlags & { readonly keepCleanup?: boolean }) => {
@@ -38,8 +40,11 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       printResult(io, flags, run, () => [runHeadline(run, Date.now(), io), ...finallyLines(run)])
     })
 
-  withServer(program.command('rerun'))
+  defineClientCommand(program, 'rerun', { group: 'Runs', json: 'run' })
     .description('rerun a finished run; operators that are not selected keep their outputs')
+    .examples(`celeriac rerun ${exampleId}`, `celeriac rerun ${exampleId} --from gbdt --watch`)
+    .jsonWith('--plan', 'runPlan')
+    .jsonWith('--watch', 'run', 'The finished run.')
     .argument(...runArgument)
     .option(
       '--from <operator>',
@@ -65,8 +70,9 @@ export const runChangeCommands: AddCommands = (program, cli) => {
       else printResult(io, flags, run, () => runHeadline(run, Date.now(), io))
     })
 
-  withServer(program.command('skip'))
+  defineClientCommand(program, 'skip', { group: 'Runs', json: 'run' })
     .description('skip a failed operator, so that the operators that it has held back run')
+    .examples(`celeriac skip ${exampleId} report --watch`)
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator or item')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')

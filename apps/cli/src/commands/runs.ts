@@ -2,9 +2,10 @@ import type { Client, QueryOf } from '@celeriac/client'
 import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
 import { Option } from 'commander'
-import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, exampleId } from '../define-command.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
 import { describeReplacement, describeVersion } from '../output/dag-versions.ts'
@@ -48,8 +49,15 @@ interface ListFlags extends PageFlags {
 
 export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withSelection(withTarget(withServer(program.command('run'))))
+  withSelection(withTarget(defineClientCommand(program, 'run', { group: 'Runs', json: 'submittedRun' })))
     .description('publish a DAG document and run it')
+    .examples(
+      'celeriac run examples/demo.yaml --watch',
+      'celeriac run examples/sales.yaml -p day=2026-01-31 -p region=us',
+      'celeriac run examples/demo.yaml --idempotency-key nightly-2026-11-21 --json',
+    )
+    .jsonWith('--plan', 'runPlan')
+    .jsonWith('--watch', 'run', 'The finished run.')
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .addOption(paramOption())
@@ -90,8 +98,9 @@ export const runCommands: AddCommands = (program, cli) => {
       await showSubmittedRun(client, submitted, cli, flags)
     })
 
-  withServer(program.command('runs'))
+  defineClientCommand(program, 'runs', { group: 'Runs', json: 'runPage' })
     .description('list runs, newest first')
+    .examples('celeriac runs --state failed -n 5', 'celeriac runs --json')
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
     .option('--dag <dag>', 'only runs of this DAG, by name or id')
     .addOption(tagOption('only runs with this tag'))
@@ -110,8 +119,10 @@ export const runCommands: AddCommands = (program, cli) => {
       printResult(io, flags, page, () => runListTable(page.items, Date.now(), io) || 'no runs')
     })
 
-  withServer(program.command('status'))
+  defineClientCommand(program, 'status', { group: 'Runs', json: 'run' })
     .description('show a run and its operators')
+    .examples(`celeriac status ${exampleId}`, 'celeriac status latest --watch')
+    .jsonWith('--watch', 'run', 'The finished run.')
     .argument(...runArgument)
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (given: string, flags: SubmitFlags) => {

@@ -1,20 +1,22 @@
 import { catchUpKinds, type ScheduleView } from '@celeriac/contracts/http'
 import { overlapPolicies, stringifyDecoded } from '@celeriac/core'
 import { Option, type Command } from 'commander'
-import { printJson, printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printJson, printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
+import { defineClientCommand, defineCommand } from '../define-command.ts'
 import { firingTable, missingFacts, scheduleLines, scheduleTable, zoneOf } from '../output/schedule-tables.ts'
 import { withPage, type PageFlags, paramOption, wholeNumber } from './options.ts'
 import { scheduleBody, type AddFlags } from './schedule-body.ts'
 
 export const scheduleCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  const schedules = program
-    .command('schedules')
+  const schedules = defineCommand(program, 'schedules', { group: 'Runs' })
     .description('start DAGs and plain tasks at set times or on events')
+    .examples('celeriac schedules list')
 
-  withPage(withServer(schedules.command('list')))
+  withPage(defineClientCommand(schedules, 'list', { json: 'schedulePage' }))
     .description('list schedules by name, with their next due times in their time zones')
+    .examples('celeriac schedules list -n 200')
     .action(async (flags: PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor } = flags
@@ -27,17 +29,20 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       )
     })
 
-  withServer(schedules.command('show'))
+  defineClientCommand(schedules, 'show', { json: 'schedule' })
     .description('show a schedule')
+    .examples('celeriac schedules show nightly')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       print(await (await connect(flags)).getSchedule(name), flags, cli)
     })
 
-  addCommand(withServer(schedules.command('add')), cli)
+  addCommand(schedules, cli)
 
-  withServer(schedules.command('remove'))
+  defineClientCommand(schedules, 'remove', { json: 'schedule' })
     .description('remove a schedule and its history; work that it started continues')
+    .examples('celeriac schedules remove nightly')
+    .jsonNote('The removed schedule.')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const schedule = await (await connect(flags)).deleteSchedule(name)
@@ -48,16 +53,18 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     ['enable', true, 'enable a schedule; times missed while it was disabled are skipped'],
     ['disable', false, 'disable a schedule; work that it started continues'],
   ] as const)
-    withServer(schedules.command(verb))
+    defineClientCommand(schedules, verb, { json: 'schedule' })
       .description(description)
+      .examples(`celeriac schedules ${verb} nightly`)
       .argument('<name>', 'name of the schedule')
       .action(async (name: string, flags: RemoteFlags) => {
         const client = await connect(flags)
         print(await client.patchSchedule(name, { enabled }), flags, cli)
       })
 
-  withServer(schedules.command('trigger'))
+  defineClientCommand(schedules, 'trigger', { json: 'firing' })
     .description('trigger a schedule now, in addition to its scheduled times')
+    .examples('celeriac schedules trigger nightly --json')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       const firing = await (await connect(flags)).triggerSchedule(name)
@@ -67,22 +74,25 @@ export const scheduleCommands: AddCommands = (program, cli) => {
       )
     })
 
-  withServer(schedules.command('release'))
+  defineClientCommand(schedules, 'release', { json: 'schedule' })
     .description('let a schedule go on although the previous due time has not succeeded')
+    .examples('celeriac schedules release nightly')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       print(await (await connect(flags)).releaseSchedule(name), flags, cli)
     })
 
-  withServer(schedules.command('dismiss'))
+  defineClientCommand(schedules, 'dismiss', { json: 'schedule' })
     .description('stop reporting the due times that a schedule has missed so far')
+    .examples('celeriac schedules dismiss nightly')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: RemoteFlags) => {
       print(await (await connect(flags)).dismissMissingIntervals(name), flags, cli)
     })
 
-  withPage(withServer(schedules.command('firings')))
+  withPage(defineClientCommand(schedules, 'firings', { json: 'firingPage' }))
     .description("show a schedule's history, newest first")
+    .examples('celeriac schedules firings nightly -n 10')
     .argument('<name>', 'name of the schedule')
     .action(async (name: string, flags: PageFlags) => {
       const client = await connect(flags)
@@ -95,9 +105,13 @@ export const scheduleCommands: AddCommands = (program, cli) => {
     })
 }
 
-function addCommand(command: Command, cli: Cli): void {
-  command
+function addCommand(schedules: Command, cli: Cli): void {
+  defineClientCommand(schedules, 'add', { json: 'schedule' })
     .description('create a schedule')
+    .examples(
+      "celeriac schedules add nightly --dag credit-default --cron '0 2 * * *' --timezone Europe/Berlin --overlap skip",
+      "celeriac schedules add report --task reports.mail --args '[7]' --every 1h --queue reports",
+    )
     .argument('<name>', 'name of the schedule')
     .option('--cron <expression>', 'minute hour day month weekday; or a shortcut such as @daily')
     .option('--timezone <zone>', 'time zone for --cron, such as Europe/Berlin (default: UTC)')

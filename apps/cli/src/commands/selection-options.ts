@@ -1,7 +1,8 @@
 import type { Client } from '@celeriac/client'
 import type { SelectionRequest } from '@celeriac/contracts/http'
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
 import { runIdOf } from '../client/run-reference.ts'
+import type { CliCommand } from '../define-command.ts'
 import { collect } from '../setting-options.ts'
 
 export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases' | 'dry_run'> {
@@ -11,7 +12,7 @@ export interface SelectionFlags extends Omit<SelectionRequest, 'move_aliases' | 
   readonly plan?: boolean
 }
 
-export const withSelection = (command: Command): Command =>
+export const withSelection = (command: CliCommand): CliCommand =>
   command
     .option('--from <operator>', 'run this operator and everything downstream; repeatable', collect)
     .option('--to <operator>', 'run this operator and everything upstream; repeatable', collect)

@@ -3,9 +3,10 @@ import { createMetrics, createSteadyClock, type Service } from '@celeriac/runtim
 import type { AdminToken } from '@celeriac/scheduler'
 import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
-import { printJsonLine, withJson, type AddCommands } from '../cli.ts'
+import { printJsonLine, type AddCommands } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
 import { backupCommands } from './backup.ts'
@@ -15,9 +16,8 @@ import { workerCommand } from './worker.ts'
 import { closeNewFiles, dataDirectoryService } from '../services/data-directory.ts'
 import { preparePython } from '../services/prepare-python.ts'
 import { serviceLogger } from '../services/process-logger.ts'
-import { endSoon, readyReport, runUntilStopped } from '../services/run-until-stopped.ts'
+import { endSoon, readyNote, readyReport, runUntilStopped } from '../services/run-until-stopped.ts'
 import { loadTsxIfNeeded } from '../services/typescript-loader.ts'
-import { withSettings } from '../setting-options.ts'
 import { standaloneConfigSchema } from '../services/standalone-config.ts'
 import { cliVersion } from '../version.ts'
 
@@ -29,10 +29,13 @@ type Flags = Readonly<Record<string, unknown>>
  */
 export const serviceCommands: AddCommands = (program, cli) => {
   const { io } = cli
-  withSettings(withJson(program.command('standalone')), standaloneConfigSchema)
+  defineCommand(program, 'standalone', { group: 'Services', jsonLines: 'ready' })
     .description(
       'run the API, engine and a worker in one process, with an embedded database and broker by default',
     )
+    .examples('celeriac standalone', 'celeriac standalone --http-port 9000 -c 4')
+    .jsonNote(readyNote)
+    .settings(standaloneConfigSchema)
     .action(async (flags: Flags) => {
       requireOperatorSystem('celeriac standalone')
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
@@ -59,8 +62,14 @@ export const serviceCommands: AddCommands = (program, cli) => {
       if (config.import.length > 0) endSoon()
     })
 
-  withSettings(withJson(program.command('scheduler')), schedulerConfigSchema)
+  defineCommand(program, 'scheduler', { group: 'Services', jsonLines: 'ready' })
     .description('run a scheduler (API and engine) on RabbitMQ and PostgreSQL; you can run several')
+    .examples(
+      'celeriac scheduler --amqp-url amqp://guest:guest@rabbit:5672 --database-url postgres://celeriac@postgres:5432/celeriac',
+      'CELERIAC_CONFIG=/etc/celeriac.json celeriac scheduler',
+    )
+    .jsonNote(readyNote)
+    .settings(schedulerConfigSchema)
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readSettings(schedulerConfigSchema, flags)
       const logger = serviceLogger('scheduler', config.logLevel, flags['json'] === true)

@@ -1,6 +1,7 @@
 import { requireOperatorSystem } from '@celeriac/runtime/system'
-import { withJson, type AddCommands, printResult } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { processEnv } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 
 interface SetupFlags {
   readonly extra?: readonly string[]
@@ -11,10 +12,12 @@ interface SetupFlags {
 
 /** `celeriac setup`: what `demo`, `standalone` and `worker` do by themselves, ahead of time. */
 export const setupCommand: AddCommands = (program, { io }) => {
-  withJson(program.command('setup'))
+  defineCommand(program, 'setup', { group: 'Services', json: 'setup' })
     .description(
       'create the Python environment for operators; demo, standalone and worker do this automatically if it is missing',
     )
+    .examples('celeriac setup', 'celeriac setup --base-python /usr/bin/python3.12')
+    .jsonNote('Progress messages go to standard error.')
     .option('--base-python <path>', 'Python interpreter to use, 3.11 to 3.14 (default: the best one found)')
     .option(
       '--extra <name...>',

@@ -1,7 +1,8 @@
 /** The flags with which outputs and data sets are sorted, filtered and charted. */
 import type { ExportFormat, TableFilter, TableSort } from '@celeriac/contracts/http'
-import { InvalidArgumentError, Option, type Command } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
 import { extname } from 'node:path'
+import type { CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { wholeNumber } from './options.ts'
 
@@ -55,22 +56,22 @@ const addSort = (text: string, earlier: readonly TableSort[] = []): TableSort[] 
   { column: text.replace(/:(asc|desc)$/, ''), descending: text.endsWith(':desc') },
 ]
 
-const withFilter = (command: Command): Command =>
+const withFilter = (command: CliCommand): CliCommand =>
   command.option(
     '--where <condition>',
     "keep matching rows, as in 'age>=30'; takes = != < <= > >= ~ (contains) !~ ^= (starts with), is null and is not null; repeatable",
     addFilter,
   )
 
-const withSelection = (command: Command): Command =>
+const withSelection = (command: CliCommand): CliCommand =>
   withFilter(command).option('--sort <column>', 'sort by a column; add :desc to reverse; repeatable', addSort)
 
-export const withPageOptions = (command: Command): Command =>
+export const withPageOptions = (command: CliCommand): CliCommand =>
   withSelection(command)
     .option('--offset <count>', 'how many rows to skip', wholeNumber, 0)
     .option('-n, --limit <count>', 'maximum number to list', wholeNumber, 50)
 
-export const withChartOptions = (command: Command): Command =>
+export const withChartOptions = (command: CliCommand): CliCommand =>
   withFilter(command)
     .requiredOption('--x <column>', 'column to chart')
     .option('--y <column>', 'column of numbers to show in place of the number of rows')
@@ -87,7 +88,7 @@ export const formatOption = (fallback: ExportFormat): Option =>
     `file format of a table; csv is exact, and spreadsheet is CSV in which text stays text in Excel (default: the extension of --out, or ${fallback})`,
   ).choices(['parquet', 'csv', 'spreadsheet', 'xlsx'])
 
-export const withExportOptions = (command: Command, fallback: ExportFormat): Command =>
+export const withExportOptions = (command: CliCommand, fallback: ExportFormat): CliCommand =>
   withSelection(command).addOption(formatOption(fallback))
 
 /** `--format` takes precedence over the extension of `--out`. */

@@ -1,12 +1,12 @@
 import type { BodyOf, Client } from '@celeriac/client'
 import type { TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts/http'
 import { stringifyDecoded } from '@celeriac/core'
-import type { Command } from 'commander'
-import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { askYesOrNo } from '../client/confirm.ts'
 import { connect } from '../client/connect.ts'
 import { isTyped } from '../client/read-secret.ts'
+import { defineClientCommand, exampleId, type CliCommand } from '../define-command.ts'
 import { outcomeLines } from '../output/call-lines.ts'
 import { hasFilter, toFilter, withFilters, type FilterFlags } from './task-filters.ts'
 import { explainNothing } from './task-history.ts'
@@ -34,16 +34,24 @@ interface Change {
 const idsPerRequest = 500
 const revocationsPerWorker = 50_000
 
-const withSelection = (command: Command, all: string): Command =>
-  withFilters(withServer(command))
+const withSelection = (command: CliCommand, all: string): CliCommand =>
+  withFilters(command)
     .argument('[ids...]', 'ids of the calls; or select them with filters')
     .option('--all', all)
     .option('--dry-run', 'count and check the calls, and change nothing')
     .option('-y, --yes', 'do not ask before changing the calls that filters select')
 
 export const taskChangeCommands: AddCommands = (task, cli) => {
-  withSelection(task.command('retry'), 'all failed and rejected calls that were not retried yet')
+  withSelection(
+    defineClientCommand(task, 'retry', { json: 'taskCallChanges' }),
+    'all failed and rejected calls that were not retried yet',
+  )
     .description('send finished calls again; filters select failed and rejected ones by default')
+    .examples(
+      `celeriac task retry ${exampleId} --args '[2, 3]'`,
+      'celeriac task retry --error timeout --since 1h',
+    )
+    .jsonNote('Also printed when some calls are refused (exit code 1).')
     .option('--args <json>', 'new positional arguments for one call; drops all original arguments')
     .option('--kwargs <json>', 'new keyword arguments for one call; drops all original arguments')
     .option('--to-queue <queue>', 'send to this queue instead of the original one')
@@ -63,8 +71,12 @@ export const taskChangeCommands: AddCommands = (task, cli) => {
       )
     })
 
-  withSelection(task.command('revoke'), 'all unfinished calls in the history')
+  withSelection(
+    defineClientCommand(task, 'revoke', { json: 'taskCallChanges' }),
+    'all unfinished calls in the history',
+  )
     .description('keep calls from running, also on workers that start later')
+    .examples(`celeriac task revoke ${exampleId} --terminate`, 'celeriac task revoke --queue mail --yes')
     .option('--terminate', 'also stop the calls that are running')
     .action(async (ids: readonly string[], flags: ChangeFlags & { readonly terminate?: boolean }) => {
       checkSelection(ids, flags)

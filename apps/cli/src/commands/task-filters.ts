@@ -1,6 +1,7 @@
 import type { TaskCallFilter } from '@celeriac/contracts/http'
 import { callStates, type CallState } from '@celeriac/core'
-import { InvalidArgumentError, type Command } from 'commander'
+import { InvalidArgumentError } from 'commander'
+import type { CliCommand } from '../define-command.ts'
 
 export interface FilterFlags extends Omit<
   TaskCallFilter,
@@ -32,7 +33,7 @@ function collectStates(text: string, earlier: readonly CallState[] = []): CallSt
 }
 
 /** The filters that statistics have too. */
-export const withScope = (command: Command): Command =>
+export const withScope = (command: CliCommand): CliCommand =>
   command
     .option('--name <task>', 'only calls of this task')
     .option('--queue <queue>', 'only calls in this queue')
@@ -40,7 +41,7 @@ export const withScope = (command: Command): Command =>
     .option('--since <time>', 'only calls that changed since: an age such as 2h, or a time', parseTime)
     .option('--until <time>', 'only calls that last changed before this age or time', parseTime)
 
-export const withFilters = (command: Command): Command =>
+export const withFilters = (command: CliCommand): CliCommand =>
   withScope(command)
     .option(
       '--state <states>',

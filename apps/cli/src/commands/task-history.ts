@@ -1,9 +1,10 @@
 import { ApiError, type Client } from '@celeriac/client'
 import type { TaskCallView, TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { readTaskBrokerState } from '../client/task-broker-state.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { callTable, statsTable } from '../output/call-lines.ts'
 import { localTime } from '../output/duration.ts'
 import { withPage, type PageFlags } from './options.ts'
@@ -25,8 +26,9 @@ const explainEmptyHistory = async (client: Client): Promise<string> =>
   ].join('\n')
 
 export const taskHistoryCommands: AddCommands = (task, { io }) => {
-  withFilters(withPage(withServer(task.command('list'))))
+  withFilters(withPage(defineClientCommand(task, 'list', { json: 'taskCallPage' })))
     .description('list recorded calls of plain tasks, the most recently changed first')
+    .examples('celeriac task list --name shop.charge --state failed --since 2h')
     .action(async (flags: FilterFlags & PageFlags) => {
       const client = await connect(flags)
       const { limit, cursor, state } = flags
@@ -38,8 +40,9 @@ export const taskHistoryCommands: AddCommands = (task, { io }) => {
       if (page.next_cursor !== null && flags.json !== true) io.err(`more: add --cursor ${page.next_cursor}`)
     })
 
-  withScope(withServer(task.command('stats')))
+  withScope(defineClientCommand(task, 'stats', { json: 'taskStats' }))
     .description('count and time the calls of each plain task, by default over the last 24 hours')
+    .examples('celeriac task stats --since 7d')
     .action(async (flags: FilterFlags & RemoteFlags) => {
       const client = await connect(flags)
       const { name, queue, worker, since, until } = flags

@@ -1,9 +1,10 @@
 import type { Client } from '@celeriac/client'
 import { isEndTaskState, type TaskCallView, type TaskView } from '@celeriac/contracts/http'
 import { setTimeout as delay } from 'node:timers/promises'
-import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { taskArgument, taskIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, defineCommand, exampleId } from '../define-command.ts'
 import { callLines } from '../output/call-lines.ts'
 import { taskLines } from '../output/task-lines.ts'
 import { printLog } from './logs.ts'
@@ -23,17 +24,19 @@ interface LogFlags extends RemoteFlags {
 
 export const taskCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  const task = program
-    .command('task')
+  const task = defineCommand(program, 'task', { group: 'Runs' })
     .description('search, retry and revoke plain tasks; follow and cancel training tasks and other runs')
+    .examples('celeriac task list --state failed', `celeriac task show ${exampleId}`)
 
   taskHistoryCommands(task, cli)
   taskChangeCommands(task, cli)
 
-  withServer(task.command('show'))
+  defineClientCommand(task, 'show', { json: 'task' })
     .description(
       'show a task: state, progress, stages and result, or the arguments and attempts of a plain task',
     )
+    .examples(`celeriac task show ${exampleId} --json`)
+    .jsonWith('--history', 'taskCall')
     .argument(...taskArgument)
     .option('--history', 'show only the record in the task history, also with --json')
     .action(async (given: string, flags: RemoteFlags & { readonly history?: boolean }) => {
@@ -47,8 +50,10 @@ export const taskCommand: AddCommands = (program, cli) => {
       if (call !== null) for (const line of ['', ...callLines(call, io)]) io.out(line)
     })
 
-  withServer(task.command('watch'))
+  defineClientCommand(task, 'watch', { json: 'task' })
     .description('follow a task until it finishes; exit code 1 unless it succeeds')
+    .examples(`celeriac task watch ${exampleId}`)
+    .jsonNote('The finished task.')
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -66,8 +71,9 @@ export const taskCommand: AddCommands = (program, cli) => {
       await printTask(known, client, cli, flags)
     })
 
-  withServer(task.command('cancel'))
+  defineClientCommand(task, 'cancel', { json: 'task' })
     .description('cancel a task: stop its running stages and start no new ones, or revoke a plain task')
+    .examples(`celeriac task cancel ${exampleId}`)
     .argument(...taskArgument)
     .action(async (given: string, flags: RemoteFlags) => {
       const client = await connect(flags)
@@ -75,8 +81,9 @@ export const taskCommand: AddCommands = (program, cli) => {
       await printTask(await client.cancelTask(id), client, cli, flags)
     })
 
-  withServer(task.command('logs'))
+  defineClientCommand(task, 'logs', { jsonLines: 'logLine' })
     .description('print the log of one stage of a task')
+    .examples(`celeriac task logs ${exampleId} -f --stage train`)
     .argument(...taskArgument)
     .option('--stage <operator>', 'operator id (default: the training operator, otherwise the last one)')
     .option('--attempt <number>', 'an earlier attempt', wholeNumber)

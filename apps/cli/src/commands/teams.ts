@@ -1,9 +1,10 @@
 import type { TeamView } from '@celeriac/contracts'
 import { defaultTeam, ownedKinds, roles, type OwnedKind, type Role } from '@celeriac/core'
 import { Argument } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { usageFault } from '../cli-fault.ts'
+import { defineClientCommand, defineCommand, type CommandTraits } from '../define-command.ts'
 import { oneLine } from '../output/legible.ts'
 
 type MoveFlags = RemoteFlags & Partial<Record<OwnedKind, readonly string[]>>
@@ -15,21 +16,25 @@ const describeTeam = ({ name, members = [] }: TeamView): string[] => [
 ]
 
 export const teamCommands: AddCommands = (program, { io }) => {
-  const teams = program.command('teams').description('share the installation between teams')
-  const change = (name: string, description: string) =>
-    withServer(teams.command(name))
+  const teams = defineCommand(program, 'teams', { group: 'Accounts' })
+    .description('share the installation between teams')
+    .examples('celeriac teams list')
+  const change = (name: string, description: string, traits: CommandTraits) =>
+    defineClientCommand(teams, name, traits)
       .description(`${description} (admin only)`)
       .argument('<team>', 'name of the team')
 
-  withServer(teams.command('list'))
+  defineClientCommand(teams, 'list', { json: 'teamList' })
     .description('list teams; admins also see their members')
+    .examples('celeriac teams list --json')
     .action(async (flags: RemoteFlags) => {
       const list = await (await connect(flags)).listTeams()
       printResult(io, flags, list, () => list.items.flatMap(describeTeam))
     })
 
-  change('add', 'add a team; from the second team on, only owners can write').action(
-    async (name: string, flags: RemoteFlags) => {
+  change('add', 'add a team; from the second team on, only owners can write', { json: 'team' })
+    .examples('celeriac teams add risk')
+    .action(async (name: string, flags: RemoteFlags) => {
       const team = await (await connect(flags)).addTeam(name)
       printResult(
         io,
@@ -37,17 +42,17 @@ export const teamCommands: AddCommands = (program, { io }) => {
         team,
         () => `the team ${name} is ready; add members with: celeriac teams grant ${name} USER editor`,
       )
-    },
-  )
+    })
 
-  change('remove', 'remove a team that owns nothing, and its tokens').action(
-    async (name: string, flags: RemoteFlags) => {
+  change('remove', 'remove a team that owns nothing, and its tokens', { json: 'team' })
+    .examples('celeriac teams remove risk')
+    .action(async (name: string, flags: RemoteFlags) => {
       const team = await (await connect(flags)).removeTeam(name)
       printResult(io, flags, team, () => `removed the team ${name}`)
-    },
-  )
+    })
 
-  change('grant', 'give a user a role in a team')
+  change('grant', 'give a user a role in a team', { json: 'teamMember' })
+    .examples('celeriac teams grant risk risk-editor editor')
     .argument('<user>', 'name or id of the user')
     .addArgument(new Argument('<role>', 'role in this team').choices(roles))
     .action(async (team: string, user: string, role: Role, flags: RemoteFlags) => {
@@ -55,14 +60,16 @@ export const teamCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, member, () => `${member.username} has the role ${role} in ${team}`)
     })
 
-  change('revoke', 'remove a user from a team')
+  change('revoke', 'remove a user from a team', { json: 'teamMember' })
+    .examples('celeriac teams revoke risk risk-editor')
     .argument('<user>', 'name or id of the user')
     .action(async (team: string, user: string, flags: RemoteFlags) => {
       const member = await (await connect(flags)).revokeTeamRole(team, user)
       printResult(io, flags, member, () => `${member.username} is no longer in ${team}`)
     })
 
-  change('move', 'give objects to a team, all or none')
+  change('move', 'give objects to a team, all or none', { json: 'teamMove' })
+    .examples('celeriac teams move risk --dag nightly --model churn')
     .option('--dag <names...>', 'DAGs, with their runs and schedules')
     .option('--model <names...>', 'models')
     .option('--dataset <ids...>', 'data sets')

@@ -1,8 +1,9 @@
 import type { BodyOf } from '@celeriac/client'
 import { roles, tokenScopes, type TokenScope } from '@celeriac/core'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand, defineCommand, exampleId } from '../define-command.ts'
 import { tokenTable } from '../output/account-tables.ts'
 import { withPage, type PageFlags, wholeNumber } from './options.ts'
 
@@ -15,10 +16,13 @@ interface CreateFlags extends RemoteFlags {
 }
 
 export const tokenCommands: AddCommands = (program, { io }) => {
-  const tokens = program.command('tokens').description('API tokens for programs')
+  const tokens = defineCommand(program, 'tokens', { group: 'Accounts' })
+    .description('API tokens for programs')
+    .examples('celeriac tokens list')
 
-  withPage(withServer(tokens.command('list')))
+  withPage(defineClientCommand(tokens, 'list', { json: 'tokenPage' }))
     .description('list your API tokens, newest first')
+    .examples('celeriac tokens list --all')
     .option('--all', 'list the tokens of all users (admin only)')
     .action(async (flags: PageFlags & { readonly all?: boolean }) => {
       const { limit, cursor, all } = flags
@@ -31,8 +35,14 @@ export const tokenCommands: AddCommands = (program, { io }) => {
       )
     })
 
-  withServer(tokens.command('create'))
+  defineClientCommand(tokens, 'create', { json: 'createdToken' })
     .description('create an API token; it is shown only once')
+    .examples(
+      'celeriac tokens create nightly --days 30',
+      'celeriac tokens create checkout --model fraud churn',
+      'celeriac tokens create dashboard --role viewer --scope read',
+    )
+    .jsonNote('The token itself, shown only once.')
     .argument('<name>', "name that describes the token's purpose")
     .addOption(
       new Option('--scope <scopes...>', 'scopes of the token (default: read run)').choices(tokenScopes),
@@ -55,8 +65,9 @@ export const tokenCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, created, () => created.secret)
     })
 
-  withServer(tokens.command('revoke'))
+  defineClientCommand(tokens, 'revoke', { json: 'token' })
     .description('revoke a token')
+    .examples(`celeriac tokens revoke ${exampleId}`)
     .argument('<id>', 'id of the token')
     .action(async (id: string, flags: RemoteFlags) => {
       const token = await (await connect(flags)).revokeToken(id)

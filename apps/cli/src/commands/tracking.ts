@@ -1,10 +1,10 @@
 import type { TrackingView } from '@celeriac/contracts/http'
-import type { Command } from 'commander'
 import { posix } from 'node:path'
-import { printResult, withServer, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { asFileName, writeWhole } from '../client/download-file.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { defineClientCommand, defineCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { renderTable } from '../output/table.ts'
 import { wholeNumber } from './options.ts'
@@ -14,27 +14,30 @@ interface TrackingFlags extends RemoteFlags {
   readonly out?: string
 }
 
-const withAttempt = (command: Command): Command =>
-  withServer(command)
+const withAttempt = (command: CliCommand): CliCommand =>
+  command
     .argument(...runArgument)
     .argument('<operator>', 'id of the operator, or of an item such as train.3')
     .option('--attempt <number>', 'number of the attempt (default: the latest)', wholeNumber)
 
 export const trackingCommands: AddCommands = (program, { io }) => {
-  const tracking = program
-    .command('tracking')
+  const tracking = defineCommand(program, 'tracking', { group: 'Runs' })
     .description('curves, files and links that Python steps recorded')
+    .examples('celeriac tracking show latest train')
 
-  withAttempt(tracking.command('show'))
+  withAttempt(defineClientCommand(tracking, 'show', { json: 'tracking' }))
     .description('show the metrics, files and links that an operator has recorded so far')
+    .examples('celeriac tracking show latest train --attempt 1')
     .action(async (given: string, operatorId: string, { attempt, ...flags }: TrackingFlags) => {
       const client = await connect(flags)
       const record = await client.getTracking(await runIdOf(client, given), operatorId, { attempt })
       printResult(io, flags, record, () => renderRecord(record, io))
     })
 
-  withAttempt(tracking.command('curve'))
+  withAttempt(defineClientCommand(tracking, 'curve', { json: 'curvePage' }))
     .description('print every point of a curve as CSV')
+    .examples('celeriac tracking curve latest train loss')
+    .jsonNote('All points, as one page.')
     .argument('<name>', 'name of the metric')
     .action(async (given: string, operatorId: string, name: string, flags: TrackingFlags) => {
       const client = await connect(flags)
@@ -53,8 +56,9 @@ export const trackingCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, { ...page, points }, () => `step,value\n${points.map(String).join('\n')}`)
     })
 
-  withAttempt(tracking.command('download'))
+  withAttempt(defineClientCommand(tracking, 'download', { json: 'downloaded' }))
     .description('download a file or figure that an operator has kept')
+    .examples('celeriac tracking download latest train roc.png')
     .argument('<name>', 'name of the file')
     .option('-o, --out <file>', 'file to write (default: the last part of its name)')
     .action(async (given: string, operatorId: string, name: string, flags: TrackingFlags) => {

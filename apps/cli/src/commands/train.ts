@@ -2,9 +2,10 @@ import type { BodyOf, Client } from '@celeriac/client'
 import { trainTransforms, type SubmittedTaskView, type TaskView } from '@celeriac/contracts/http'
 import { decodeExact, parseExact, stringifyDecoded } from '@celeriac/core'
 import { Option } from 'commander'
-import { printResult, withServer, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
+import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { connect } from '../client/connect.ts'
+import { defineClientCommand } from '../define-command.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { problemLines } from '../output/problem-lines.ts'
 import { endLines, taskLines } from '../output/task-lines.ts'
@@ -34,8 +35,13 @@ interface TrainFlags extends RemoteFlags {
 }
 
 export const trainCommand: AddCommands = (program, cli) => {
-  withServer(program.command('train'))
+  defineClientCommand(program, 'train', { group: 'Data and models', json: 'submittedTask' })
     .description('train an algorithm on a data set: split, preprocess, fit, evaluate, deploy')
+    .examples(
+      'celeriac train --algorithm gbdt --dataset 569 --target diagnosis --split 0.2 --watch',
+      'celeriac train --algorithm kmeans --dataset 4 -p n_clusters=3 --deploy iris --alias champion',
+    )
+    .jsonWith('--watch', 'task', 'The finished task.')
     .requiredOption('--algorithm <name>', 'training algorithm; celeriac algorithms lists them')
     .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
     .option('--target <column>', 'target column to predict')

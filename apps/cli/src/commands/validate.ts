@@ -2,8 +2,9 @@ import type { ParseDagOptions } from '@celeriac/dag'
 import { serviceSettings } from '@celeriac/runtime/config'
 import { Option } from 'commander'
 import { CliFault, usageFault } from '../cli-fault.ts'
-import { printResult, withJson, type AddCommands } from '../cli.ts'
+import { printResult, type AddCommands } from '../cli.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import { installedAlgorithms, manifestFaultLine } from '../installed-algorithms.ts'
 import type { Io } from '../io.ts'
 import { problemCount, problemLines } from '../output/problem-lines.ts'
@@ -16,7 +17,6 @@ import {
   targetOption,
   type TargetFlags,
 } from '../project/targets.ts'
-import { withSettings } from '../setting-options.ts'
 import { loadFile } from '../steps/submit-document.ts'
 import { paramOption, wholeNumber } from './options.ts'
 import { validateWithData, type DataFlags } from './validate-data.ts'
@@ -42,8 +42,19 @@ async function loadRules(flags: Flags, io: Io): Promise<ParseDagOptions> {
 
 /** Without `--data` these need no server, and work with the same parser and manifests. */
 export const validateCommand: AddCommands = (program, { io, end }) => {
-  withSettings(withJson(program.command('validate')), { ...validateConfigSchema, ...clientConfigSchema })
+  defineCommand(program, 'validate', { group: 'Runs', json: 'validatedFile' })
     .description('check a DAG document or a folder and list every problem (offline, unless --data is given)')
+    .examples(
+      'celeriac validate examples/demo.yaml',
+      'celeriac validate dags --strict',
+      'celeriac validate examples/demo.yaml --data',
+      'celeriac validate - --json < examples/demo.yaml',
+    )
+    .jsonNote(
+      'Also printed when the document has problems (exit code 4). `unchecked` and `operators` come with `--data`. A problem in another file has `file`.',
+    )
+    .jsonWith('<folder>', 'validatedFolder')
+    .settings({ ...validateConfigSchema, ...clientConfigSchema })
     .argument('<file>', 'YAML or JSON document, Python file with a @dag, or folder; - reads standard input')
     .option('--strict', 'treat warnings as errors')
     .addOption(targetOption())
@@ -83,8 +94,10 @@ export const validateCommand: AddCommands = (program, { io, end }) => {
       })
     })
 
-  withSettings(withJson(program.command('compile')), validateConfigSchema)
+  defineCommand(program, 'compile', { group: 'Runs', json: 'compiled' })
     .description('print the document that a server would get, with its variables filled in (offline)')
+    .examples('celeriac compile dags/orders.yaml --target production')
+    .settings(validateConfigSchema)
     .argument('<file>', 'YAML or JSON document, or Python file with a @dag; - reads standard input')
     .addOption(targetOption())
     .action(async (file: string, flags: Flags) => {

@@ -4,24 +4,27 @@ import { workerConfigSchema } from '@celeriac/worker/config'
 import type { RunningWorker } from '@celeriac/worker/start'
 import { setFlagsFromString } from 'node:v8'
 import { chosenBrokerUrl } from '../broker-config.ts'
-import { printJsonLine, withJson, type AddCommands } from '../cli.ts'
+import { printJsonLine, type AddCommands } from '../cli.ts'
 import { readSettings } from '../config.ts'
+import { defineCommand } from '../define-command.ts'
 import { closeNewFiles } from '../services/data-directory.ts'
 import { serviceLogger } from '../services/process-logger.ts'
-import { endSoon, readyReport, runUntilStopped } from '../services/run-until-stopped.ts'
+import { endSoon, readyNote, readyReport, runUntilStopped } from '../services/run-until-stopped.ts'
 import { loadTsxIfNeeded } from '../services/typescript-loader.ts'
 import { runWatched } from '../services/watch-mode.ts'
-import { withSettings } from '../setting-options.ts'
 import { cliVersion } from '../version.ts'
 
 type Flags = Readonly<Record<string, unknown>>
 
 export const workerCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  withSettings(withJson(program.command('worker')), workerConfigSchema)
+  defineCommand(program, 'worker', { group: 'Services', jsonLines: 'ready' })
     .description(
       'run a worker for operators on RabbitMQ, or plain tasks on RabbitMQ or Redis; you can run several, on any machine',
     )
+    .examples('celeriac worker -c 8', 'celeriac worker --executor gpu=./gpu-executor.js -Q gpu')
+    .jsonNote(readyNote)
+    .settings(workerConfigSchema)
     .option('--watch', 'restart when a file that the worker has loaded changes; for development')
     .action(async (flags: Flags) => {
       const { config, warnings, printable } = await readWorkerSettings(flags)

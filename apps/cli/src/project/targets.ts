@@ -1,11 +1,12 @@
 /** Chooses the project and the target of a command, and keeps a target's values from the server of another. */
-import { Option, type Command } from 'commander'
+import { Option } from 'commander'
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { usageFault } from '../cli-fault.ts'
 import type { RemoteFlags } from '../cli.ts'
 import { placeOf } from '../client/place.ts'
 import { clientConfigSchema, processEnv, readSettings } from '../config.ts'
+import type { CliCommand } from '../define-command.ts'
 import type { Project, Target } from './project-file.ts'
 
 export const projectFileName = 'celeriac.project.yaml'
@@ -83,7 +84,7 @@ export async function aimAtTarget(path: string, flags: RemoteFlags & TargetFlags
 }
 
 /** For a command that sends the file or folder of its first argument to a server. */
-export const withTarget = (command: Command): Command =>
+export const withTarget = (command: CliCommand): CliCommand =>
   command.addOption(targetOption()).hook('preAction', async () => {
     const { server } = await aimAtTarget(command.args[0] ?? '.', command.opts())
     if (server !== undefined) command.setOptionValue('server', server)

@@ -7,7 +7,9 @@ import { isUnderNohup, tolerateLostTerminal } from './terminal.ts'
 /** What modules of tasks have left open (connections, timers) does not keep the process when its worker has stopped. */
 export const endSoon = (): void => void setTimeout(() => process.exit(), 1_000).unref()
 
-/** See `readySchema` of `json-output.ts`. */
+export const readyNote = 'One line, when the service is ready.'
+
+/** See `readySchema` of `json-schemas.ts`. */
 export const readyReport = (
   service: string,
   url: string | null,

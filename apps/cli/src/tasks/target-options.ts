@@ -1,9 +1,8 @@
 import type { RequestOptions } from '@celeriac/tasks'
-import { InvalidArgumentError, Option, type Command } from 'commander'
-import { withJson } from '../cli.ts'
+import { InvalidArgumentError, Option } from 'commander'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import { taskClientConfigSchema } from '../broker-config.ts'
-import { withSettings } from '../setting-options.ts'
+import type { CliCommand } from '../define-command.ts'
 
 export interface TargetFlags {
   readonly destination?: readonly string[]
@@ -36,8 +35,9 @@ const nodeList = (text: string, before: readonly string[] = []): readonly string
 ]
 
 /** Options that say which workers are asked, and how long they have to answer. */
-export const withTarget = (command: Command): Command =>
-  withSettings(withJson(command), taskClientConfigSchema)
+export const withTarget = (command: CliCommand): CliCommand =>
+  command
+    .settings(taskClientConfigSchema)
     .option('-d, --destination <workers>', 'only these workers: node names, separated by commas', nodeList)
     .option('--pattern <pattern>', 'only workers whose node names match')
     .addOption(new Option('--matcher <kind>', 'pattern syntax').choices(['glob', 'pcre']).default('glob'))

@@ -1,0 +1,63 @@
+import type { ConfigSchema } from '@celeriac/runtime/config'
+import { Command } from 'commander'
+import { clientConfigSchema } from './config.ts'
+import type { SchemaName } from './json-output.ts'
+import { SettingOption } from './setting-options.ts'
+
+export interface CommandTraits {
+  /** The heading in `celeriac --help`. A subcommand is in the group of its parent. */
+  readonly group?: 'Services' | 'Runs' | 'Data and models' | 'Fleet' | 'Accounts' | 'Tasks'
+  /** The schema of the document that `--json` prints. It is given by name, so that the command does not load it. */
+  readonly json?: SchemaName
+  /** The schema of each line, if `--json` prints JSON lines. */
+  readonly jsonLines?: SchemaName
+}
+
+/** A command that also holds its examples and its JSON output. `command-tables.ts` collects them. */
+export class CliCommand extends Command {
+  traits: CommandTraits = {}
+  exampleLines: readonly string[] = []
+  jsonNoteText: string | undefined
+  readonly jsonVariants: { trigger: string; schema: SchemaName; note: string | undefined }[] = []
+
+  /** Command lines that work as they stand, once their ids and files exist. */
+  examples(...lines: readonly string[]): this {
+    this.exampleLines = lines
+    return this.addHelpText('after', `\nExamples:\n${lines.map((line) => `  ${line}`).join('\n')}`)
+  }
+
+  /** Adds a remark to the reference of the JSON output. */
+  jsonNote(note: string): this {
+    this.jsonNoteText = note
+    return this
+  }
+
+  /** Declares the document that `--json` prints with an option or argument, such as `--watch` or `<folder>`. */
+  jsonWith(trigger: string, schema: SchemaName, note?: string): this {
+    this.jsonVariants.push({ trigger, schema, note })
+    return this
+  }
+
+  /** One option per setting of the schema, so that every setting can be given as a flag. */
+  settings(schema: ConfigSchema): this {
+    for (const [name, setting] of Object.entries(schema)) this.addOption(new SettingOption(name, setting))
+    return this.option('--config <file>', 'configuration file, JSON (CELERIAC_CONFIG)')
+  }
+}
+
+/** Adds a command to its parent. The command takes `--json` if it declares an output. */
+export function defineCommand(parent: Command, name: string, traits: CommandTraits = {}): CliCommand {
+  const command = new CliCommand(name).copyInheritedSettings(parent)
+  command.traits = traits
+  if (traits.group !== undefined) command.helpGroup(`${traits.group}:`)
+  if ((traits.json ?? traits.jsonLines) !== undefined)
+    command.option('--json', 'machine-readable output: see docs/reference/json-output.md')
+  parent.addCommand(command)
+  return command
+}
+
+/** Adds a command that talks to a server, with the options that choose the server. */
+export const defineClientCommand = (parent: Command, name: string, traits: CommandTraits): CliCommand =>
+  defineCommand(parent, name, traits).settings(clientConfigSchema)
+
+export const exampleId = '01a1fc1c-c625-74b9-83de-9685714d747d'
