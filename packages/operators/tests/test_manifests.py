@@ -85,5 +85,6 @@ def test_a_manifest_changes_and_removes_parts_of_the_one_it_extends(tmp_path: Pa
     (tmp_path / "algo_local_split_data.json").write_text(json.dumps(base))
     mine = registry.read_manifest(path)
     assert mine["outputs"] == base["outputs"]
+    assert (mine["palette"], "traits" in base, "traits" in mine) == (base["palette"], True, False)
     assert "seed" not in mine["params"]["properties"]
     assert mine["params"]["properties"]["ext1"] == base["params"]["properties"]["ext1"] | {"default": None}

@@ -14,7 +14,6 @@ import pytest
 from celeriac.algorithms import algo_local_model_deploy
 from celeriac.artifacts.models import write_model
 from celeriac.errors import InvalidInput
-from celeriac.manifests import registry
 from celeriac.serving.check import steps
 from celeriac.serving.deployments import Deployment
 from celeriac.storage.commit import Outputs
@@ -44,7 +43,7 @@ def install_custom_step(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Adds `algo_local_custom`, which writes the value of the pandas expression `code`."""
     text = {"type": "string", "title": "Code", "x-cn-title": "代码", "description": "An expression over frame."}
     params = {"type": "object", "additionalProperties": False, "properties": {"code": text}}
-    manifest = registry.find("algo_local_filter").manifest | {"algo_name": "algo_local_custom", "params": params}
+    manifest = {"deterministic": True, "effects": [], "params": params}
     folder.mkdir()
     (folder / "algo_local_custom.json").write_text(json.dumps(manifest))
     (folder / "algo_local_custom.py").write_text(CUSTOM_STEP)

@@ -95,6 +95,8 @@ test('a manifest changes and removes parts of the one it extends', async () => {
   await cp(builtin(name), join(directory, `${name}.json`))
   const [mine, base] = (await loadAlgorithms([directory])).all()
   expect(mine?.outputs).toHaveLength(2)
+  expect(base?.traits).toContain('only_selects')
+  expect([mine?.traits, mine?.palette?.icon]).toEqual([undefined, 'Split'])
   expect(mine?.params.properties).not.toHaveProperty('seed')
   expect(mine?.params.properties['ext1']).toEqual({ ...base?.params.properties['ext1'], default: null })
 })

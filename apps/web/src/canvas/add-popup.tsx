@@ -5,7 +5,7 @@ import { chooseOperatorIcon } from '../ui/operator-icon.tsx'
 import { addEntry } from './add-entry.ts'
 import { appliesModel, isTrainingPart, listLikelyNext, manifestIn } from './add-sources.ts'
 import { useEditor, type Popup } from './editor-state.ts'
-import { findEntries, idOfEntry, type Wanted } from './palette-entries.ts'
+import { findEntries, idOfEntry, manifestOfEntry, type Wanted } from './palette-entries.ts'
 import { useAdvice, useEntryText } from './palette.tsx'
 import { SearchPopup, type Found } from './search-popup.tsx'
 
@@ -61,7 +61,7 @@ export function AddPopup({ popup }: { readonly popup: Extract<Popup, { kind: 'ad
         const id = idOfEntry(entry)
         const isLeak = isTraining && entry.kind === 'algorithm' && appliesModel(entry.manifest)
         const description = isLeak ? t('forms:advice.trainingRows') : about
-        const icon = chooseOperatorIcon({ algoName: id, category })
+        const icon = chooseOperatorIcon({ manifest: manifestOfEntry(entry), category })
         return { id, ...texts, about, description, icon, tone: category, act }
       }),
     [algorithms, wanted, isTraining, editor, popup, textOf, t],

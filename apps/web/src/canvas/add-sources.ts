@@ -75,7 +75,8 @@ export function sharesRows(graph: Graph, table: Output, trainer: string): boolea
   )
 }
 
-const keepingValues: ReadonlySet<string> = new Set(['sample', 'filter', 'sort', 'deduplicate'])
+const selectsRows = (manifest: AlgorithmManifest | undefined): boolean =>
+  (['only_selects', 'keeps_columns'] as const).every((trait) => manifest?.traits?.includes(trait))
 
 /** The rows that were kept from a trainer, unless they may need a preparation that its model does not repeat. */
 export function findHeldOut(graph: Graph, trainer: string): Output | undefined {
@@ -83,7 +84,7 @@ export function findHeldOut(graph: Graph, trainer: string): Output | undefined {
   if (trace?.isTraining !== true) return undefined
   const isRepeated = trace.between.every(
     (id) =>
-      keepingValues.has(algorithmIn(graph, id)) ||
+      selectsRows(manifestIn(graph, id)) ||
       manifestIn(graph, id)?.outputs.some(({ type }) => type === 'Transform' || type === 'Model'),
   )
   const hasOwnPreparation = graph.document.edges.some(

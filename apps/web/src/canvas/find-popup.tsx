@@ -44,7 +44,7 @@ export function FindPopup({ screen }: { readonly screen: Point | null }) {
           id: `operator ${id}`,
           label: title,
           detail: id,
-          icon: chooseOperatorIcon({ algoName: manifest?.algo_name, category }),
+          icon: chooseOperatorIcon({ manifest, category }),
           tone: category,
           act: () => show(editor, id),
         })

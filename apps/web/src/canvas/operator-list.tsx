@@ -105,7 +105,7 @@ function Cells({ operator }: { readonly operator: Operator }) {
           }}
           onDoubleClick={() => editor.host.openForm()}
         >
-          <OperatorIcon algoName={manifest?.algo_name} category={categoryOf(operator, manifest)} />
+          <OperatorIcon manifest={manifest} category={categoryOf(operator, manifest)} />
           <strong className="ellipsis">{title}</strong>
           <small className="ellipsis">{what === title ? id : `${what} · ${id}`}</small>
         </button>

@@ -3,7 +3,7 @@ import { isOnSpark, plainName, shortName } from '../api/algorithm-names.ts'
 import type { Algorithms } from '../api/algorithms.ts'
 import { flowAlgorithms, flowManifest } from '../document/flow-manifests.ts'
 import { flowKinds, type FlowKind } from '../document/flow-operators.ts'
-import { listSynonyms, matchesTerm, splitWords } from './palette-words.ts'
+import { matchesTerm, splitWords } from './palette-words.ts'
 
 /** A node for the canvas: an algorithm, a flow operator, or a Celery task whose name is typed. */
 export type PaletteEntry =
@@ -11,8 +11,10 @@ export type PaletteEntry =
   | { readonly kind: 'flow'; readonly manifest: AlgorithmManifest; readonly flow: FlowKind }
   | { readonly kind: 'task'; readonly name: string | null }
 
-export const idOfEntry = (entry: PaletteEntry): string =>
-  entry.kind === 'task' ? 'task' : entry.manifest.algo_name
+export const manifestOfEntry = (entry: PaletteEntry): AlgorithmManifest | undefined =>
+  entry.kind === 'task' ? undefined : entry.manifest
+
+export const idOfEntry = (entry: PaletteEntry): string => manifestOfEntry(entry)?.algo_name ?? 'task'
 
 const flowEntries = (algorithms: Algorithms): readonly PaletteEntry[] =>
   flowKinds.flatMap((flow) => {
@@ -43,7 +45,7 @@ function rankOf(entry: PaletteEntry, words: readonly string[]): number | null {
           more: `${entry.kind === 'flow' ? flowWords : `${entry.manifest.category} ${entry.manifest.cn_category}`} ${entry.manifest.description} ${entry.manifest.cn_description}`.toLowerCase(),
         }
   if (entry.kind === 'task' && entry.name !== null) return 0
-  const synonyms = listSynonyms(idOfEntry(entry))
+  const synonyms = manifestOfEntry(entry)?.palette?.words?.map((term) => term.toLowerCase()) ?? []
   const titles = entry.kind === 'task' ? [] : [entry.manifest.en_name, entry.manifest.cn_name]
   const phrase = words.join(' ')
   const isKnownAs = (word: string): boolean =>

@@ -4,7 +4,7 @@ import { useTranslation } from 'react-i18next'
 import { isOnSpark } from '../api/algorithm-names.ts'
 import { useAlgorithmName, type Algorithms } from '../api/algorithms.ts'
 import { OperatorIcon } from '../ui/operator-icon.tsx'
-import { findEntries, idOfEntry, type PaletteEntry } from './palette-entries.ts'
+import { findEntries, idOfEntry, manifestOfEntry, type PaletteEntry } from './palette-entries.ts'
 import { findAdvice } from './palette-words.ts'
 import styles from './palette.module.css'
 
@@ -120,7 +120,7 @@ function Entry({
       // The second click of a double-click must not add another.
       onClick={({ detail }) => detail < 2 && onAdd()}
     >
-      <OperatorIcon algoName={idOfEntry(entry)} category={category} />
+      <OperatorIcon manifest={manifestOfEntry(entry)} category={category} />
       {name}
     </button>
   )

@@ -22,6 +22,7 @@ function engineManifest(
   [description, chineseDescription]: Titles,
   properties: Readonly<Record<string, ParamSpec>>,
   required: readonly string[],
+  palette: AlgorithmManifest['palette'] = {},
 ): AlgorithmManifest {
   return {
     manifest_version: 1,
@@ -35,6 +36,7 @@ function engineManifest(
     executor: 'local',
     deterministic: false,
     hidden: false,
+    palette,
     inputs: [],
     outputs: [],
     params: { type: 'object', properties, required },
@@ -52,6 +54,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
     ['Pauses without using a worker.', '暂停一段时间，不占用工作进程。'],
     { for: durationField(['Duration', '时长'], 'How long to wait.') },
     ['for'],
+    { icon: 'Hourglass', words: ['sleep', 'delay', 'pause', '延迟', '暂停'] },
   ),
   time: engineManifest(
     'wait_until',
@@ -63,6 +66,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
       for: durationField(['Then wait for', '之后再等待'], 'Added to the time.'),
     },
     ['until'],
+    { icon: 'AlarmClock' },
   ),
   approval: engineManifest(
     'approval',
@@ -79,6 +83,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
       }),
     },
     [],
+    { icon: 'UserCheck', words: ['approve', 'review', 'human', '审核', '人工'] },
   ),
   run: {
     ...engineManifest(
@@ -96,6 +101,7 @@ const engineManifests: Partial<Readonly<Record<FlowKind, AlgorithmManifest>>> = 
         ),
       },
       ['dag'],
+      { icon: 'CirclePlay', words: ['subdag', 'subworkflow', 'trigger dag', '子流程'] },
     ),
     outputs: tableOutputs,
   },

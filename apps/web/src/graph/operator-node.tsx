@@ -103,7 +103,7 @@ function OperatorBox({
       onPointerLeave={() => setHovered(false)}
     >
       <span className={styles['icon']}>
-        <OperatorIcon algoName={manifest?.algo_name} category={category} size={19} />
+        <OperatorIcon manifest={manifest} category={category} size={19} />
       </span>
       <div className={styles['texts']}>
         <div className={styles['heading']}>

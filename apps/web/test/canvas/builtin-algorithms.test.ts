@@ -3,7 +3,7 @@ import { algorithmCategories } from '@celeriac/dag'
 import { expect, test } from 'vitest'
 import { catalog } from '../../../../packages/dag/test/document/documents.ts'
 import { shortName } from '../../src/api/algorithm-names.ts'
-import { findEntries, idOfEntry } from '../../src/canvas/palette-entries.ts'
+import { findEntries, idOfEntry, manifestOfEntry } from '../../src/canvas/palette-entries.ts'
 import { findAdvice } from '../../src/canvas/palette-words.ts'
 import { listIn } from '../../src/document/json.ts'
 import { withHints } from '../../src/forms/builtin-hints.ts'
@@ -66,10 +66,16 @@ test.each([
 ])('the first hit for "%s" is %s', (search, name) => expect(found(search)[0]).toBe(`algo_local_${name}`))
 
 test('only twins share an icon, and none has the icon of custom algorithms', () => {
-  const names = new Set([...algorithms.keys(), ...found('')].filter((id) => id !== 'task').map(shortName))
+  const shown = findEntries(algorithms, { search: '' }).flatMap((entry) => manifestOfEntry(entry) ?? [])
+  const byName = new Map()
+  for (const manifest of [...algorithms.values(), ...shown]) {
+    const [name, icon] = [shortName(manifest.algo_name), chooseOperatorIcon({ manifest, category: 'train' })]
+    expect(byName.get(name) ?? icon).toBe(icon)
+    byName.set(name, icon)
+  }
   const icons = [
-    ...[...names].map((algoName) => chooseOperatorIcon({ algoName, category: 'train' })),
-    ...algorithmCategories.map((category) => chooseOperatorIcon({ algoName: 'algo_local_mine', category })),
+    ...byName.values(),
+    ...algorithmCategories.map((category) => chooseOperatorIcon({ manifest: undefined, category })),
   ]
   expect(new Set(icons).size).toBe(icons.length)
 })

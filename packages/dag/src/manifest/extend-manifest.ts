@@ -11,13 +11,13 @@ export function baseOfManifest(content: unknown): string | undefined {
 
 /**
  * A manifest laid over the one that it extends, as a JSON merge patch (RFC 7386): objects merge, null removes, all else
- * replaces. A `default` is taken as it is, since null is a usual one. The plain name and the
- * effects are not inherited. Python's registry does the same.
+ * replaces. A `default` is taken as it is, since null is a usual one. The plain name, the
+ * effects and the traits are not inherited. Python's registry does the same.
  */
 export function extendManifest(base: unknown, content: unknown): unknown {
   if (!isFields(content)) return content
   const { extends: _name, ...patch } = content
-  return patched(base, { plain_name: null, effects: null, ...patch })
+  return patched(base, { plain_name: null, effects: null, traits: null, ...patch })
 }
 
 function patched(base: unknown, patch: unknown): unknown {

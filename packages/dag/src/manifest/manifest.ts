@@ -17,6 +17,15 @@ export const algorithmCategories = [
 ] as const
 export type AlgorithmCategory = (typeof algorithmCategories)[number]
 
+const trait = z.enum([
+  'keeps_columns',
+  'keeps_cells',
+  'only_selects',
+  'only_transforms',
+  'by_value',
+  'mixes_rows',
+  'draws_rows',
+])
 const text = z.string().min(1)
 const portName = z.string().regex(/^[a-z][a-z0-9_]*$/)
 const portType = z.enum(portTypes)
@@ -74,6 +83,10 @@ export const manifestSchema = z.strictObject({
   effects: z.array(z.enum(effectKinds)).optional(),
   /** Left out of listings unless all algorithms are asked for. */
   hidden: z.boolean().default(false),
+  /** What it does to a table. `docs/guide/extending.md` defines each trait. */
+  traits: z.array(trait).optional(),
+  /** Its icon in the console, and further words that find it there. */
+  palette: z.strictObject({ icon: text.optional(), words: z.array(text).optional() }).optional(),
   inputs: z.array(inputPort).refine(isNumberedFromZero, numbering),
   outputs: z.array(outputPort).refine(isNumberedFromZero, numbering),
   /** JSON Schema (draft 2020-12) of the parameters. */

@@ -13,6 +13,14 @@ from .data.files.column_types import Column
 from .tabular.reading import ARROW_TYPES, convert, without_tokens
 
 EXAMPLE_LENGTH = 80
+# These keep their released values. The `traits` of manifests have replaced them.
+MIXING = ("sql", "join", "group_by", "pivot", "deduplicate", "sample", "model_predict")
+BY_VALUE = ("select_columns", "filter", "split_data", "sample", "pass_through", "cast", "fill_missing", "derive")
+BY_VALUE_FEATURES = ("standardize", "scale", "one_hot", "label_encode", "date_parts")
+DRAWING = ("split_data", "sample")
+ROW_SELECTORS = {
+    f"algo_{side}_{name}" for side in ("local", "dc") for name in ("split_data", "filter", "sample", "select_columns")
+} | {"algo_local_sort", "algo_local_deduplicate"}
 
 
 def share_logistic_loss(rows: int) -> AbstractContextManager[None]:

@@ -148,11 +148,13 @@ NAMES = {
         "imported.reasons": ["reason_of"],
     },
     "imported.pyfunc.model": {"imported.formats": ["read_pyfunc"]},
+    "preview.certainty": {"deprecated": ["BY_VALUE", "BY_VALUE_FEATURES", "DRAWING", "MIXING"]},
     "runner.operator_task": {"execution.attempt": ["RESULT_LIMIT_BYTES"]},
     "runtime.descendants": {"runtime.system": ["adopt_orphans"]},
     "runtime.limits": {"runtime.system": ["die_with_parent"], "runtime.heap": ["release_free_memory"]},
     "sdk.errors": {"sdk.runs": ["RunFailed"]},
     "serving": {"serving.loaded_deployments": ["LoadedDeployments", "WARM_UP_SIZES"]},
+    "serving.check.steps": {"deprecated": ["ROW_SELECTORS"]},
     "serving.deployments": {"artifacts.model_signature": ["output_signature", "signature", "signature_type"]},
     "spark.tables": {"spark.parquet": ["FEW_PARTS"]},
 }

@@ -72,18 +72,11 @@ const adding =
   (...names: readonly string[]): ColumnRule =>
   (before) => ({ columns: joined(before, names.map(made)), isExact: true })
 
-export const keepColumns: ColumnRule = (columns) => ({ columns, isExact: true })
 const guess: ColumnRule = (columns) => ({ columns, isExact: false })
 
 const rules = new Map<string, ColumnRule>([
   ['read_file', read],
   ['select_columns', select],
-  ['split_data', keepColumns],
-  ['filter', keepColumns],
-  ['pass_through', keepColumns],
-  ['write', keepColumns],
-  ['write_file', keepColumns],
-  ['write_dataset', keepColumns],
   ['fill_missing', fill],
   ['standardize', transform],
   ['label_encode', transform],
@@ -92,15 +85,12 @@ const rules = new Map<string, ColumnRule>([
   ['kmeans', adding('cluster')],
   ['dbscan', adding('cluster')],
   ['isolation_forest', adding('anomaly', 'anomaly_score')],
-  ['sample', keepColumns],
-  ['sort', keepColumns],
-  ['deduplicate', keepColumns],
   ['scale', transform],
   ['binning', transform],
   ['target_encode', targetEncode],
   ...Object.entries(preparationRules),
 ])
 
-/** `algo_dc_X` writes the same columns as `algo_local_X`. */
+/** `algo_dc_X` writes the same columns as `algo_local_X`. An algorithm with `keeps_columns` needs no rule. */
 export const columnRuleOf = (algoName: string): ColumnRule =>
   rules.get(algoName.replace(/^algo_(local|dc)_/, '')) ?? guess

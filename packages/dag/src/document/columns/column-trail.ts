@@ -3,7 +3,7 @@ import type { JsonObject } from '@celeriac/core'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
 import { canonicalParams } from '../../manifest/param-names.ts'
 import { lateBraces } from '../context/references.ts'
-import { columnRuleOf, keepColumns, type PortColumn, type PortColumns } from './column-rules.ts'
+import { columnRuleOf, type PortColumn, type PortColumns } from './column-rules.ts'
 
 export interface PortOf {
   readonly operator: string
@@ -63,10 +63,10 @@ function* walkBack(graph: ColumnGraph, output: PortOf | undefined) {
     const type = manifest?.outputs[port]?.type
     if (manifest === undefined || seen.has(operator) || (type !== 'Table' && type !== 'Model')) return
     seen.add(operator)
-    const { algo_name: algoName, inputs } = manifest
+    const { algo_name: algoName, inputs, traits = [] } = manifest
     const params = withDefaults(manifest, canonicalParams(manifest, graph.paramsOf(operator)))
     // A model stands for the table that it was fitted on.
-    const step = type === 'Table' && columnRuleOf(algoName) !== keepColumns ? [{ algoName, params }] : []
+    const step = type === 'Table' && !traits.includes('keeps_columns') ? [{ algoName, params }] : []
     yield { at, datasetId: datasetIn(manifest, params), step, later: { steps, hasTransform } }
     steps.unshift(...step)
     const sourceOf = (wanted: 'Table' | 'Transform'): PortOf | undefined =>

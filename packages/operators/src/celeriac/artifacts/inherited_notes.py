@@ -7,16 +7,10 @@ from typing import TYPE_CHECKING, Any
 
 from ..dataframes import frame_notes
 from ..dataframes.frame_notes import Note, Sidecar, drop_place, mark_lost, merge_notes
+from ..manifests.registry import find_traits
 
 if TYPE_CHECKING:
     from ..transforms import Transform
-
-# These move cells without changing them.
-_MOVING = {"split_data", "filter", "sample", "select_columns", "select_features", "append", "join"}
-_MOVING |= {"sort", "deduplicate"}
-# These change no columns but those of their transform.
-_TRANSFORMING = {"binning", "cast", "date_parts", "derive", "fill_missing", "label_encode", "one_hot", "pca", "scale"}
-_TRANSFORMING |= {"standardize", "target_encode", "tfidf"}
 
 
 def inherit_notes(
@@ -42,8 +36,9 @@ def inherit_notes(
                 found.setdefault(name + params["suffix"], [note])
             else:
                 found.setdefault(name, []).append(note)
-    changed = set() if kind in _MOVING else set(names)
-    if kind in _TRANSFORMING and transforms:
+    traits = find_traits(algo_name)
+    changed = set() if "keeps_cells" in traits else set(names)
+    if "only_transforms" in traits and transforms:
         changed = {name for transform in transforms for name in _list_changed(transform)}
     elif kind == "join" and params["how"] in ("right", "full"):
         changed = set(params["keys"])

@@ -95,6 +95,16 @@ def manifests(*, include_hidden: bool = False) -> list[dict[str, Any]]:
     return [found[name] for name in sorted(found) if include_hidden or not found[name].get("hidden")]
 
 
+def find_traits(algo_name: str) -> frozenset[str]:
+    """Runs none of the algorithm's code. An algorithm that is missing or broken on this machine has no traits."""
+    paths = (directory / f"{algo_name}.json" for directory in [BUILTIN_DIR, *user_directories()])
+    path = next((each for each in paths if each.is_file() and each.with_suffix(".py").is_file()), None)
+    try:
+        return frozenset(read_manifest(path).get("traits", ()) if path else ())
+    except AlgorithmNotFound:
+        return frozenset()
+
+
 def read_manifest(path: Path) -> dict[str, Any]:
     """The manifest in `path`. Raises AlgorithmNotFound when it is no JSON or names another algorithm."""
     try:
@@ -118,7 +128,7 @@ def _extended(manifest: dict[str, Any], directory: Path) -> dict[str, Any]:
     base = json.loads((directory / f"{name}.json").read_bytes())
     if "extends" in base:
         raise ValueError(f"extends: {name} extends another manifest itself")
-    return _patched(base, {"plain_name": None, "effects": None, **manifest, "extends": None})
+    return _patched(base, {"plain_name": None, "effects": None, "traits": None, **manifest, "extends": None})
 
 
 def _patched(base: Any, patch: Any) -> Any:

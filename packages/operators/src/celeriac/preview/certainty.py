@@ -9,16 +9,11 @@ from typing import Any, NamedTuple
 import pyarrow as pa
 
 from ..errors import InvalidInput, InvalidParams, OperatorError
+from ..manifests.registry import find_traits
 from ..tabular.columns import decoded
 from .row_wise import list_computed_columns
 
-# Their rows may not occur in a run: a join of samples has other gaps, and a sum over a sample is another sum.
-MIXING = ("sql", "join", "group_by", "pivot", "deduplicate", "sample", "model_predict")
-# Each value that they output comes from one value of the same column.
-BY_VALUE = ("select_columns", "filter", "split_data", "sample", "pass_through", "cast", "fill_missing", "derive")
-BY_VALUE_FEATURES = ("standardize", "scale", "one_hot", "label_encode", "date_parts")
-# A run draws other rows, so only a frequent value is sure to be among them.
-DRAWING = ("split_data", "sample")
+# With `draws_rows`, a run draws other rows, so only a frequent value is sure to be among them.
 FREQUENT_ROWS = 20
 # Whether these parameters are valid depends on the number of rows, or on their values.
 ROW_PARAMS = {"folds", "rows", "n_neighbors", "min_samples", "eps", "n_components", "pre_value", "criterion", "loss"}
@@ -63,15 +58,16 @@ def merge(inputs: Sequence[Certainty]) -> Certainty:
 def advance(
     before: Certainty, name: str, params: dict[str, Any], source: pa.Table | None, outputs: list[pa.Table]
 ) -> Certainty:
-    """The certainty after the built-in operator `name`, which has turned `source` into `outputs`."""
+    """The certainty after the algorithm `name`, which has turned `source` into `outputs`."""
     if not before.is_sample or source is None or not outputs:
         return before
     computed = list_computed_columns(params["query"]) if name == "sql" else None
     if computed is not None:  # It acts like a filter and a derive.
         name, params = "derive", {"expressions": [{"name": each} for each in computed]}
+    traits = find_traits(name if name.startswith("algo_") else f"algo_local_{name}")
     after = before._replace(
-        is_mixed=before.is_mixed or name in MIXING,
-        complete=list(_still_complete(before.complete, name, params, source, outputs)),
+        is_mixed=before.is_mixed or "mixes_rows" in traits,
+        complete=list(_still_complete(before.complete, traits, params, source, outputs)),
     )
     if name == "pivot":
         return after._replace(stems=(), has_open_names=params["names_from"] not in before.complete)
@@ -98,12 +94,12 @@ def _open_stems(before: Certainty, name: str, params: dict[str, Any], source: pa
 
 
 def _still_complete(
-    columns: Iterable[str], name: str, params: dict[str, Any], source: pa.Table, outputs: list[pa.Table]
+    columns: Iterable[str], traits: frozenset[str], params: dict[str, Any], source: pa.Table, outputs: list[pa.Table]
 ) -> Iterable[str]:
-    if name not in (*BY_VALUE, *BY_VALUE_FEATURES, "sort"):
+    if "by_value" not in traits:
         return
     replaced = {*(each["name"] for each in params.get("expressions") or ()), *(params.get("rename") or {}).values()}
-    least = FREQUENT_ROWS if name in DRAWING else 1
+    least = FREQUENT_ROWS if "draws_rows" in traits else 1
     for column in columns:
         if column in replaced or not all(column in table.column_names for table in (source, *outputs)):
             continue

@@ -88,10 +88,7 @@ class Step:
         if self._name in ("read_file", "read_sql"):
             return self._read()
         if self._name == "python" or not registry.is_builtin(ctx.algo_name):
-            result = run_attempt(self._task)
-            if self.certainty.is_sample:
-                self.certainty = self.certainty._replace(is_mixed=True, has_open_names=True, complete=())
-            return result
+            return self._run_user_code(ctx)
         reduced = reduce_effort(ctx)
         if self._name == "sample" and self.certainty.is_sample and reduced["rows"] is not None:
             reduced["rows"] = max(1, min(reduced["rows"], ctx.table(0).rows))
@@ -102,20 +99,31 @@ class Step:
         result = run_attempt(self._task | {"params": reduced})
         if is_reduced:
             self._mark_as_sample(ctx)
-        self._advance(ctx, result)
+        self._advance(ctx, result, self.given)
+        return result
+
+    def _run_user_code(self, ctx: Context) -> dict[str, Any]:
+        """A user's code may do anything to a sample that its traits do not rule out."""
+        result, traits = run_attempt(self._task), registry.find_traits(ctx.algo_name)
+        if "by_value" in traits and [port["type"] for port in self.manifest["inputs"]] == ["Table"]:
+            self._advance(ctx, result, {})  # Its parameters need not mean what built-in ones of the same name do.
+        elif self.certainty.is_sample:
+            self.certainty = self.certainty._replace(is_mixed=True, complete=())
+        if self.certainty.is_sample and "keeps_columns" not in traits:
+            self.certainty = self.certainty._replace(has_open_names=True)
         return result
 
     def _mark_as_sample(self, ctx: Context) -> None:
         if not self.certainty.is_sample:
             self.certainty = self.certainty._replace(is_sample=True, complete=ctx.table(0).schema.names)
 
-    def _advance(self, ctx: Context, result: dict[str, Any]) -> None:
+    def _advance(self, ctx: Context, result: dict[str, Any], given: dict[str, Any]) -> None:
         if not self.certainty.is_sample:
             return
         ports = [port for port in self.manifest["inputs"] if ctx.has_input(port["index"])]
         source = ctx.table(ports[0]["index"]).read() if ports and ports[0]["type"] == "Table" else None
         outputs = [TableArtifact(each["uri"]).read() for each in result["outputs"].values() if each["type"] == "Table"]
-        self.certainty = advance(self.certainty, self._name, self.given, source, outputs)
+        self.certainty = advance(self.certainty, self._name, given, source, outputs)
         if self._name == "model_predict" and self.given["class_probabilities"]:
             model, fitted = ctx.model(1).sidecar, self._inputs[-1]
             if fitted.is_sample and model.get("task") == "classification" and model["target"] not in fitted.complete:

@@ -24,6 +24,7 @@ from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..data.dataset_reading import serving_steps
 from ..errors import ArtifactNotFound
+from ..manifests.registry import find_traits
 from ..runtime.compat import zip
 from ..storage.commit import stored_task
 from ..tabular.columns import require
@@ -33,7 +34,7 @@ from ..transforms.base import Need
 from ..transforms.by_column import ColumnTransform
 from ..transforms.pca import Pca
 from ..transforms.python_step import PythonStep
-from .check.steps import ROW_SELECTORS, find_unserved_steps, find_untouched
+from .check.steps import find_unserved_steps, find_untouched
 from .kept_tokens import find_kept_tokens
 from .unknown_categories import UnknownCategories
 
@@ -192,7 +193,7 @@ def _list_foreign_steps(ancestors: list[Ancestor], shared: set[str]) -> list[Anc
         if each.sources
         and each.table.uri not in shared
         and len(each.table.transforms) <= len(each.sources[0].transforms)
-        and each.table.sidecar["created_by"]["algo_name"] not in ROW_SELECTORS
+        and "only_selects" not in find_traits(each.table.sidecar["created_by"]["algo_name"])
     ]
 
 

@@ -16,6 +16,7 @@ from ...artifacts.tables import TableArtifact
 from ...artifacts.transforms import apply_chain, read_transform
 from ...errors import ArtifactNotFound, InvalidInput
 from ...manifests.ports import PYTHON_STEP
+from ...manifests.registry import find_traits
 from ...preparing.preparation import family
 from ...tabular.columns import with_columns
 from ...transforms import FillMissing, Transform
@@ -23,10 +24,6 @@ from ...transforms.base import Need
 from ...transforms.python_step import PythonStep
 from .scores import largest_difference
 
-# These only choose rows or columns, so their output need not be compared with their input.
-ROW_SELECTORS = {
-    f"algo_{side}_{name}" for side in ("local", "dc") for name in ("split_data", "filter", "sample", "select_columns")
-} | {"algo_local_sort", "algo_local_deduplicate"}
 # A table that Spark wrote may not fit into the memory of a worker.
 MOST_SPARK_CELLS = 50_000_000
 SCORED_ROWS = 50
@@ -93,7 +90,7 @@ def _check_operator(
     is_stacked = maker["algo_name"] == "algo_local_append"
     if added and place.is_served:
         effects = [("fills", names, None) for step in added if (names := _forward_filled(step, place.needed))]
-    elif maker["algo_name"] in ROW_SELECTORS and not added:
+    elif "only_selects" in find_traits(maker["algo_name"]) and not added:
         effects = []
     else:
         rest = chain[len(table.transforms) :] if place.is_served else chain
