@@ -221,7 +221,7 @@ async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswe
   const body = route.body === undefined ? undefined : await route.body.read(request, deps.times)
   const address = clientAddress(request, deps.isBehindProxy)
   const input = new HandlerInput(exchange, { params, query, body, address })
-  if (route.takesWork !== true && route.audit === undefined) return route.handle(input, route.deps)
+  if (route.takesWork !== true && typeof route.audit !== 'object') return route.handle(input, route.deps)
   const { requestId } = exchange.response.locals
   // Routes that change something log the id of their request.
   const handle = async (): Promise<RouteAnswer> => route.handle(input, { requestId, ...route.deps })
@@ -252,7 +252,7 @@ async function recordChange(
   { params, answered, caller, address }: Change,
   trail: AuditTrail,
 ): Promise<void> {
-  if (audit === undefined) return
+  if (typeof audit !== 'object') return
   const answer = fieldsOf(answered.body)
   if (audit.isChange?.(answer) === false) return
   const target = audit.target(fieldsOf(params), answer)
@@ -260,6 +260,7 @@ async function recordChange(
     caller,
     address,
     action: audit.action,
+    text: audit.text,
     team: answered.team,
     target: typeof target === 'string' || typeof target === 'number' ? String(target) : null,
     details: audit.details?.(answer) ?? {},

@@ -14,20 +14,15 @@ export interface HealthDeps {
 }
 
 export const healthRoutes: readonly Route<HealthDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/healthz',
+  defineRoute('GET /healthz', {
     operationId: 'health',
     tag: 'service',
     summary: 'Liveness check. Does not check dependencies.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: healthSchema } },
-    errors: [],
     handle: (_input, { version }) => ({ status: 200, body: { status: 'ok', version } }),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/readyz',
+  defineRoute('GET /readyz', {
     operationId: 'readiness',
     tag: 'service',
     summary: 'Readiness check: the database and broker are available.',
@@ -36,21 +31,17 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
       200: { description: 'Ready', schema: readinessSchema },
       503: { description: 'Not ready; the checks say why', schema: readinessSchema },
     },
-    errors: [],
     async handle(_input, deps) {
       const { ready, checks } = await deps.readiness()
       return { status: ready ? 200 : 503, body: { ready, checks } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/metrics',
+  defineRoute('GET /metrics', {
     operationId: 'metrics',
     tag: 'service',
     summary: 'Metrics in the Prometheus text format. Requests from other machines need a token.',
     access: 'loopback',
     answers: { 200: { description: 'All metrics', contentType: 'text/plain' } },
-    errors: [],
     async handle(_input, { metrics }) {
       return {
         status: 200,
@@ -63,15 +54,12 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
 
 /** Apart from the others because it describes them all. */
 export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> =>
-  defineRoute({
-    method: 'get',
-    path: '/api/openapi.json',
+  defineRoute('GET /api/openapi.json', {
     operationId: 'openapi',
     tag: 'service',
     summary: 'This API as an OpenAPI 3.1 document.',
     access: 'viewer',
     answers: { 200: { description: 'The document', schema: jsonObjectSchema } },
-    errors: [],
     handle: (_input, { version, basePath }) => ({
       status: 200,
       body: openApiDocument(others(), version, basePath),

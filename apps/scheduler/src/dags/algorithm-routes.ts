@@ -10,16 +10,13 @@ export interface AlgorithmDeps {
 }
 
 export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/algorithms',
+  defineRoute('GET /api/v1/algorithms', {
     operationId: 'listAlgorithms',
     tag: 'algorithms',
     summary: 'The manifests of all algorithms: ports, parameters with defaults, names.',
     access: 'viewer',
     query: algorithmsQuerySchema,
     answers: { 200: { description: 'All manifests, by name', schema: algorithmListSchema } },
-    errors: [],
     handle: ({ query }, { algorithms }) => ({
       status: 200,
       body: {
@@ -31,15 +28,12 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
       },
     }),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/algorithms/validators.js',
+  defineRoute('GET /api/v1/algorithms/validators.js', {
     operationId: 'getAlgorithmValidators',
     tag: 'algorithms',
     summary: 'The compiled parameter schemas, for the console. The content may change in any release.',
     access: 'viewer',
     answers: { 200: { description: 'A JavaScript module', contentType: 'text/javascript' } },
-    errors: [],
     handle: ({ headers: asked }, { algorithms }) => {
       const headers = { 'content-type': 'text/javascript; charset=utf-8', vary: 'accept-encoding' }
       const code = streamValidators(algorithms)

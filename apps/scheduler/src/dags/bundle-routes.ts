@@ -27,14 +27,15 @@ const maxParts = {
 const uploaded = { schema: uploadedBundleSchema, location: 'The bundle' }
 
 export const bundleRoutes: readonly Route<BundleDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/bundles',
+  defineRoute('POST /api/v1/bundles', {
     operationId: 'uploadBundle',
     tag: 'dags',
     summary: 'Stores the files of Python operators; the same files again give the same id.',
     description: `A bundle has up to ${maxBundleFiles} files and ${maxBundleBytes / 1_048_576} MiB of JSON. A new one needs the role that \`CELERIAC_CODE_ROLE\` names.`,
     access: 'editor',
+    // A bundle is named by its content.
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(bundleBodySchema, { maxBytes: maxBundleBytes, maxParts }),
     answers: {
       201: { description: 'A new bundle', ...uploaded },
@@ -60,9 +61,7 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/bundles/{id}',
+  defineRoute('GET /api/v1/bundles/{id}', {
     operationId: 'getBundle',
     tag: 'dags',
     summary: 'The files of a bundle.',

@@ -15,7 +15,6 @@ import {
   requestRename,
   requestRestore,
 } from '@celeriac/workflows'
-import type { AuditAction } from '../http/audit-actions.ts'
 import { actorOf, nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type AuditSpec, type Route } from '../http/route.ts'
@@ -32,8 +31,9 @@ const ofOneDag = {
   answers: { 200: { description: 'The DAG', schema: changedDagSchema } },
 } as const
 
-const auditAs = (action: AuditAction): AuditSpec => ({
+const auditAs = (action: string, text: string): AuditSpec => ({
   action,
+  text,
   target: (_params, { name }) => name,
   details: ({ id, version, former_names: formerNames }) => ({
     dag_id: String(id),
@@ -42,7 +42,7 @@ const auditAs = (action: AuditAction): AuditSpec => ({
   }),
 })
 
-function chooseAuditAction({ change, schedule }: AppliedDagView): AuditAction | null {
+function chooseAuditAction({ change, schedule }: AppliedDagView): string | null {
   if (change === 'archived') return 'dag.archive'
   if (change === 'restored') return 'dag.restore'
   return change === 'orphaned' || (change === 'unchanged' && schedule?.change !== 'created')
@@ -51,14 +51,14 @@ function chooseAuditAction({ change, schedule }: AppliedDagView): AuditAction | 
 }
 
 export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/applies',
+  defineRoute('POST /api/v1/applies', {
     operationId: 'applyDags',
     tag: 'dags',
     summary: 'Checks the documents of a project together, and publishes all of them or none.',
     description: 'Their order does not matter. A request without documents archives nothing.',
     access: 'editor',
+    ownership: 'in_handler',
+    audit: 'in_handler',
     body: jsonBody(applyBodySchema, { maxBytes: maxProjectBytes }),
     answers: {
       200: {
@@ -90,14 +90,13 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await applyProject(request, openCodeGate({ caller, address }, deps), deps) }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/dags/{id}/rename', {
     ...ofOneDag,
-    method: 'post',
-    path: '/api/v1/dags/{id}/rename',
     operationId: 'renameDag',
     summary: 'Renames a DAG, with its versions, runs and schedules.',
     description: 'The former name still finds the DAG, but no document can be published under it.',
-    audit: auditAs('dag.rename'),
+    ownership: 'dag_change',
+    audit: auditAs('dag.rename', 'a DAG was renamed'),
     body: jsonBody(renameDagBodySchema),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_NAME', 'CONFLICT_DAG_IN_USE', 'CONFLICT_SCHEDULE_EXISTS'],
     async handle({ params, body }, deps) {
@@ -105,13 +104,12 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await requestRename(request, deps) }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/dags/{id}/archive', {
     ...ofOneDag,
-    method: 'post',
-    path: '/api/v1/dags/{id}/archive',
     operationId: 'archiveDag',
     summary: 'Disables the schedules of a DAG and refuses new runs. Its history stays.',
-    audit: auditAs('dag.archive'),
+    ownership: 'dag_change',
+    audit: auditAs('dag.archive', 'a DAG was archived'),
     body: jsonBody(archiveDagBodySchema, { optional: true }),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_IN_USE', 'STORE_CONFLICT'],
     async handle({ params, body, caller }, { store }) {
@@ -119,25 +117,23 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await requestArchive(request, store) }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/dags/{id}/restore', {
     ...ofOneDag,
-    method: 'post',
-    path: '/api/v1/dags/{id}/restore',
     operationId: 'restoreDag',
     summary: 'Restores an archived DAG. Its schedules continue with their next due time.',
-    audit: auditAs('dag.restore'),
+    ownership: 'dag_change',
+    audit: auditAs('dag.restore', 'an archived DAG was restored'),
     errors: ['NOT_FOUND_DAG', 'STORE_CONFLICT'],
     async handle({ params }, { store }) {
       return { status: 200, body: await requestRestore(params.id, store) }
     },
   }),
-  defineRoute({
+  defineRoute('DELETE /api/v1/dags/{id}', {
     ...ofOneDag,
-    method: 'delete',
-    path: '/api/v1/dags/{id}',
     operationId: 'deleteDag',
     summary: 'Deletes an archived DAG that no run, schedule or other DAG refers to.',
-    audit: auditAs('dag.delete'),
+    ownership: 'dag_change',
+    audit: auditAs('dag.delete', 'an archived DAG was deleted'),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_IN_USE'],
     async handle({ params }, { store }) {
       return { status: 200, body: await requestDeletion(params.id, store) }

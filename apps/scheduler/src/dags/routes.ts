@@ -46,9 +46,7 @@ export interface DagDeps extends CodeGateDeps, PreviewDeps {
 }
 
 export const dagRoutes: readonly Route<DagDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags',
+  defineRoute('POST /api/v1/dags', {
     operationId: 'registerDag',
     tag: 'dags',
     summary:
@@ -56,8 +54,10 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     description:
       "The last document published becomes the newest version, even if it equals an older one, and its schedule becomes the DAG's schedule.",
     access: 'editor',
+    ownership: 'in_handler',
     audit: {
       action: 'dag.register',
+      text: 'a DAG version was registered',
       target: (_params, { name }) => name,
       details: describePublication,
       isChange: (answer) => answer['dry_run'] !== true,
@@ -105,13 +105,13 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags/validate',
+  defineRoute('POST /api/v1/dags/validate', {
     operationId: 'validateDag',
     tag: 'dags',
     summary: 'Checks a DAG document and lists every problem; stores nothing.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     body: uncheckedDocumentBody,
     answers: {
       200: { description: 'The result, whether or not the document is valid', schema: validationSchema },
@@ -121,9 +121,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await validateFully(body, deps) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags/validate/data',
+  defineRoute('POST /api/v1/dags/validate/data', {
     operationId: 'previewDag',
     tag: 'dags',
     summary: 'Checks a DAG document by running it on a sample of rows; stores and changes nothing.',
@@ -131,6 +129,8 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       'A worker runs the operators that have no side effects, for up to 30 seconds. The audit log records the connections and queries.',
     access: 'editor',
     needsRead: true,
+    ownership: 'in_handler',
+    audit: 'in_handler',
     query: previewQuerySchema,
     body: uncheckedDocumentBody,
     answers: { 200: { description: 'The problems, and the columns at each port', schema: previewSchema } },
@@ -142,27 +142,24 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await previewDocument(body, { ...query, record }, codeGate, deps) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/dags',
+  defineRoute('GET /api/v1/dags', {
     operationId: 'listDags',
     tag: 'dags',
     summary: 'Lists DAGs with their newest version, newest first.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['dag', name],
     query: dagsQuerySchema,
     answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
-    errors: [],
     async handle({ query }, { store }) {
       return { status: 200, body: await listDagViews(given(query), store) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/dags/{id}',
+  defineRoute('GET /api/v1/dags/{id}', {
     operationId: 'getDag',
     tag: 'dags',
     summary: 'The newest version of a DAG, by id or name.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['dag', name],
     params: dagParams,
     answers: { 200: { description: 'The DAG version', schema: dagSchema } },
     errors: ['NOT_FOUND_DAG'],
@@ -173,9 +170,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/dags/{id}/versions',
+  defineRoute('GET /api/v1/dags/{id}/versions', {
     operationId: 'listDagVersions',
     tag: 'dags',
     summary: 'Lists the versions of a DAG, by id or name, newest first.',
@@ -196,13 +191,12 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/dags/{id}/versions/{version}',
+  defineRoute('GET /api/v1/dags/{id}/versions/{version}', {
     operationId: 'getDagVersion',
     tag: 'dags',
     summary: 'One version of a DAG, by id or name.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['dag', name],
     params: dagVersionParams,
     answers: { 200: { description: 'The DAG version', schema: dagSchema } },
     errors: ['NOT_FOUND_DAG'],
@@ -211,15 +205,15 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       return { status: 200, body: await showDag(dag, caller, deps.store) }
     },
   }),
-  defineRoute({
-    method: 'post',
+  defineRoute('POST /api/v1/dags/validate/columns', {
     // `/dags/columns` is the address of a DAG with that name.
-    path: '/api/v1/dags/validate/columns',
     operationId: 'findColumns',
     tag: 'dags',
     summary: 'The columns at the table ports of one operator of a document; nothing is run or stored.',
     description: 'The document may be unfinished: missing parameters and edges are allowed.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     query: operatorColumnsQuerySchema,
     body: uncheckedDocumentBody,
     answers: { 200: { description: 'The columns, by port', schema: operatorColumnsSchema } },

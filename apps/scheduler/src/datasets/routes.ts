@@ -33,15 +33,18 @@ export interface DatasetDeps extends ReceiveDeps {
 }
 
 export const datasetRoutes: readonly Route<DatasetDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/datasets',
+  defineRoute('POST /api/v1/datasets', {
     operationId: 'uploadDataset',
     tag: 'datasets',
     summary:
       'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
     access: 'editor',
-    audit: { action: 'dataset.upload', target: (_params, { id }) => id },
+    ownership: 'in_handler',
+    audit: {
+      action: 'dataset.upload',
+      text: 'a data set was uploaded or replaced',
+      target: (_params, { id }) => id,
+    },
     query: uploadQuerySchema,
     body: upload,
     answers: { 201: { description: 'The data set', schema: datasetSchema, location: 'The data set' } },
@@ -64,27 +67,24 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/datasets',
+  defineRoute('GET /api/v1/datasets', {
     operationId: 'listDatasets',
     tag: 'datasets',
     summary: 'Lists data sets, newest first.',
     access: 'viewer',
+    showsOwner: ({ id }) => ['dataset', id],
     query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of data sets', schema: datasetPageSchema } },
-    errors: [],
     async handle({ query }, { store }) {
       return { status: 200, body: pageView(await store.listDatasets(given(query)), datasetView) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/datasets/{id}',
+  defineRoute('GET /api/v1/datasets/{id}', {
     operationId: 'getDataset',
     tag: 'datasets',
     summary: 'A data set: where it is, its size and its columns.',
     access: 'viewer',
+    showsOwner: ({ id }) => ['dataset', id],
     params: datasetParams,
     answers: { 200: { description: 'The data set', schema: datasetSchema } },
     errors: ['NOT_FOUND_DATASET'],
@@ -92,9 +92,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       return { status: 200, body: datasetView(await findDataset(params.id, store)) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/datasets/{id}/preview',
+  defineRoute('GET /api/v1/datasets/{id}/preview', {
     operationId: 'previewDataset',
     tag: 'datasets',
     summary: 'The first rows of a data set, and what its columns hold: frequent values, histograms.',
@@ -114,9 +112,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       return { status: 200, body: { ...preview, rows: preview.rows.slice(0, query.rows) } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/datasets/{id}/readers',
+  defineRoute('GET /api/v1/datasets/{id}/readers', {
     operationId: 'getDatasetReaders',
     tag: 'datasets',
     summary: 'The DAGs and schedules that read a data set.',
@@ -129,14 +125,13 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       return { status: 200, body: await findDatasetReaders(id, deps) }
     },
   }),
-  defineRoute({
-    method: 'delete',
-    path: '/api/v1/datasets/{id}',
+  defineRoute('DELETE /api/v1/datasets/{id}', {
     operationId: 'deleteDataset',
     tag: 'datasets',
     summary: 'Removes a data set. Its file is kept while another data set or a run uses it.',
     access: 'editor',
-    audit: { action: 'dataset.delete', target: ({ id }) => id },
+    ownership: 'dataset',
+    audit: { action: 'dataset.delete', text: 'a data set was removed', target: ({ id }) => id },
     params: datasetParams,
     answers: { 200: { description: 'The removed data set', schema: removedDatasetSchema } },
     errors: ['NOT_FOUND_DATASET'],

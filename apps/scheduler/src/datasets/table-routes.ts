@@ -21,13 +21,12 @@ import { findDataset } from './routes.ts'
 
 type Deps = MaterializeDeps & { readonly store: Store }
 
-const shared = { method: 'get', tag: 'datasets', access: 'viewer', params: datasetParams } as const
+const shared = { tag: 'datasets', access: 'viewer', params: datasetParams } as const
 const errors = ['NOT_FOUND_DATASET', ...tableQueryErrors] as const
 
 export const datasetTableRoutes: readonly Route<Deps>[] = [
-  defineRoute({
+  defineRoute('GET /api/v1/datasets/{id}/rows', {
     ...shared,
-    path: '/api/v1/datasets/{id}/rows',
     operationId: 'getDatasetRows',
     summary: 'A page of the rows of a data set, optionally sorted and filtered.',
     query: tableRowsQuerySchema,
@@ -38,9 +37,8 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
       return { status: 200, body: await queryTable(table, { kind: 'rows', ...query }, deps) }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/datasets/{id}/chart', {
     ...shared,
-    path: '/api/v1/datasets/{id}/chart',
     operationId: 'getDatasetChart',
     summary: 'A chart of one or two columns of a data set, over all rows that match the filter.',
     query: tableChartQuerySchema,
@@ -51,9 +49,8 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
       return { status: 200, body: await queryTable(table, { kind: 'chart', ...query }, deps) }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/datasets/{id}/export', {
     ...shared,
-    path: '/api/v1/datasets/{id}/export',
     operationId: 'exportDataset',
     summary: 'Prepares the download of a data set without sending it.',
     description: exportDescription,
@@ -66,9 +63,8 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
       return { status: 200, body: { file_name: nameExport(name, query.format) } }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/datasets/{id}/download', {
     ...shared,
-    path: '/api/v1/datasets/{id}/download',
     operationId: 'downloadDataset',
     summary: 'A data set as a CSV, Excel or Parquet file, optionally sorted and filtered.',
     query: tableExportQuerySchema,

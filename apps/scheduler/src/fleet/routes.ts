@@ -32,46 +32,44 @@ export interface FleetDeps extends ConnectionCheckDeps {
 
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
 const ok = async (body: Promise<unknown>) => ({ status: 200, body: await body })
-const read = { method: 'get', tag: 'fleet', access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
-const change = { method: 'post', tag: 'fleet', access: 'admin' } as const
+const read = { tag: 'fleet', access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
+const change = { tag: 'fleet', access: 'admin' } as const
 const queueErrors = ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'] as const
 const ofWorker = { ...read, params: api.workerParamsSchema, query: api.workerQuerySchema }
 
 export const fleetRoutes: readonly Route<FleetDeps>[] = [
-  defineRoute({
+  defineRoute('GET /api/v1/workers', {
     ...read,
-    path: '/api/v1/workers',
     operationId: 'listWorkers',
     summary: 'Lists the workers on both brokers, including Python Celery workers.',
     answers: { 200: { description: 'All recently seen workers', schema: api.workerListSchema } },
     errors: [],
     handle: (_input, { fleet }) => ok(listWorkers(fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/workers/{worker}', {
     ...ofWorker,
-    path: '/api/v1/workers/{worker}',
     operationId: 'getWorker',
     summary: 'Asks a worker for its statistics, its registered tasks and the tasks that it holds.',
     answers: { 200: { description: 'Its state and its answers', schema: api.workerDetailsSchema } },
     handle: ({ params, query, caller }, { fleet }) =>
       ok(inspectWorker({ ...params, ...query }, toReader(caller), fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/workers/{worker}/settings', {
     ...ofWorker,
-    path: '/api/v1/workers/{worker}/settings',
     operationId: 'getWorkerSettings',
     summary: 'Asks a worker for its Celery settings. Values that could be secrets are withheld.',
     access: 'admin',
     answers: { 200: { description: 'The settings', schema: api.workerSettingsSchema } },
     handle: ({ params, query }, { fleet }) => ok(readWorkerSettings({ ...params, ...query }, fleet)),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/worker-commands', {
     ...change,
-    path: '/api/v1/worker-commands',
     operationId: 'controlWorkers',
     summary: 'Sends a remote control command to workers, and waits up to 5 seconds for their answers.',
+    ownership: 'admin',
     audit: {
       action: 'worker.control',
+      text: 'a remote control command was sent to workers',
       isChange: (answer) => listAddressed(answer).length > 0,
       target: (_params, answer) =>
         listAddressed(answer).length === 1 ? listAddressed(answer)[0]?.worker : null,
@@ -88,21 +86,21 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     errors: ['CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
     handle: ({ body }, { fleet }) => ok(controlWorkers(body, fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/queues', {
     ...read,
-    path: '/api/v1/queues',
     operationId: 'listQueues',
     summary: 'Lists the queues that the engine, workers, DAGs, schedules and recorded calls name.',
     answers: { 200: { description: 'All queues', schema: api.queueListSchema } },
     handle: (_input, { fleet }) => ok(listQueues(fleet)),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/queues/purge', {
     ...change,
-    path: '/api/v1/queues/purge',
     operationId: 'purgeQueue',
     summary: 'Deletes the messages that wait in a queue of plain tasks, or all parked messages of a broker.',
+    ownership: 'admin',
     audit: {
       action: 'queue.purge',
+      text: 'the waiting messages of a queue were deleted',
       target: (_params, { queue }) => queue,
       details: ({ broker, messages }) => ({ broker: String(broker), messages: Number(messages) }),
     },
@@ -111,9 +109,8 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     errors: ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
     handle: ({ body }, { fleet }) => ok(purgeQueue(body, fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/queues/counts', {
     ...read,
-    path: '/api/v1/queues/counts',
     operationId: 'countQueue',
     summary: 'Counts the calls in a queue of plain tasks, and waits a second for the answers of workers.',
     query: api.queueQuerySchema,
@@ -121,45 +118,45 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     errors: queueErrors,
     handle: ({ query }, { fleet }) => ok(countQueue(query, fleet)),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/queues/pause', {
     ...change,
-    path: '/api/v1/queues/pause',
     operationId: 'pauseQueue',
     summary: 'Pauses a queue of plain tasks until it is resumed, also for workers that start later.',
-    audit: { action: 'queue.pause', target: (_params, { queue }) => queue },
+    ownership: 'admin',
+    audit: { action: 'queue.pause', text: 'a queue was paused', target: (_params, { queue }) => queue },
     body: jsonBody(api.queueBodySchema),
     answers: { 200: { description: 'The queue is paused', schema: api.queuePauseSchema } },
     errors: queueErrors,
     handle: ({ body }, { fleet }) => ok(setQueuePaused(body, true, fleet)),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/queues/resume', {
     ...change,
-    path: '/api/v1/queues/resume',
     operationId: 'resumeQueue',
     summary: 'Lets workers start the calls of a paused queue again.',
-    audit: { action: 'queue.resume', target: (_params, { queue }) => queue },
+    ownership: 'admin',
+    audit: { action: 'queue.resume', text: 'a queue was resumed', target: (_params, { queue }) => queue },
     body: jsonBody(api.queueBodySchema),
     answers: { 200: { description: 'The queue is resumed', schema: api.queuePauseSchema } },
     errors: queueErrors,
     handle: ({ body }, { fleet }) => ok(setQueuePaused(body, false, fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/parked-messages', {
     ...read,
-    path: '/api/v1/parked-messages',
     operationId: 'listParkedMessages',
     summary: 'Lists parked messages without removing them.',
     query: api.parkedQuerySchema,
     answers: { 200: { description: 'The first parked messages', schema: api.parkedListSchema } },
     handle: ({ query, caller }, { fleet }) => ok(listParked(query.limit, toReader(caller), fleet)),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/parked-messages/replay', {
     ...change,
-    path: '/api/v1/parked-messages/replay',
     operationId: 'replayParkedMessages',
     summary: 'Sends parked messages back to their original queues.',
     access: 'editor',
+    ownership: 'parked_messages',
     audit: {
       action: 'parked.replay',
+      text: 'parked messages were sent back to their queues',
       isChange: ({ replayed }) => replayed !== 0,
       target: () => null,
       details: ({ replayed }) => ({ messages: Number(replayed) }),
@@ -169,35 +166,31 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     errors: ['BROKER_UNAVAILABLE'],
     handle: ({ body }, { fleet }) => ok(replayParked(body, fleet)),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/partitions', {
     ...read,
-    path: '/api/v1/partitions',
     operationId: 'listPartitions',
     summary: "Lists the engine's partitions with their schedulers and open runs.",
     answers: { 200: { description: 'All partitions', schema: api.partitionListSchema } },
     errors: [],
     handle: (_input, { fleet }) => ok(listPartitions(fleet)),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/connections',
+  defineRoute('GET /api/v1/connections', {
     operationId: 'listConnections',
     tag: 'fleet',
     summary: 'Lists the connections of the live workers, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All connections', schema: api.connectionListSchema } },
-    errors: [],
     handle: (_input, { workers }) => ({ status: 200, body: { items: listConnections(workers()) } }),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/connections/check',
+  defineRoute('POST /api/v1/connections/check', {
     operationId: 'checkConnections',
     tag: 'fleet',
     summary: 'Tries each connection from every worker that has it, and waits for the results.',
     access: 'editor',
+    ownership: 'in_handler',
     audit: {
       action: 'connection.check',
+      text: 'workers were asked to try their connections',
       target: (_params, answer) =>
         [...new Set(api.connectionCheckSchema.parse(answer).items.map(({ name }) => name))].join(','),
     },

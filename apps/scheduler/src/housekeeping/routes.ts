@@ -10,16 +10,12 @@ import { defineRoute, type Route } from '../http/route.ts'
 import type { Retention } from './retention.ts'
 import { countsView } from './retention-metrics.ts'
 
-const path = '/api/v1/retention'
-
 export interface RetentionRouteDeps {
   readonly retention: Pick<Retention, 'policy' | 'state' | 'preview' | 'startNow'>
 }
 
 export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path,
+  defineRoute('GET /api/v1/retention', {
     operationId: 'getRetention',
     tag: 'service',
     summary:
@@ -39,9 +35,7 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
       return { status: 200, body }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: `${path}/preview`,
+  defineRoute('GET /api/v1/retention/preview', {
     operationId: 'previewRetention',
     tag: 'service',
     summary:
@@ -70,14 +64,17 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
       return { status: 200, body }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/retention', {
     operationId: 'startRetention',
     tag: 'service',
     summary: 'Starts a retention pass now instead of within the hour. `GET` reports when it is done.',
     access: 'admin',
-    audit: { action: 'retention.start', target: () => null },
+    ownership: 'admin',
+    audit: {
+      action: 'retention.start',
+      text: 'old runs, logs and artifacts were deleted manually',
+      target: () => null,
+    },
     answers: { 202: { description: 'A pass is in progress', schema: retentionStartedSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { retention }) {

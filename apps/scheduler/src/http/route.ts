@@ -1,9 +1,8 @@
-import type { AppError, ErrorCode, JsonObject, Role } from '@celeriac/core'
+import type { AppError, ErrorCode, JsonObject, OwnedKind, Role } from '@celeriac/core'
 import type { BodyReader } from '@celeriac/runtime/http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { z } from 'zod'
 import type { Caller } from './caller.ts'
-import type { AuditAction } from './audit-actions.ts'
 import type { ErrorForm } from './error-form.ts'
 
 /**
@@ -11,6 +10,33 @@ import type { ErrorForm } from './error-form.ts'
  * answers this machine without a token, others as viewers. There is no default: a route that does not say does not compile.
  */
 export type Access = 'public' | 'loopback' | Role
+
+/**
+ * Whose objects a writing route may change. Most rules name a check in `teams/ownership-rules.ts`, which runs before the
+ * handler. `in_handler`: the handler finds the objects, and checks them with its `teamGuard`.
+ * `unowned`: the route changes nothing that a team owns. `admin`: it is only for admins of the installation.
+ */
+export type OwnershipRule =
+  | 'dag'
+  | 'dag_change'
+  | 'run'
+  | 'rerun'
+  | 'schedule'
+  | 'schedule_trigger'
+  | 'dataset'
+  | 'model'
+  | 'task_queue'
+  | 'task_retry'
+  | 'parked_messages'
+  | 'iris'
+  | 'in_handler'
+  | 'unowned'
+  | 'admin'
+
+/** Names the owned object that an answer, or an item of its page, shows. */
+export type Identify = (
+  view: Readonly<Record<string, unknown>>,
+) => readonly [kind: OwnedKind | undefined, name: unknown]
 
 export interface RouteInput<P, Q, B> {
   readonly params: P
@@ -29,7 +55,9 @@ export interface RouteInput<P, Q, B> {
 
 /** Of a route that takes changes: what the audit log says when one was made. */
 export interface AuditSpec {
-  readonly action: AuditAction
+  readonly action: string
+  /** Explains the action. A test compares it with `docs/reference/operations.md`. */
+  readonly text: string
   /** False if the request changed nothing, as in a dry run. Default: true. */
   isChange?(answer: Readonly<Record<string, unknown>>): boolean
   /** Id or name of what was changed. */
@@ -99,9 +127,6 @@ export interface GivenUrl {
 }
 
 export interface RouteSpec<P, Q, B, D> {
-  readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
-  /** OpenAPI form: `/api/v1/runs/{id}`. */
-  readonly path: string
   /** Other spellings of the path. The OpenAPI document leaves them out. */
   readonly alsoAt?: readonly string[]
   readonly operationId: string
@@ -123,7 +148,7 @@ export interface RouteSpec<P, Q, B, D> {
   readonly body?: BodyReader<B>
   readonly answers: Readonly<Record<number, AnswerSpec>>
   /** Codes that this route may answer beyond those that any route may. */
-  readonly errors: readonly ErrorCode[]
+  readonly errors?: readonly ErrorCode[]
   /** What errors look like; default: problem details. */
   readonly errorForm?: ErrorForm
   /**
@@ -144,13 +169,33 @@ export interface RouteSpec<P, Q, B, D> {
    * query are as they were given, not checked yet.
    */
   readonly overload?: (given: GivenUrl, deps: D) => AppError | null
-  /** Left out where nothing is changed, and where the service behind the route records by itself. */
-  readonly audit?: AuditSpec
   readonly handle: (input: RouteInput<P, Q, B>, deps: D) => Promise<RouteAnswer> | RouteAnswer
 }
 
+interface ReadingSpec {
+  /** Adds `team` to the answer when there are several teams. */
+  readonly showsOwner?: Identify
+}
+
+/** Every method but GET must declare both. There are no defaults. */
+interface WritingSpec {
+  readonly ownership: OwnershipRule
+  /** `in_handler`: the handler or its service records by itself. `no_change`: there is nothing to record. */
+  readonly audit: AuditSpec | 'in_handler' | 'no_change'
+}
+
+type Method = 'get' | 'post' | 'put' | 'patch' | 'delete'
+
+/** A method and a path in OpenAPI form: `GET /api/v1/runs/{id}`. */
+type Endpoint = `${Uppercase<Method>} ${string}`
+
 /** A row of the route table, with the types of its input forgotten. `D` is the dependencies that its handler needs. */
-export type Route<D = never> = RouteSpec<unknown, unknown, unknown, D>
+export interface Route<D = never>
+  extends RouteSpec<unknown, unknown, unknown, D>, ReadingSpec, Partial<WritingSpec> {
+  readonly method: Method
+  readonly path: string
+  readonly errors: readonly ErrorCode[]
+}
 
 /** A route with the dependencies of its feature. */
 export interface BoundRoute extends Route<object> {
@@ -158,8 +203,13 @@ export interface BoundRoute extends Route<object> {
 }
 
 /** Ties the schemas of a route to its handler's types. `D` comes from the type of the list that the route is in. */
-export function defineRoute<D, P = undefined, Q = undefined, B = undefined>(
-  spec: RouteSpec<P, Q, B, NoInfer<D>>,
+export function defineRoute<D, E extends Endpoint, P = undefined, Q = undefined, B = undefined>(
+  endpoint: E,
+  spec: RouteSpec<P, Q, B, NoInfer<D>> & (E extends `GET ${string}` ? ReadingSpec : WritingSpec),
 ): Route<D> {
-  return spec as unknown as Route<D>
+  const [method = '', path] = endpoint.split(' ')
+  const route = { errors: [], ...spec, method: method.toLowerCase(), path } as unknown as Route<D>
+  if (route.method !== 'get' && (route.ownership === undefined || route.audit === undefined))
+    throw new TypeError(`the route ${endpoint} may change something, so it must declare ownership and audit`)
+  return route
 }

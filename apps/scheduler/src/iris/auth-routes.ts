@@ -15,19 +15,18 @@ import { known, type AccountDeps } from '../accounts/routes/auth.ts'
 import type { Login } from '../accounts/accounts.ts'
 import { actorOf, type Caller } from '../http/caller.ts'
 
-const path = '/api/auth'
 const maxBytes = 262_144
 const form = { tag: 'articles', errorForm: articlesForm } as const
 
 /** Accounts as the articles' clients know them: the same users and tokens as those of `/api/v1/auth`. */
 export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
-  defineRoute({
+  defineRoute('POST /api/auth/register', {
     ...form,
-    method: 'post',
-    path: `${path}/register`,
     operationId: 'registerArticles',
     summary: 'Creates an account and logs in, if `CELERIAC_REGISTRATION` is `open`.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(articlesRegisterBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The user and a token', schema: articlesLoginSchema } },
     errors: ['AUTH_FORBIDDEN', 'AUTH_THROTTLED', 'CONFLICT_USER_EXISTS'],
@@ -35,13 +34,13 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
       return { status: 200, body: articlesLoginView(await accounts.registerAndLogin(body, { address })) }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/auth/login_extend', {
     ...form,
-    method: 'post',
-    path: `${path}/login_extend`,
     operationId: 'loginArticles',
     summary: 'Exchanges a name and password for a token that expires after 12 hours.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(articlesLoginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The user and a token', schema: articlesLoginSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
@@ -49,54 +48,48 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
       return { status: 200, body: articlesLoginView(await accounts.login(body, { address })) }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/auth/user', {
     ...form,
-    method: 'get',
-    path: `${path}/user`,
     operationId: 'userArticles',
     summary: "Returns the owner of the request's token.",
     access: 'viewer',
     answers: { 200: { description: 'The user', schema: articlesUserSchema } },
-    errors: [],
     handle: ({ caller }) => ({ status: 200, body: articlesUserView(known(caller)) }),
   }),
-  defineRoute({
+  defineRoute('POST /api/auth/login/', {
     ...form,
-    method: 'post',
-    path: `${path}/login/`,
     operationId: 'renewArticlesToken',
     summary: 'Issues another token to a logged-in user; both stay valid.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     answers: { 200: { description: 'The token', schema: articlesTokenSchema } },
-    errors: [],
     async handle({ caller, address }, { accounts }) {
       const { token, expiresAt } = await accounts.loginAgain(known(caller), { address })
       return { status: 200, body: { expiry: isoOf(expiresAt), token } }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/auth/logout/', {
     ...form,
-    method: 'post',
-    path: `${path}/logout/`,
     operationId: 'logoutArticles',
     summary: 'Revokes the token that the request is sent with.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     answers: { 204: { description: 'The token is revoked' } },
-    errors: [],
     async handle({ caller, address }, { accounts }) {
       await accounts.logout(known(caller), { address })
       return { status: 204 }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/auth/logoutall/', {
     ...form,
-    method: 'post',
-    path: `${path}/logoutall/`,
     operationId: 'logoutAllArticles',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     answers: { 204: { description: 'The logins are ended' } },
-    errors: [],
     async handle({ caller, address }, { accounts }) {
       await accounts.logoutAll(known(caller), { address })
       return { status: 204 }

@@ -13,15 +13,15 @@ import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import type { IrisTable } from './iris-table.ts'
 
 const form = { tag: 'articles', errorForm: articlesForm } as const
-const list = { ...form, path: '/api/iris/', alsoAt: ['/api/iris.json'] } as const
+const list = { ...form, alsoAt: ['/api/iris.json'] } as const
 const one = {
   ...form,
-  path: '/api/iris/{id}/',
   // Whatever is no number of a row is the number of none: 404, as in the articles.
   params: z.object({ id: z.string().describe('Number of the row; `.json` may follow.') }),
 } as const
 const targetOf = ({ id }: Readonly<Record<string, unknown>>): number | null =>
   typeof id === 'string' ? irisIdOf(id) : null
+const rowChanged = { action: 'iris.update', text: 'a row of the iris table was changed' }
 const theRow = { description: 'The row', schema: irisSchema }
 
 export interface IrisTableDeps {
@@ -29,29 +29,30 @@ export interface IrisTableDeps {
 }
 
 export const irisRoutes: readonly Route<IrisTableDeps>[] = [
-  defineRoute({
+  defineRoute('GET /api/iris/', {
     ...list,
-    method: 'get',
     operationId: 'listIris',
     summary: 'All rows of the iris table, oldest first.',
     description: `Not paginated: the table holds at most ${maxIrisRows} rows.`,
     access: 'viewer',
     answers: { 200: { description: 'The rows', schema: irisListSchema } },
-    errors: [],
     async handle(_input, { irisTable }) {
       return { status: 200, body: (await irisTable.listIris()).map(irisView) }
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/iris/', {
     ...list,
-    method: 'post',
     operationId: 'createIris',
     summary: 'Adds a row to the iris table.',
     access: 'editor',
-    audit: { action: 'iris.create', target: (_params, { id }) => id },
+    ownership: 'iris',
+    audit: {
+      action: 'iris.create',
+      text: 'a row was added to the iris table',
+      target: (_params, { id }) => id,
+    },
     body: jsonBody(irisBodySchema),
     answers: { 201: theRow },
-    errors: [],
     async handle({ body }, { irisTable }) {
       const row = await irisTable.createIris(newIris(body), { maxRows: maxIrisRows })
       if (row !== null) return { status: 201, body: irisView(row) }
@@ -60,9 +61,8 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
       ])
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/iris/{id}/', {
     ...one,
-    method: 'get',
     operationId: 'getIris',
     summary: 'A row of the iris table.',
     access: 'viewer',
@@ -74,37 +74,37 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
       return { status: 200, body: irisView(row) }
     },
   }),
-  defineRoute({
+  defineRoute('PUT /api/iris/{id}/', {
     ...one,
-    method: 'put',
     operationId: 'putIris',
     summary: 'Changes a row of the iris table; an omitted category is unchanged.',
     access: 'editor',
-    audit: { action: 'iris.update', target: targetOf },
+    ownership: 'iris',
+    audit: { ...rowChanged, target: targetOf },
     body: jsonBody(irisBodySchema),
     answers: { 200: theRow },
     errors: ['NOT_FOUND_IRIS'],
     handle: ({ params, body }, deps) => change(params.id, body, deps),
   }),
-  defineRoute({
+  defineRoute('PATCH /api/iris/{id}/', {
     ...one,
-    method: 'patch',
     operationId: 'patchIris',
     summary: 'Changes a row of the iris table; omitted fields are unchanged.',
     access: 'editor',
-    audit: { action: 'iris.update', target: targetOf },
+    ownership: 'iris',
+    audit: { ...rowChanged, target: targetOf },
     body: jsonBody(irisPatchSchema),
     answers: { 200: theRow },
     errors: ['NOT_FOUND_IRIS'],
     handle: ({ params, body }, deps) => change(params.id, body, deps),
   }),
-  defineRoute({
+  defineRoute('DELETE /api/iris/{id}/', {
     ...one,
-    method: 'delete',
     operationId: 'deleteIris',
     summary: 'Removes a row of the iris table.',
     access: 'editor',
-    audit: { action: 'iris.delete', target: targetOf },
+    ownership: 'iris',
+    audit: { action: 'iris.delete', text: 'a row of the iris table was removed', target: targetOf },
     answers: { 204: { description: 'It is gone' } },
     errors: ['NOT_FOUND_IRIS'],
     async handle({ params }, { irisTable }) {

@@ -41,16 +41,19 @@ const answerOf = (status: number, body: unknown, deps: IrisModelDeps): RouteAnsw
 })
 
 export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
-  defineRoute({
+  defineRoute('POST /api/train', {
     ...form,
-    method: 'post',
-    path: '/api/train',
     operationId: 'trainIris',
     summary: 'Clusters the rows of the iris table as they are now, in the background.',
     description:
       'The training is a run like any other: its id is the id of the task. When it succeeds, its model is the one that `POST /api/predict` uses.',
     access: 'editor',
-    audit: { action: 'iris.train', target: (_params, answer) => answer['train_task_id'] },
+    ownership: 'iris',
+    audit: {
+      action: 'iris.train',
+      text: 'a training on the iris table was started',
+      target: (_params, answer) => answer['train_task_id'],
+    },
     body: jsonBody(irisTrainBodySchema),
     answers: {
       201: { description: 'The training was accepted', schema: perhapsDouble(irisTrainStartedSchema) },
@@ -62,10 +65,8 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
       return answerOf(201, { train_task_id: await startIrisTraining(training, deps) }, deps)
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/train', {
     ...form,
-    method: 'get',
-    path: '/api/train',
     operationId: 'getIrisTraining',
     summary: 'Returns the state of a training task and, once it has succeeded, its rows and their clusters.',
     access: 'viewer',
@@ -79,14 +80,14 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
       return answerOf(200, await irisTrainingView(run, deps.artifacts), deps)
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/predict', {
     ...form,
-    method: 'post',
-    path: '/api/predict',
     operationId: 'predictIris',
     summary: 'Predicts the cluster of a flower with the most recently trained model.',
     description: 'With `CELERIAC_COMPAT_DOUBLE_JSON` the status is 201.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     predictionTokens: () => irisModel,
     query: timeoutQuery,
     body: questionBody(irisPredictBodySchema, maxJsonBytes),

@@ -38,14 +38,17 @@ export interface ModelChangeDeps {
 
 /** All answer what is then; the same change again answers the same. */
 export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
-  defineRoute({
-    method: 'put',
-    path: '/api/v1/models/{name}/aliases/{alias}',
+  defineRoute('PUT /api/v1/models/{name}/aliases/{alias}', {
     operationId: 'setModelAlias',
     tag: 'models',
     summary: 'Points an alias at a version.',
     access: 'editor',
-    audit: { action: 'model.alias_set', target: aliasTarget },
+    ownership: 'model',
+    audit: {
+      action: 'model.alias_set',
+      text: 'an alias was pointed at a version of a model',
+      target: aliasTarget,
+    },
     params: newModelAliasParams,
     body: jsonBody(setAliasBodySchema),
     answers,
@@ -58,15 +61,14 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       )
     },
   }),
-  defineRoute({
-    method: 'delete',
-    path: '/api/v1/models/{name}/aliases/{alias}',
+  defineRoute('DELETE /api/v1/models/{name}/aliases/{alias}', {
     operationId: 'removeModelAlias',
     tag: 'models',
     summary: 'Removes an alias; the version is kept.',
     description: 'Without a champion the newest version that is not archived serves.',
     access: 'editor',
-    audit: { action: 'model.alias_remove', target: aliasTarget },
+    ownership: 'model',
+    audit: { action: 'model.alias_remove', text: 'an alias of a model was removed', target: aliasTarget },
     params: modelAliasParams,
     answers,
     errors: ['NOT_FOUND_MODEL'],
@@ -74,15 +76,18 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       return changed(deps, deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }))
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/models/{name}/promote',
+  defineRoute('POST /api/v1/models/{name}/promote', {
     operationId: 'promoteModel',
     tag: 'models',
     summary: 'Makes a version the champion, which serves requests by default.',
     description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends.`,
     access: 'editor',
-    audit: { action: 'model.promote', target: ({ name }) => name },
+    ownership: 'model',
+    audit: {
+      action: 'model.promote',
+      text: 'a version of a model was made its champion',
+      target: ({ name }) => name,
+    },
     params: modelParams,
     body: jsonBody(promoteBodySchema, { optional: true }),
     answers,
@@ -94,15 +99,18 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       return changed(deps, deps.store.setModelAlias(change), version)
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/models/{name}/rollback',
+  defineRoute('POST /api/v1/models/{name}/rollback', {
     operationId: 'rollBackModel',
     tag: 'models',
     summary: 'Restores the previous champion. Repeat to go further back.',
     description: 'Canary traffic ends.',
     access: 'editor',
-    audit: { action: 'model.rollback', target: ({ name }) => name },
+    ownership: 'model',
+    audit: {
+      action: 'model.rollback',
+      text: 'the previous champion was restored',
+      target: ({ name }) => name,
+    },
     params: modelParams,
     answers,
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NO_PREVIOUS'],
@@ -110,15 +118,18 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       return changed(deps, deps.store.rollbackModel({ ...params, actor: nameOf(caller) }))
     },
   }),
-  defineRoute({
-    method: 'put',
-    path: '/api/v1/models/{name}/traffic',
+  defineRoute('PUT /api/v1/models/{name}/traffic', {
     operationId: 'setModelTraffic',
     tag: 'models',
     summary: 'Sets canary and shadow traffic. An omitted or null value turns it off.',
     description: 'A share for the version that is already serving has no effect.',
     access: 'editor',
-    audit: { action: 'model.traffic', target: ({ name }) => name },
+    ownership: 'model',
+    audit: {
+      action: 'model.traffic',
+      text: 'canary or shadow traffic of a model was set',
+      target: ({ name }) => name,
+    },
     params: modelParams,
     body: jsonBody(modelTrafficBodySchema),
     answers,
@@ -134,9 +145,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     },
   }),
   ...(['archive', 'restore'] as const).map((verb): Route<ModelChangeDeps> =>
-    defineRoute({
-      method: 'post',
-      path: `/api/v1/models/{name}/versions/{version}/${verb}`,
+    defineRoute(`POST /api/v1/models/{name}/versions/{version}/${verb}`, {
       operationId: `${verb}ModelVersion`,
       tag: 'models',
       summary:
@@ -144,7 +153,15 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
           ? 'Archives a version: it is kept, but cannot be served or given an alias.'
           : 'Restores an archived version.',
       access: 'editor',
-      audit: { action: `model.${verb}`, target: versionTarget },
+      ownership: 'model',
+      audit: {
+        action: `model.${verb}`,
+        text:
+          verb === 'archive'
+            ? 'a version of a model was archived'
+            : 'an archived version of a model was restored',
+        target: versionTarget,
+      },
       params: modelVersionParams,
       answers: { 200: { description: 'The model version', schema: modelSchema } },
       errors: ['NOT_FOUND_MODEL', ...(verb === 'archive' ? (['CONFLICT_MODEL_IN_USE'] as const) : [])],
@@ -159,9 +176,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       },
     }),
   ),
-  defineRoute({
-    method: 'delete',
-    path: '/api/v1/models/{name}/versions/{version}',
+  defineRoute('DELETE /api/v1/models/{name}/versions/{version}', {
     operationId: 'deleteModelVersion',
     tag: 'models',
     summary: 'Permanently deletes an archived version. Its number is not reused.',
@@ -170,7 +185,12 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       'scores with it. Its files are deleted with the artifacts of the run that created it, under the retention policy.',
     ].join('\n'),
     access: 'admin',
-    audit: { action: 'model.delete', target: versionTarget },
+    ownership: 'model',
+    audit: {
+      action: 'model.delete',
+      text: 'an archived version of a model was deleted',
+      target: versionTarget,
+    },
     params: modelVersionParams,
     answers: { 200: { description: 'The deleted version', schema: modelSchema } },
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NOT_ARCHIVED', 'CONFLICT_MODEL_IN_USE'],

@@ -14,9 +14,7 @@ export interface DriftDeps {
 }
 
 export const modelDriftRoutes: readonly Route<DriftDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}/versions/{version}/drift',
+  defineRoute('GET /api/v1/models/{name}/versions/{version}/drift', {
     operationId: 'getModelDrift',
     tag: 'models',
     summary: 'Compares the scores and inputs of the last 24 hours with the reference of a version.',

@@ -7,6 +7,7 @@ import { nameOf } from '../http/caller.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { accepted, submittedTask } from '../tasks/train-routes.ts'
+import { runSubmitted } from '../runs/routes.ts'
 
 const fileType = 'application/octet-stream'
 
@@ -29,9 +30,7 @@ export interface ModelImportDeps extends SubmissionDeps {
 }
 
 export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/models/{name}/versions',
+  defineRoute('POST /api/v1/models/{name}/versions', {
     operationId: 'importModel',
     tag: 'models',
     summary: 'Uploads a model that was trained elsewhere; a run checks it and registers it as a new version.',
@@ -40,7 +39,8 @@ export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
       'Loading skops, joblib and MLflow’s `python_function` flavor can run code, so the task fails for these unless the caller has the role that `CELERIAC_CODE_ROLE` names.',
     ].join('\n'),
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
+    ownership: 'model',
+    audit: { ...runSubmitted, target: (_params, { run_id: id }) => id },
     params: newModelParamsSchema,
     query: importModelQuerySchema,
     headers: idempotencyHeader,

@@ -29,27 +29,24 @@ export interface ModelDeps {
 }
 
 export const modelRoutes: readonly Route<ModelDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models',
+  defineRoute('GET /api/v1/models', {
     operationId: 'listModels',
     tag: 'models',
     summary: 'Lists model versions, newest first.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['model', name],
     query: modelsQuerySchema,
     answers: { 200: { description: 'A page of model versions', schema: modelPageSchema } },
-    errors: [],
     async handle({ query }, { store }) {
       return { status: 200, body: pageView(await store.listModelVersions(given(query)), modelView) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}',
+  defineRoute('GET /api/v1/models/{name}', {
     operationId: 'getModel',
     tag: 'models',
     summary: 'A model version: by number, by alias, or the newest.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['model', name],
     params: modelParams,
     query: modelQuerySchema,
     answers: { 200: { description: 'The model version', schema: modelSchema } },
@@ -58,13 +55,12 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
       return { status: 200, body: modelView(await findModelVersion({ ...params, ...query }, store)) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}/versions/{version}',
+  defineRoute('GET /api/v1/models/{name}/versions/{version}', {
     operationId: 'getModelVersion',
     tag: 'models',
     summary: 'A model version with its lineage.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['model', name],
     params: modelVersionParams,
     answers: { 200: { description: 'The model version', schema: modelSchema } },
     errors: ['NOT_FOUND_MODEL'],
@@ -72,9 +68,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
       return { status: 200, body: modelView(await findModelVersion(params, store)) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}/versions/{version}/download',
+  defineRoute('GET /api/v1/models/{name}/versions/{version}/download', {
     operationId: 'downloadModelVersion',
     tag: 'models',
     summary: 'The files of a model version: description, model, transforms, scorer, sample.',
@@ -99,9 +93,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}/route',
+  defineRoute('GET /api/v1/models/{name}/route', {
     operationId: 'getModelRoute',
     tag: 'models',
     summary: "Returns the model's aliases, and how requests without a version are routed.",
@@ -114,9 +106,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
       return { status: 200, body: modelRouteView(summary, route) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/models/{name}/changes',
+  defineRoute('GET /api/v1/models/{name}/changes', {
     operationId: 'listModelChanges',
     tag: 'models',
     summary: "Lists a model's history, newest first.",

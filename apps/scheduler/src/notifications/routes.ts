@@ -21,9 +21,7 @@ export interface NotificationDeps {
 }
 
 export const notificationRoutes: readonly Route<NotificationDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/notifications',
+  defineRoute('GET /api/v1/notifications', {
     operationId: 'listNotifications',
     tag: 'notifications',
     summary: 'Lists notifications and their delivery status, newest first.',
@@ -31,21 +29,19 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     query: notificationQuerySchema,
     headers: revisionHeader,
     answers: { 200: { description: 'A page of notifications', schema: notificationPageSchema } },
-    errors: [],
     async handle({ query: { run_id: runId, ...query }, headers }, { store }) {
       const withoutApprovals = !isCurrentClient(headers)
       const page = await store.listNotifications(given({ runId, withoutApprovals, ...query }))
       return { status: 200, body: pageView(page, notificationView) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/notifications/{id}/resend',
+  defineRoute('POST /api/v1/notifications/{id}/resend', {
     operationId: 'resendNotification',
     tag: 'notifications',
     summary: 'Resends a notification now, under the same id, whatever its state.',
     access: 'admin',
-    audit: { action: 'notify.resend', target: ({ id }) => id },
+    ownership: 'admin',
+    audit: { action: 'notify.resend', text: 'a notification was resent manually', target: ({ id }) => id },
     params: notificationParamsSchema,
     answers: { 202: { description: 'It is pending', schema: notificationSchema } },
     errors: ['NOT_FOUND_NOTIFICATION'],
@@ -56,25 +52,21 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
       return { status: 202, body: notificationView(found) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/notification-targets',
+  defineRoute('GET /api/v1/notification-targets', {
     operationId: 'listNotificationTargets',
     tag: 'notifications',
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
-    errors: [],
     handle: (_input, { notifier }) => ({ status: 200, body: { items: notifier.targets } }),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/notification-targets/{name}/test',
+  defineRoute('POST /api/v1/notification-targets/{name}/test', {
     operationId: 'testNotificationTarget',
     tag: 'notifications',
     summary: 'Sends a test message to a target, once, and waits up to 20 s for the outcome.',
     access: 'admin',
-    audit: { action: 'notify.test', target: ({ name }) => name },
+    ownership: 'admin',
+    audit: { action: 'notify.test', text: 'a test message was sent to a target', target: ({ name }) => name },
     params: notificationTargetParamsSchema,
     answers: { 200: { description: 'Whether it was delivered', schema: notificationTestSchema } },
     errors: ['NOT_FOUND_NOTIFICATION'],

@@ -39,10 +39,9 @@ import {
 import { modelAddress } from './model-setting.ts'
 
 const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
-const statusRoute = { ...mlflowRoute, method: 'get', access: 'public', errors: [] } as const
+const statusRoute = { ...mlflowRoute, access: 'public' } as const
 const invocationRoute = {
   ...mlflowRoute,
-  method: 'post',
   description:
     'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.',
   access: 'viewer',
@@ -66,11 +65,12 @@ const modelInQuery = ({ query }: GivenUrl, { invocationsModel }: MlflowDeps): un
 
 /** These routes answer as MLflow's scoring server does. */
 export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
-  defineRoute({
+  defineRoute('POST /invocations', {
     ...invocationRoute,
-    path: '/invocations',
     operationId: 'invocations',
     summary: 'Scores rows with the default model or the one specified, like MLflow’s scoring server.',
+    ownership: 'unowned',
+    audit: 'no_change',
     query: mlflowQuerySchema,
     predictionTokens: modelInQuery,
     overload: (given, deps) => {
@@ -90,11 +90,12 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
       return invoke(address, { body, headers, request, timeoutS: timeout }, deps)
     },
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/models/{name}/invocations', {
     ...invocationRoute,
-    path: '/api/v1/models/{name}/invocations',
     operationId: 'invokeModel',
     summary: 'Scores rows with a model, like MLflow’s scoring server.',
+    ownership: 'unowned',
+    audit: 'no_change',
     predictionTokens: modelInPath,
     params: modelParams,
     query: predictQuerySchema,
@@ -104,18 +105,16 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
     },
   }),
   ...(['/ping', '/health'] as const).map((path) =>
-    defineRoute({
+    defineRoute(`GET ${path}`, {
       ...statusRoute,
-      path,
       operationId: path === '/ping' ? 'mlflowPing' : 'mlflowHealth',
       summary: 'Liveness check. Returns a line break, like MLflow’s scoring server.',
       answers: { 200: { description: 'Alive', contentType: 'text/plain' } },
       handle: () => ({ status: 200, headers: plain, body: '\n' }),
     }),
   ),
-  defineRoute({
+  defineRoute('GET /version', {
     ...statusRoute,
-    path: '/version',
     operationId: 'mlflowVersion',
     summary: 'Returns the Celeriac version, in place of MLflow’s.',
     answers: { 200: { description: 'The version', contentType: 'text/plain' } },

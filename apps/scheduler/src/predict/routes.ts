@@ -25,9 +25,7 @@ import { scoringErrors } from './error-forms.ts'
 import { modelAddress } from './model-setting.ts'
 
 export const predictRoutes: readonly Route<PredictDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/models/{name}/predict',
+  defineRoute('POST /api/v1/models/{name}/predict', {
     operationId: 'predict',
     tag: 'models',
     summary: 'Scores rows with a model version, synchronously.',
@@ -37,6 +35,8 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
       '`x-route`; `Server-Timing` holds the milliseconds spent waiting (`queue`), scoring (`compute`) and in all (`total`).',
     ].join('\n'),
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     predictionTokens: modelInPath,
     isDirect: true,
     params: modelParams,

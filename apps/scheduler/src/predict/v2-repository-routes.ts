@@ -48,14 +48,20 @@ const repositoryBody = <S extends z.ZodType>(schema: S): BodyReader<z.output<S>>
 })
 
 const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: string): Route<RepositoryDeps> =>
-  defineRoute({
+  defineRoute(`POST /v2/repository/models/{name}/${verb}`, {
     ...v2Route,
-    method: 'post',
-    path: `/v2/repository/models/{name}/${verb}`,
     operationId,
     summary,
     access: 'editor',
-    audit: { action: `model.${verb}`, target: ({ name }) => name },
+    ownership: 'model',
+    audit: {
+      action: `model.${verb}`,
+      text:
+        verb === 'load'
+          ? 'predict workers were asked to load a model'
+          : 'predict workers were asked to drop a model from memory',
+      target: ({ name }) => name,
+    },
     params: v2ModelParams,
     body: repositoryBody(v2RepositoryBodySchema),
     answers: { 200: { description: 'The workers were notified', schema: v2RepositoryAnswerSchema } },
@@ -73,16 +79,15 @@ const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: stri
 
 /** The repository and statistics extensions of the Open Inference Protocol. */
 export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
-  defineRoute({
+  defineRoute('POST /v2/repository/index', {
     ...v2Route,
-    method: 'post',
-    path: '/v2/repository/index',
     operationId: 'v2Index',
     summary: 'Lists model versions, by name and number.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     body: repositoryBody(v2IndexBodySchema),
     answers: { 200: { description: 'The versions', schema: v2IndexSchema } },
-    errors: [],
     async handle({ body }, deps) {
       const index = await indexOf(deps)
       return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
@@ -98,24 +103,19 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
     'v2Unload',
     'Makes all predict workers unload the model from memory. The next request loads it again.',
   ),
-  defineRoute({
+  defineRoute('GET /v2/models/stats', {
     ...v2Route,
-    method: 'get',
-    path: '/v2/models/stats',
     operationId: 'v2AllStatistics',
     summary: 'Requests, rows and times of all model versions, since this scheduler started.',
     access: 'viewer',
     answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
-    errors: [],
     async handle(_input, deps) {
       return { status: 200, body: statistics(await versionsOf({}, deps), deps) }
     },
   }),
   ...withAndWithoutVersion<RepositoryDeps>(({ path, params, suffix }) =>
-    defineRoute({
+    defineRoute(`GET ${path}/stats`, {
       ...v2Route,
-      method: 'get',
-      path: `${path}/stats`,
       operationId: `v2Statistics${suffix}`,
       summary: 'Requests, rows and times of a model, since this scheduler started.',
       access: 'viewer',

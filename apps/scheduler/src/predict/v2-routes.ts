@@ -47,33 +47,25 @@ export interface InferenceDeps extends PredictDeps {
 
 /** The Open Inference Protocol, V2: server, models and inference. The repository has a file of its own. */
 export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
-  defineRoute({
+  defineRoute('GET /v2', {
     ...v2Route,
-    method: 'get',
-    path: '/v2',
     operationId: 'v2Server',
     summary: 'Server metadata, as defined by the Open Inference Protocol.',
     access: 'viewer',
     predictionTokens: 'any',
     answers: { 200: { description: 'The server', schema: v2ServerSchema } },
-    errors: [],
     handle: (_input, { version }) => ({ status: 200, body: { name: 'celeriac', version, extensions } }),
   }),
-  defineRoute({
+  defineRoute('GET /v2/health/live', {
     ...v2Route,
-    method: 'get',
-    path: '/v2/health/live',
     operationId: 'v2Live',
     summary: 'Liveness check, like `/healthz`.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: v2LiveSchema } },
-    errors: [],
     handle: () => ({ status: 200, body: { live: true } }),
   }),
-  defineRoute({
+  defineRoute('GET /v2/health/ready', {
     ...v2Route,
-    method: 'get',
-    path: '/v2/health/ready',
     operationId: 'v2Ready',
     summary: 'Readiness check: like `/readyz`, and also requires a predict worker.',
     access: 'public',
@@ -81,7 +73,6 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       200: { description: 'Ready', schema: v2ReadySchema },
       503: { description: 'Not ready', schema: v2ReadySchema },
     },
-    errors: [],
     async handle(_input, deps) {
       const { ready: isReady } = await deps.readiness()
       const ready = isReady && (await deps.modelHealth.isServed())
@@ -89,10 +80,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     },
   }),
   ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
-    defineRoute({
+    defineRoute(`GET ${path}`, {
       ...v2Route,
-      method: 'get',
-      path,
       operationId: `v2Model${suffix}`,
       summary: 'Inputs and outputs of a model, one input per column.',
       access: 'viewer',
@@ -116,10 +105,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     }),
   ),
   ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
-    defineRoute({
+    defineRoute(`GET ${path}/ready`, {
       ...v2Route,
-      method: 'get',
-      path: `${path}/ready`,
       operationId: `v2Model${suffix}Ready`,
       summary:
         'Whether the model is ready. It is not if it is archived, a file is missing, or no worker serves predictions.',
@@ -136,10 +123,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     }),
   ),
   ...withAndWithoutVersion<InferenceDeps>(({ path, params, suffix }) =>
-    defineRoute({
+    defineRoute(`POST ${path}/infer`, {
       ...v2Route,
-      method: 'post',
-      path: `${path}/infer`,
       operationId: `v2Infer${suffix}`,
       summary: 'Scores rows that are sent as tensors, synchronously.',
       description: [
@@ -148,6 +133,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
         'compressed with gzip or deflate.',
       ].join('\n'),
       access: 'viewer',
+      ownership: 'unowned',
+      audit: 'no_change',
       predictionTokens: modelInPath,
       params,
       query: timeoutQuery,

@@ -8,7 +8,13 @@ import {
 } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import { acknowledgeItem, readAttention, undoAcknowledgement, type AttentionDeps } from '@celeriac/workflows'
+import {
+  acknowledgeItem,
+  readAttention,
+  undoAcknowledgement,
+  type AttentionDeps,
+  subjectKinds,
+} from '@celeriac/workflows'
 import { z } from 'zod'
 import { known } from '../accounts/routes/auth.ts'
 import { attentionFor, revisionHeader } from '../http/api-revision.ts'
@@ -23,31 +29,29 @@ function describeItem(answer: object): JsonObject {
 }
 
 export const attentionRoutes: readonly Route<AttentionDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/attention',
+  defineRoute('GET /api/v1/attention', {
     operationId: 'getAttention',
     tag: 'service',
     summary: 'Lists what needs a person, grouped by cause. Sources that cannot be read are named.',
     access: 'viewer',
+    showsOwner: ({ kind, subject }) => [subjectKinds[kind as AttentionItem['kind']], subject],
     query: attentionQuerySchema,
     headers: revisionHeader,
     answers: { 200: { description: 'The causes', schema: attentionSchema } },
-    errors: [],
     handle: async ({ query, headers }, deps) => ({
       status: 200,
       body: attentionFor(headers, await readAttention(query.days, deps, query.acknowledged)),
     }),
   }),
-  defineRoute({
-    method: 'put',
-    path: '/api/v1/attention/{id}/acknowledgement',
+  defineRoute('PUT /api/v1/attention/{id}/acknowledgement', {
     operationId: 'acknowledgeItem',
     tag: 'service',
     summary: 'Takes an item off the attention list. Failures that came after you read its id stay listed.',
     access: 'editor',
+    ownership: 'in_handler',
     audit: {
       action: 'attention.acknowledge',
+      text: 'an item of the attention list was acknowledged',
       target: (_params, { subject, kind }) => subject ?? kind,
       details: describeItem,
     },
@@ -60,15 +64,15 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
       body: await acknowledgeItem({ id, days, note, by: nameOf(known(caller)) }, deps),
     }),
   }),
-  defineRoute({
-    method: 'delete',
-    path: '/api/v1/attention/{id}/acknowledgement',
+  defineRoute('DELETE /api/v1/attention/{id}/acknowledgement', {
     operationId: 'undoAcknowledgement',
     tag: 'service',
     summary: 'Puts an acknowledged item back on the attention list.',
     access: 'editor',
+    ownership: 'in_handler',
     audit: {
       action: 'attention.undo',
+      text: 'an acknowledgement was undone',
       target: (_params, { subject, kind }) => subject ?? kind,
       details: describeItem,
     },

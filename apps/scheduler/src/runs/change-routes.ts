@@ -25,17 +25,18 @@ export interface RunChangeDeps extends ChangeRunDeps {
   readonly admission: Pick<Admission, 'gate' | 'kick'>
 }
 
+export const runCancelled = { action: 'run.cancel', text: 'a run was cancelled' }
+
 export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/runs/{id}/cancel',
+  defineRoute('POST /api/v1/runs/{id}/cancel', {
     operationId: 'cancelRun',
     tag: 'runs',
     summary: 'Cancels a run: stops its running operators and starts no new ones.',
     description:
       '`finally` operators still run. Cancelling a run that is `cancelling` ends them too; otherwise a repeat changes nothing. `POST /api/v1/run-changes` never ends them, so it is safe to retry.',
     access: 'editor',
-    audit: { action: 'run.cancel', target: ({ id }) => id },
+    ownership: 'run',
+    audit: { ...runCancelled, target: ({ id }) => id },
     params: runParams,
     headers: revisionHeader,
     answers: { 202: accepted },
@@ -46,15 +47,14 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
       return changed(params.id, runFor(headers, await readRun(params.id, deps)))
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/runs/{id}/rerun',
+  defineRoute('POST /api/v1/runs/{id}/rerun', {
     operationId: 'rerunRun',
     tag: 'runs',
     summary:
       'Reruns a finished run from its failed operators or from a given operator; the others keep their outputs.',
     access: 'editor',
-    audit: { action: 'run.rerun', target: ({ id }) => id },
+    ownership: 'rerun',
+    audit: { action: 'run.rerun', text: 'a run was run again', target: ({ id }) => id },
     params: runParams,
     headers: revisionHeader,
     body: jsonBody(rerunBodySchema, { optional: true }),
@@ -87,16 +87,19 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
       })
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/runs/{id}/operators/{operator}/skip',
+  defineRoute('POST /api/v1/runs/{id}/operators/{operator}/skip', {
     operationId: 'skipOperator',
     tag: 'runs',
     summary: 'Skips a failed operator or item, so that the operators that it has held back run.',
     description:
       'Refused for an approval, and for an operator whose outputs or values another operator reads.',
     access: 'editor',
-    audit: { action: 'run.skip', target: ({ id, operator }) => `${String(id)}/${String(operator)}` },
+    ownership: 'rerun',
+    audit: {
+      action: 'run.skip',
+      text: 'a failed operator was skipped',
+      target: ({ id, operator }) => `${String(id)}/${String(operator)}`,
+    },
     params: operatorParams,
     headers: revisionHeader,
     body: jsonBody(skipBodySchema, { optional: true }),

@@ -18,9 +18,7 @@ export interface RunEventDeps {
 }
 
 export const runEventRoutes: readonly Route<RunEventDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/events',
+  defineRoute('GET /api/v1/runs/{id}/events', {
     operationId: 'watchRun',
     tag: 'runs',
     summary: "Streams a run's progress as Server-Sent Events.",

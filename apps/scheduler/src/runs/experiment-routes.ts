@@ -11,7 +11,6 @@ import { runParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 const annotations = {
-  path: '/api/v1/runs/{id}/annotations',
   tag: 'runs',
   params: runParams,
   answers: { 200: { description: 'The tags and the note', schema: runAnnotationsSchema } },
@@ -19,33 +18,33 @@ const annotations = {
 } as const
 
 export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'algorithms'>>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/experiments',
+  defineRoute('GET /api/v1/experiments', {
     operationId: 'listExperiments',
     tag: 'runs',
     summary: 'Lists runs with their metrics, parameters, tags, notes and models, newest first.',
     access: 'viewer',
     query: experimentsQuerySchema,
     answers: { 200: { description: 'A page of runs, and its columns', schema: experimentPageSchema } },
-    errors: [],
     handle: async ({ query }, deps) => ({ status: 200, body: await listExperiments(query, deps) }),
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/runs/{id}/annotations', {
     ...annotations,
-    method: 'get',
     operationId: 'getRunAnnotations',
     summary: 'The tags and the note of a run.',
     access: 'viewer',
     handle: async ({ params }, { store }) => ({ status: 200, body: await readAnnotations(params.id, store) }),
   }),
-  defineRoute({
+  defineRoute('PATCH /api/v1/runs/{id}/annotations', {
     ...annotations,
-    method: 'patch',
     operationId: 'annotateRun',
     summary: 'Adds and removes tags of a run, and sets its note.',
     access: 'editor',
-    audit: { action: 'run.annotate', target: ({ id }) => id },
+    ownership: 'run',
+    audit: {
+      action: 'run.annotate',
+      text: 'the tags or the note of a run were changed',
+      target: ({ id }) => id,
+    },
     body: jsonBody(annotateRunBodySchema),
     async handle({ params, body, caller }, { store }) {
       return { status: 200, body: await annotateRun(params.id, body, nameOf(caller), store) }

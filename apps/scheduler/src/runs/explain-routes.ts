@@ -22,9 +22,7 @@ import { requireRunId } from './operator-task.ts'
 import { operatorParams, runParams } from '../http/path-params.ts'
 
 export const explainRoutes: readonly Route<GatherDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/explain',
+  defineRoute('GET /api/v1/runs/{id}/explain', {
     operationId: 'explainRun',
     tag: 'runs',
     summary: 'Explains why a run and each of its unfinished operators are in their current state.',
@@ -57,9 +55,7 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/explain',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/explain', {
     operationId: 'explainOperator',
     tag: 'runs',
     summary: 'Explains why an operator task is in its current state, and what it is waiting for.',

@@ -11,9 +11,7 @@ import { dagParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/dags/{id}/grid',
+  defineRoute('GET /api/v1/dags/{id}/grid', {
     operationId: 'getDagGrid',
     tag: 'dags',
     summary: 'The runs of a DAG by due time, with the state and duration of each operator.',
@@ -27,17 +25,15 @@ export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
       body: await readDagGrid(params.id, query, store),
     }),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/run-changes',
+  defineRoute('POST /api/v1/run-changes', {
     operationId: 'changeRuns',
     tag: 'runs',
     summary: 'Reruns or cancels many runs, and reports the outcome for each.',
     access: 'editor',
-    audit: runChangesAudit,
+    ownership: 'in_handler',
+    audit: { ...runChangesAudit, text: 'several runs were run again or cancelled at once' },
     body: jsonBody(changeRunsBodySchema),
     answers: { 200: { description: 'The outcomes, or the planned outcomes', schema: changedRunsSchema } },
-    errors: [],
     takesWork: true,
     async handle({ body, caller }, deps) {
       return { status: 200, body: await changeRuns({ ...body, caller, submittedBy: nameOf(caller) }, deps) }

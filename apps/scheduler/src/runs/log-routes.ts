@@ -14,9 +14,7 @@ export interface LogDeps {
 }
 
 export const logRoutes: readonly Route<LogDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/logs',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/logs', {
     operationId: 'getLogs',
     tag: 'runs',
     summary:

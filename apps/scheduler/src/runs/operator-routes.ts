@@ -26,9 +26,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask, maySeeSensitive } from './operator-task.ts'
 
 export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}', {
     operationId: 'getOperator',
     tag: 'runs',
     summary: 'One operator task or item of a run, with all its values.',
@@ -48,9 +46,7 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
       return { status: 200, body: { ...view, resolved: resolveValues(run, task, isAdmin) } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/items',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/items', {
     operationId: 'listItems',
     tag: 'runs',
     summary: 'Lists the items of a `for_each` operator, in the order of its list.',
@@ -77,16 +73,14 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
     'Approves an operator that waits for a decision, so that its run goes on.',
   ),
   decisionRoute('reject', 'rejected', 'Rejects an operator that waits for a decision, so that it fails.'),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/approvals',
+  defineRoute('GET /api/v1/approvals', {
     operationId: 'listApprovals',
     tag: 'runs',
     summary: 'Lists the operators of all runs that wait for a decision, oldest first.',
     access: 'viewer',
+    showsOwner: ({ dag_name: name }) => ['dag', name],
     query: approvalsQuerySchema,
     answers: { 200: { description: 'A page of approvals', schema: approvalPageSchema } },
-    errors: [],
     async handle({ query: { run_id: runId, ...query } }, { store }) {
       const page = await store.listOpenApprovals(given({ runId, ...query }))
       return { status: 200, body: pageView(page, approvalView) }
@@ -99,17 +93,17 @@ function decisionRoute(
   decision: DecisionView['decision'],
   summary: string,
 ): Route<ChangeRunDeps> {
-  return defineRoute({
-    method: 'post',
-    path: `/api/v1/runs/{id}/operators/{operator}/${verb}`,
+  return defineRoute(`POST /api/v1/runs/{id}/operators/{operator}/${verb}`, {
     operationId: `${verb}Operator`,
     tag: 'runs',
     summary,
     description:
       'You also need the role that the operator names. The first decision wins; later ones get 409.',
     access: 'editor',
+    ownership: 'in_handler',
     audit: {
       action: `run.${verb}`,
+      text: verb === 'approve' ? 'an approval was granted' : 'an approval was rejected',
       target: ({ id }) => id,
       details: (answer) => {
         const { operator_id, attempt, comment, is_applied } = answer as DecisionView

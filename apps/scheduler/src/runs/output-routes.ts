@@ -39,9 +39,7 @@ export interface OutputDeps extends MaterializeDeps {
 }
 
 export const outputRoutes: readonly Route<OutputDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}', {
     operationId: 'getOutput',
     tag: 'runs',
     summary: 'An output of an operator task: its description and, for tables, the first rows.',
@@ -77,9 +75,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       return { status: 200, body }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows', {
     operationId: 'getOutputRows',
     tag: 'runs',
     summary:
@@ -117,9 +113,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       return { status: 200, body }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/download',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/download', {
     operationId: 'downloadOutput',
     tag: 'runs',
     summary: 'A table as a Parquet, CSV or Excel file, optionally sorted and filtered.',
@@ -149,9 +143,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       return (await prepareDownload(table, { format, ...selection }, details, deps)).answer
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/export',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/export', {
     operationId: 'exportOutput',
     tag: 'runs',
     summary: 'Prepares the download of a table without sending it.',
@@ -168,9 +160,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
       return { status: 200, body: { file_name: fileName } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart',
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart', {
     operationId: 'getOutputChart',
     tag: 'runs',
     summary: 'A chart of one or two columns of a table, over all rows that match the filter.',

@@ -41,13 +41,13 @@ export interface RunPlanDeps extends SubmissionDeps {
 }
 
 export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/run-plans',
+  defineRoute('POST /api/v1/run-plans', {
     operationId: 'planRun',
     tag: 'runs',
     summary: 'Shows what a run of a DAG document would do; stores nothing.',
     access: 'editor',
+    ownership: 'in_handler',
+    audit: 'no_change',
     query: planRunQuerySchema,
     body: documentBody,
     answers,
@@ -61,13 +61,13 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
       return planned({ dag, parameters: query.parameters, documentSchedule: schedule }, query, deps)
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags/{id}/run-plans',
+  defineRoute('POST /api/v1/dags/{id}/run-plans', {
     operationId: 'planDagRun',
     tag: 'runs',
     summary: 'Shows what a run of a published DAG would do; stores nothing.',
     access: 'editor',
+    ownership: 'unowned',
+    audit: 'no_change',
     params: dagParams,
     body: jsonBody(createRunBodySchema, { optional: true, revise: withExactParameters }),
     answers,
@@ -78,13 +78,13 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
       return planned({ dag, parameters }, body, deps)
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/runs/{id}/rerun-plans',
+  defineRoute('POST /api/v1/runs/{id}/rerun-plans', {
     operationId: 'planRerun',
     tag: 'runs',
     summary: 'Shows what a rerun would repeat, read and change; stores nothing.',
     access: 'editor',
+    ownership: 'unowned',
+    audit: 'no_change',
     params: runParams,
     body: jsonBody(rerunBodySchema, { optional: true }),
     answers,

@@ -20,7 +20,6 @@ import { readFairSchedulerFile, poolNotFound, type GuardDeps } from '@celeriac/w
 import { z } from 'zod'
 import { defineRoute, type Route } from '../http/route.ts'
 
-const path = '/api/v1/pools'
 const poolParams = z.object({ pool: poolNameSchema.describe('Name of the pool.') })
 
 export interface PoolDeps extends GuardDeps {
@@ -33,13 +32,12 @@ export interface PoolDeps extends GuardDeps {
 }
 
 export const poolRoutes: readonly Route<PoolDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path,
+  defineRoute('GET /api/v1/pools', {
     operationId: 'listPools',
     tag: 'runs',
     summary: 'Lists the scheduling pools with their running and waiting operators.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['pool', name],
     answers: { 200: { description: 'All pools', schema: poolListSchema } },
     errors: ['STORE_UNAVAILABLE'],
     async handle(_input, { store, pools }) {
@@ -52,16 +50,16 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
       return { status: 200, body }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/pools', {
     operationId: 'importPools',
     tag: 'runs',
     summary:
       "Imports pools from Spark's `fairscheduler.xml` atomically. Limits and other pools are unchanged.",
     access: 'admin',
+    ownership: 'admin',
     audit: {
       action: 'pool.import',
+      text: 'pools were imported from a Spark file',
       target: () => null,
       details: (answer) => ({ pools: importedPoolsSchema.parse(answer).items.map(({ name }) => name) }),
     },
@@ -73,14 +71,18 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
       return { status: 200, body: { items: await save(changes, deps), warnings } }
     },
   }),
-  defineRoute({
-    method: 'patch',
-    path: `${path}/{pool}`,
+  defineRoute('PATCH /api/v1/pools/{pool}', {
     operationId: 'setPool',
     tag: 'runs',
     summary: 'Creates or updates a pool. Omitted settings are unchanged.',
     access: 'admin',
-    audit: { action: 'pool.set', target: ({ pool }) => pool, details: settingsIn },
+    ownership: 'admin',
+    audit: {
+      action: 'pool.set',
+      text: 'a scheduling pool was defined or changed',
+      target: ({ pool }) => pool,
+      details: settingsIn,
+    },
     params: poolParams,
     body: jsonBody(poolBodySchema),
     answers: { 200: { description: 'The pool', schema: poolSchema } },
@@ -90,14 +92,13 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
       return { status: 200, body: pool }
     },
   }),
-  defineRoute({
-    method: 'delete',
-    path: `${path}/{pool}`,
+  defineRoute('DELETE /api/v1/pools/{pool}', {
     operationId: 'removePool',
     tag: 'runs',
     summary: 'Removes the definition of a pool. Its runs continue with the default settings.',
     access: 'admin',
-    audit: { action: 'pool.remove', target: ({ pool }) => pool },
+    ownership: 'admin',
+    audit: { action: 'pool.remove', text: 'a scheduling pool was removed', target: ({ pool }) => pool },
     params: poolParams,
     answers: { 200: { description: 'The pool with its default settings', schema: poolSchema } },
     errors: ['NOT_FOUND_POOL', 'STORE_UNAVAILABLE'],

@@ -50,15 +50,16 @@ const submitted = { description: 'The run was accepted', schema: submittedRunSch
 
 export type RunDeps = SubmissionDeps & CodeGateDeps & MaterializeDeps
 
+export const runSubmitted = { action: 'run.submit', text: 'a run was submitted' }
+
 export const runRoutes: readonly Route<RunDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/runs',
+  defineRoute('POST /api/v1/runs', {
     operationId: 'submitRun',
     tag: 'runs',
     summary: 'Publishes a DAG document and runs it.',
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { id }) => id, details: describePublication },
+    ownership: 'in_handler',
+    audit: { ...runSubmitted, target: (_params, { id }) => id, details: describePublication },
     query: submitRunQuerySchema,
     headers: { ...idempotencyHeader, ...originHeader },
     body: documentBody,
@@ -108,14 +109,13 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       return submit(submission, query, told, deps)
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags/{id}/runs',
+  defineRoute('POST /api/v1/dags/{id}/runs', {
     operationId: 'runDag',
     tag: 'runs',
     summary: 'Runs a published DAG, by id or name; its newest version unless the body names one.',
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { id }) => id },
+    ownership: 'dag',
+    audit: { ...runSubmitted, target: (_params, { id }) => id },
     params: dagParams,
     headers: idempotencyHeader,
     body: jsonBody(createRunBodySchema, { optional: true, revise: withExactParameters }),
@@ -154,13 +154,12 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       )
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs',
+  defineRoute('GET /api/v1/runs', {
     operationId: 'listRuns',
     tag: 'runs',
     summary: 'Lists runs, newest first.',
     access: 'viewer',
+    showsOwner: ({ dag_name: name }) => ['dag', name],
     query: runsQuerySchema,
     headers: revisionHeader,
     answers: { 200: { description: 'A page of runs', schema: runPageSchema } },
@@ -171,13 +170,12 @@ export const runRoutes: readonly Route<RunDeps>[] = [
       return { status: 200, body: page }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/runs/{id}',
+  defineRoute('GET /api/v1/runs/{id}', {
     operationId: 'getRun',
     tag: 'runs',
     summary: 'A run with its operator tasks.',
     access: 'viewer',
+    showsOwner: ({ dag_name: name }) => ['dag', name],
     params: runParams,
     headers: revisionHeader,
     answers: { 200: { description: 'The run', schema: runSchema } },

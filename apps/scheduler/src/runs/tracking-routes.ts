@@ -17,7 +17,6 @@ import {
 import { buildUserFileHeaders } from './user-file-headers.ts'
 
 const shared = {
-  method: 'get',
   tag: 'runs',
   access: 'viewer',
   params: operatorParams,
@@ -25,9 +24,8 @@ const shared = {
 } as const
 
 export const trackingRoutes: readonly Route<TrackingDeps>[] = [
-  defineRoute({
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking', {
     ...shared,
-    path: '/api/v1/runs/{id}/operators/{operator}/tracking',
     operationId: 'getTracking',
     summary: 'The metrics, curves, files and links that an attempt of a Python operator has recorded so far.',
     query: trackingQuerySchema,
@@ -36,9 +34,8 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
       return { status: 200, body: await readTracked(input, deps, describeTracking) }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/curve', {
     ...shared,
-    path: '/api/v1/runs/{id}/operators/{operator}/tracking/curve',
     operationId: 'getCurve',
     summary: 'Every point of a curve; for the next page, repeat the request with `next_offset`.',
     query: curveQuerySchema,
@@ -47,9 +44,8 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
       return { status: 200, body: await readTracked(input, deps, (each) => readCurve(each, input.query)) }
     },
   }),
-  defineRoute({
+  defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/file', {
     ...shared,
-    path: '/api/v1/runs/{id}/operators/{operator}/tracking/file',
     operationId: 'downloadTrackedFile',
     summary: 'A file or figure that a Python operator has kept.',
     description: 'Images, HTML and text have their own content types. A browser shows them in a sandbox.',

@@ -16,16 +16,20 @@ function madeBy(answer: unknown): JsonObject {
 }
 
 export const backfillRoutes: readonly Route<BackfillDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/dags/{id}/backfill',
+  defineRoute('POST /api/v1/dags/{id}/backfill', {
     operationId: 'backfillDag',
     tag: 'runs',
     summary: 'Runs a DAG for past due times that have no run, or cancels such runs.',
     description:
       'Safe to repeat. The due times are those of its schedule, or of `when`. Runs use the pool of the DAG, or else `backfill`.',
     access: 'editor',
-    audit: { action: 'dag.backfill', target: ({ id }) => id, details: madeBy },
+    ownership: 'dag',
+    audit: {
+      action: 'dag.backfill',
+      text: 'a backfill was planned or submitted',
+      target: ({ id }) => id,
+      details: madeBy,
+    },
     params: dagParams,
     body: jsonBody(backfillBodySchema, { maxBytes: 262_144, revise: withExactParameters }),
     answers: {

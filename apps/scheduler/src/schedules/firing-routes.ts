@@ -7,15 +7,14 @@ import { defineRoute, type Route } from '../http/route.ts'
 import { scheduleParams } from '../http/path-params.ts'
 
 export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/schedules/{name}/trigger',
+  defineRoute('POST /api/v1/schedules/{name}/trigger', {
     operationId: 'triggerSchedule',
     tag: 'schedules',
     summary: 'Fires a schedule now, in addition to its due times. Works for disabled schedules too.',
     description: 'Starts even if earlier firings are still running. A task is sent within a second.',
     access: 'editor',
-    audit: { action: 'schedule.trigger', target: ({ name }) => name },
+    ownership: 'schedule_trigger',
+    audit: { action: 'schedule.trigger', text: 'a schedule was fired manually', target: ({ name }) => name },
     params: scheduleParams,
     answers: { 202: { description: 'What was started', schema: firingSchema } },
     errors: [
@@ -33,9 +32,7 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
       return { status: 202, body: { ...firingView(firing), ...(warnings && { warnings }) } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/schedules/{name}/firings',
+  defineRoute('GET /api/v1/schedules/{name}/firings', {
     operationId: 'listFirings',
     tag: 'schedules',
     summary: "Lists a schedule's firings, newest first. They are kept for 30 days.",

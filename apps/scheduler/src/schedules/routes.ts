@@ -66,16 +66,14 @@ const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<Ro
 })
 
 export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/schedules',
+  defineRoute('GET /api/v1/schedules', {
     operationId: 'listSchedules',
     tag: 'schedules',
     summary: 'Lists schedules by name.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['schedule', name],
     query: teamPageQuerySchema,
     answers: { 200: { description: 'A page of schedules', schema: schedulePageSchema } },
-    errors: [],
     async handle({ query, headers, caller }, { store }) {
       const page = await store.listSchedules(given(query))
       const viewOf = await loadScheduleViews(page.items, store)
@@ -85,44 +83,41 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/schedules',
+  defineRoute('POST /api/v1/schedules', {
     operationId: 'createSchedule',
     tag: 'schedules',
     summary: 'Creates a schedule for a DAG or a plain Celery task.',
     description:
       'The first due time is in the future; intervals are counted from now. Only later events count.',
     access: 'editor',
-    audit: { action: 'schedule.create', target: (_params, { name }) => name },
+    ownership: 'schedule',
+    audit: { action: 'schedule.create', text: 'a schedule was created', target: (_params, { name }) => name },
     body: jsonBody(createScheduleBodySchema, exactArguments),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
     handle: async ({ body: { name, ...body } }, deps) =>
       createdAnswer(await createSchedule(name, body, deps), deps.store),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/schedules/preview',
+  defineRoute('POST /api/v1/schedules/preview', {
     operationId: 'previewSchedule',
     tag: 'schedules',
     summary: 'Previews the next due times without creating a schedule.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'no_change',
     body: jsonBody(previewScheduleBodySchema, { maxBytes: 262_144 }),
     answers: { 200: { description: 'The next due times', schema: schedulePreviewSchema } },
-    errors: [],
     async handle({ body }, { store }) {
       const now = await store.readClock()
       return { status: 200, body: { due_at: dueAfter(now, body.when, body.count).map(isoOf) } }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/schedules/{name}',
+  defineRoute('GET /api/v1/schedules/{name}', {
     operationId: 'getSchedule',
     tag: 'schedules',
     summary: 'A schedule with its next due time, or what it waits for.',
     access: 'viewer',
+    showsOwner: ({ name }) => ['schedule', name],
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
@@ -131,15 +126,14 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       return { status: 200, body: scheduleFor(headers, hideArguments(view, caller)) }
     },
   }),
-  defineRoute({
-    method: 'put',
-    path: '/api/v1/schedules/{name}',
+  defineRoute('PUT /api/v1/schedules/{name}', {
     operationId: 'putSchedule',
     tag: 'schedules',
     summary: 'Creates or replaces a schedule.',
     description: 'If `when` is unchanged, intervals keep their starting point.',
     access: 'editor',
-    audit: { action: 'schedule.put', target: ({ name }) => name },
+    ownership: 'schedule',
+    audit: { action: 'schedule.put', text: 'a schedule was created or replaced', target: ({ name }) => name },
     params: scheduleParams,
     body: jsonBody(putScheduleBodySchema, exactArguments),
     answers: { 200: described('The schedule was replaced'), 201: created },
@@ -155,16 +149,19 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       return shown(await replaceSchedule(known, body, deps), deps.store)
     },
   }),
-  defineRoute({
-    method: 'patch',
-    path: '/api/v1/schedules/{name}',
+  defineRoute('PATCH /api/v1/schedules/{name}', {
     operationId: 'patchSchedule',
     tag: 'schedules',
     summary: 'Updates part of a schedule, for example to enable, disable or reschedule it.',
     description:
       'Times missed while it was disabled are skipped. For a schedule defined in a DAG document, only `enabled` can be changed.',
     access: 'editor',
-    audit: { action: 'schedule.update', target: ({ name }) => name },
+    ownership: 'schedule',
+    audit: {
+      action: 'schedule.update',
+      text: 'a schedule was changed, enabled or disabled',
+      target: ({ name }) => name,
+    },
     params: scheduleParams,
     body: jsonBody(patchScheduleBodySchema, exactArguments),
     answers: { 200: described('The updated schedule') },
@@ -179,44 +176,49 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       return shown(await patchSchedule(params.name, body, deps), deps.store, headers)
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/schedules/{name}/release',
+  defineRoute('POST /api/v1/schedules/{name}/release', {
     operationId: 'releaseSchedule',
     tag: 'schedules',
     summary:
       'Lets a schedule with `after: previous` go on although the due time that it waits for has not succeeded.',
     description: 'The run of that due time must have ended. The next firing starts within a second.',
     access: 'editor',
-    audit: { action: 'schedule.release', target: ({ name }) => name },
+    ownership: 'schedule',
+    audit: {
+      action: 'schedule.release',
+      text: 'a schedule was released from a due time that had not succeeded',
+      target: ({ name }) => name,
+    },
     params: scheduleParams,
     answers: { 200: described('The released schedule') },
     errors: ['NOT_FOUND_SCHEDULE', 'CONFLICT_SCHEDULE_NOT_HELD'],
     handle: async ({ params, headers }, { store }) =>
       shown(await releaseSchedule(params.name, store), store, headers),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/schedules/{name}/dismiss',
+  defineRoute('POST /api/v1/schedules/{name}/dismiss', {
     operationId: 'dismissMissingIntervals',
     tag: 'schedules',
     summary:
       'Stops reporting the intervals that a schedule has missed so far. A backfill can still run them.',
     access: 'editor',
-    audit: { action: 'schedule.dismiss', target: ({ name }) => name },
+    ownership: 'schedule',
+    audit: {
+      action: 'schedule.dismiss',
+      text: 'the missing intervals of a schedule were dismissed',
+      target: ({ name }) => name,
+    },
     params: scheduleParams,
     answers: { 200: described('The schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],
     handle: async ({ params }, { store }) => shown(await dismissMissingIntervals(params.name, store), store),
   }),
-  defineRoute({
-    method: 'delete',
-    path: '/api/v1/schedules/{name}',
+  defineRoute('DELETE /api/v1/schedules/{name}', {
     operationId: 'deleteSchedule',
     tag: 'schedules',
     summary: 'Removes a schedule and its history. Work that it started continues.',
     access: 'editor',
-    audit: { action: 'schedule.delete', target: ({ name }) => name },
+    ownership: 'schedule',
+    audit: { action: 'schedule.delete', text: 'a schedule was removed', target: ({ name }) => name },
     params: scheduleParams,
     answers: { 200: described('The removed schedule') },
     errors: ['NOT_FOUND_SCHEDULE'],

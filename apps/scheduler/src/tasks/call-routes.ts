@@ -20,10 +20,10 @@ import { withExactArguments } from './exact-bodies.ts'
 /** Arguments often hold personal data. Results are as visible as in `GET /tasks/{id}`. */
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
 
+export const callsRetried = { action: 'task.retry', text: 'calls of plain tasks were retried' }
+
 export const callRoutes: readonly Route<CallDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/task-calls',
+  defineRoute('GET /api/v1/task-calls', {
     operationId: 'listTaskCalls',
     tag: 'history',
     summary: 'Lists recorded calls of plain tasks, the most recently changed first.',
@@ -36,16 +36,16 @@ export const callRoutes: readonly Route<CallDeps>[] = [
       body: await listCalls(query, toReader(caller), deps),
     }),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/task-calls',
+  defineRoute('POST /api/v1/task-calls', {
     operationId: 'callTask',
     tag: 'history',
     summary: 'Calls a plain task by name. Each request sends a new call, as unsigned JSON.',
     // Editors can already schedule any task.
     access: 'editor',
+    ownership: 'task_queue',
     audit: {
       action: 'task.call',
+      text: 'a plain task was called',
       target: (_params, { id }) => id,
       details: ({ name, queue }) => ({ task: String(name), queue: String(queue) }),
     },
@@ -54,9 +54,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: async ({ body }, deps) => ({ status: 202, body: await callTask(body, deps) }),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/task-calls/{id}',
+  defineRoute('GET /api/v1/task-calls/{id}', {
     operationId: 'getTaskCall',
     tag: 'history',
     summary: 'Returns a call with its attempts, tracebacks and relatives.',
@@ -69,15 +67,14 @@ export const callRoutes: readonly Route<CallDeps>[] = [
       body: await readCall(params.id, toReader(caller), deps),
     }),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/task-calls/{id}/retry',
+  defineRoute('POST /api/v1/task-calls/{id}/retry', {
     operationId: 'retryTaskCall',
     tag: 'history',
     summary: 'Sends a finished call again as a new call, optionally with other arguments. Safe to repeat.',
     access: 'editor',
+    ownership: 'task_retry',
     audit: {
-      action: 'task.retry',
+      ...callsRetried,
       isChange: ({ outcome }) => outcome === 'retried',
       target: ({ id }) => id,
       details: (answer) => ({ retried_as: String(answer['retried_as']) }),
@@ -88,9 +85,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_RETRY', 'CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: async ({ params, body }, deps) => ({ status: 200, body: await retryCall(params.id, body, deps) }),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/task-stats',
+  defineRoute('GET /api/v1/task-stats', {
     operationId: 'getTaskStats',
     tag: 'history',
     summary: 'Returns the number of calls, run times and waiting times of each task.',

@@ -19,18 +19,19 @@ import {
 } from '@celeriac/task-history'
 import { z } from 'zod'
 import type { Accounts } from '../accounts/accounts.ts'
-import type { AuditAction } from '../http/audit-actions.ts'
 import { nameOf, type Caller } from '../http/caller.ts'
 import { defineRoute, type AuditSpec, type Route, type RouteAnswer, type RouteInput } from '../http/route.ts'
+import { callsRetried } from './call-routes.ts'
 
 export interface CallChangeDeps extends CallDeps {
   readonly accounts: Pick<Accounts, 'audit'>
   readonly teamGuard?: { readonly touchedTeam: string | undefined }
 }
 
+const callsRevoked = { action: 'task.revoke', text: 'calls of plain tasks were revoked' }
 const auditedIds = 20
 
-function auditChanges(action: AuditAction): Required<AuditSpec> {
+function auditChanges(action: Pick<AuditSpec, 'action' | 'text'>): Required<AuditSpec> {
   const changedIds = (answer: object): string[] => {
     const { items, dry_run: isDryRun } = answer as TaskCallChangesView
     return items.flatMap(({ id, outcome }) =>
@@ -38,7 +39,7 @@ function auditChanges(action: AuditAction): Required<AuditSpec> {
     )
   }
   return {
-    action,
+    ...action,
     isChange: (answer) => changedIds(answer).length > 0,
     target: (_params, answer) => (changedIds(answer).length === 1 ? changedIds(answer)[0] : null),
     details: (answer) => ({
@@ -58,37 +59,33 @@ const ownerFilter = (caller: Caller | null): string | null =>
   caller !== null && mayUse(caller, 'admin') ? null : identify(caller)
 
 export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/task-retries',
+  defineRoute('POST /api/v1/task-retries', {
     operationId: 'retryTaskCalls',
     tag: 'history',
     summary: 'Retries calls by id or by filter. Each call is retried once at most.',
     description: `A filter selects calls that were not retried yet, by default the failed and rejected ones. ${paging}`,
     access: 'editor',
-    audit: auditChanges('task.retry'),
+    ownership: 'task_retry',
+    audit: auditChanges(callsRetried),
     body: jsonBody(retryTaskCallsBodySchema),
     answers: changes,
     errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: (input, deps) => changeCalls('retry', retryCalls, input, deps),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/task-revocations',
+  defineRoute('POST /api/v1/task-revocations', {
     operationId: 'revokeTaskCalls',
     tag: 'history',
     summary: 'Revokes calls by id or by filter, also for workers that start later. Safe to repeat.',
     description: `An id need not be in the history. By default, a filter selects unfinished calls. ${paging}`,
     access: 'editor',
-    audit: auditChanges('task.revoke'),
+    ownership: 'in_handler',
+    audit: auditChanges(callsRevoked),
     body: jsonBody(revokeTaskCallsBodySchema),
     answers: changes,
     errors: ['CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
     handle: (input, deps) => changeCalls('revoke', revokeCalls, input, deps),
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/task-changes',
+  defineRoute('GET /api/v1/task-changes', {
     operationId: 'listTaskChanges',
     tag: 'history',
     summary: 'Lists the latest 20 retries and revocations that were sent with `background` in the last week.',
@@ -97,14 +94,18 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
     errors: ['CONFLICT_HISTORY_OFF'],
     handle: ({ caller }, deps) => listChanges(caller, deps),
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/task-changes/{id}/stop',
+  defineRoute('POST /api/v1/task-changes/{id}/stop', {
     operationId: 'stopTaskChange',
     tag: 'history',
     summary: 'Stops a retry or revocation that you started, after its current page. Admins can stop any.',
     access: 'editor',
-    audit: { action: 'task.stop_change', target: ({ id }) => id },
+    // A bulk change of calls belongs to whoever started it.
+    ownership: 'in_handler',
+    audit: {
+      action: 'task.stop_change',
+      text: 'a bulk retry or revocation was stopped',
+      target: ({ id }) => id,
+    },
     params: z.object({ id: textSchema(36).describe('The `change_id` of the request.') }),
     answers: listed,
     errors: ['NOT_FOUND_TASK'],
@@ -128,10 +129,10 @@ async function changeCalls<Body extends Omit<RevokeTaskCallsBody, 'terminate'>>(
 ): Promise<RouteAnswer> {
   const first = await change(body, deps)
   if (body.background !== true || body.dry_run) return { status: 200, body: first }
-  const audit = auditChanges(`task.${action}`)
+  const audit = auditChanges(action === 'retry' ? callsRetried : callsRevoked)
   const changePage = async (selection: object): Promise<TaskCallChangesView> => {
     const page = await change({ ...body, ...selection }, deps)
-    const entry = { caller, address, action: audit.action, team: deps.teamGuard?.touchedTeam, target: null }
+    const entry = { ...audit, caller, address, team: deps.teamGuard?.touchedTeam, target: null }
     if (audit.isChange(page)) await deps.accounts.audit.record({ ...entry, details: audit.details(page) })
     return page
   }

@@ -28,6 +28,7 @@ import { defineRoute, type Route } from '../http/route.ts'
 import { readLogs } from '../runs/log-routes.ts'
 import { maySeeSensitive, isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
+import { runCancelled } from '../runs/change-routes.ts'
 
 export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'taskBroker' | 'newId'> {
   readonly algorithms: AlgorithmCatalog
@@ -37,9 +38,7 @@ export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'tas
 }
 
 export const taskRoutes: readonly Route<TaskDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/tasks/{id}',
+  defineRoute('GET /api/v1/tasks/{id}', {
     operationId: 'getTask',
     tag: 'tasks',
     summary: 'A task: state, progress, and at the end its result or error.',
@@ -55,9 +54,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       return { status: 200, body: await readTask(params.id, deps) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/tasks/{id}/result',
+  defineRoute('GET /api/v1/tasks/{id}/result', {
     operationId: 'getTaskResult',
     tag: 'tasks',
     summary: "Returns a task's result or error, or 409 if it has not finished.",
@@ -75,9 +72,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       })
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/tasks/{id}/events',
+  defineRoute('GET /api/v1/tasks/{id}/events', {
     operationId: 'watchTask',
     tag: 'tasks',
     summary: "Streams a task's progress as Server-Sent Events. Runs only; poll for plain tasks.",
@@ -122,9 +117,7 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       return eventStreamAnswer(told)
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/tasks/{id}/logs',
+  defineRoute('GET /api/v1/tasks/{id}/logs', {
     operationId: 'getTaskLogs',
     tag: 'tasks',
     summary:
@@ -142,15 +135,14 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
       return { status: 200, body: { ...page, stage: operator } }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/tasks/{id}/cancel',
+  defineRoute('POST /api/v1/tasks/{id}/cancel', {
     operationId: 'cancelTask',
     tag: 'tasks',
     summary: 'Cancels a task: stops its running stages and starts no new ones. Safe to repeat.',
     description: 'A plain task must be in the task history. It is revoked, but not stopped if it is running.',
     access: 'editor',
-    audit: { action: 'run.cancel', target: ({ id }) => id },
+    ownership: 'run',
+    audit: { ...runCancelled, target: ({ id }) => id },
     params: taskParams,
     answers: {
       202: { description: "Accepted; the task's current state", schema: taskSchema, location: 'The task' },

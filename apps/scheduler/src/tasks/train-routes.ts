@@ -11,6 +11,7 @@ import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
 import { modelParams } from '../http/path-params.ts'
 import { withTrainingForm } from './exact-bodies.ts'
+import { runSubmitted } from '../runs/routes.ts'
 
 export const submittedTask = {
   description: 'Accepted; the task is a run that was created for it',
@@ -19,9 +20,7 @@ export const submittedTask = {
 }
 
 export const trainRoutes: readonly Route<SubmissionDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/train',
+  defineRoute('POST /api/v1/train', {
     operationId: 'train',
     tag: 'tasks',
     summary:
@@ -32,7 +31,8 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
       'names.',
     ].join('\n'),
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
+    ownership: 'in_handler',
+    audit: { ...runSubmitted, target: (_params, { run_id: id }) => id },
     headers: idempotencyHeader,
     body: jsonBody(trainBodySchema, { revise: withTrainingForm }),
     answers: { 202: submittedTask },
@@ -50,9 +50,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
       return accepted(await submitTraining({ body, idempotencyKey, submittedBy: nameOf(caller) }, deps))
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: '/api/v1/models/{name}/batch-predict',
+  defineRoute('POST /api/v1/models/{name}/batch-predict', {
     operationId: 'batchPredict',
     tag: 'tasks',
     summary:
@@ -62,7 +60,8 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
       'operator `predict`: the columns that are kept, and the predictions beside them, one row per row of the data set.',
     ].join('\n'),
     access: 'editor',
-    audit: { action: 'run.submit', target: (_params, { run_id: id }) => id },
+    ownership: 'in_handler',
+    audit: { ...runSubmitted, target: (_params, { run_id: id }) => id },
     params: modelParams,
     headers: idempotencyHeader,
     body: jsonBody(batchPredictBodySchema),

@@ -1,4 +1,4 @@
-/** Whose objects each writing route may change. With several teams, a route that is missing here is refused. */
+/** The checks behind the `ownership` of routes. */
 import type { ScheduleTargetView } from '@celeriac/contracts'
 import {
   AppError,
@@ -16,6 +16,7 @@ import {
   type TeamGuard,
   type UseDeps,
 } from '@celeriac/workflows'
+import type { OwnershipRule } from '../http/route.ts'
 
 export interface RuleDeps extends GuardDeps, Pick<UseDeps, 'topology'> {
   readonly teamGuard: TeamGuard
@@ -29,12 +30,6 @@ export interface RuleInput {
 }
 
 type Check = (input: RuleInput, deps: RuleDeps) => Promise<unknown>
-
-/**
- * A check runs before the handler. `in_handler`: the handler finds the objects, and checks them with its `teamGuard`.
- * `unowned`: the route changes nothing that a team owns. `admin`: it is only for admins of the installation.
- */
-type OwnershipRule = Check | 'in_handler' | 'unowned' | 'admin'
 
 const nameIn = ({ params }: RuleInput): string => String(params?.id ?? params?.name)
 const ownerOf =
@@ -98,51 +93,20 @@ const checkRetry: Check = async (input, deps) => {
 const checkIris: Check = async (_input, { teamGuard }) =>
   teamGuard.requireEditor({ kind: 'dataset', name: 'iris', team: defaultTeam })
 
-const rules: readonly (readonly [OwnershipRule, ...operationIds: string[]])[] = [
-  [(input, deps) => requireDagOwner(nameIn(input), deps), 'runDag', 'backfillDag'],
-  [
-    (input, deps) => requireDagOwner(nameIn(input), deps, { isChange: true }),
-    'renameDag',
-    'archiveDag',
-    'restoreDag',
-    'deleteDag',
-  ],
-  [(input, deps) => requireRunOwner(nameIn(input), deps), 'cancelRun', 'cancelTask', 'annotateRun'],
-  [(input, deps) => requireRunOwner(nameIn(input), deps, { runsAgain: true }), 'rerunRun', 'skipOperator'],
-  [checkSchedule, 'createSchedule', 'putSchedule', 'patchSchedule', 'deleteSchedule'],
-  [checkSchedule, 'releaseSchedule', 'dismissMissingIntervals'],
-  [checkTrigger, 'triggerSchedule'],
-  [ownerOf('dataset'), 'deleteDataset'],
-  [ownerOf('model'), 'setModelAlias', 'removeModelAlias', 'promoteModel', 'rollBackModel', 'setModelTraffic'],
-  [ownerOf('model'), 'importModel', 'archiveModelVersion', 'restoreModelVersion', 'deleteModelVersion'],
-  [ownerOf('model'), 'v2Load', 'v2Unload'],
-  [({ body }, deps) => requireOwner([taskQueueOf(body?.queue, deps)], deps), 'callTask'],
-  [checkRetry, 'retryTaskCall', 'retryTaskCalls'],
-  [
-    async (_input, deps) => requireAdmin('parked messages may belong to any team', deps),
-    'replayParkedMessages',
-  ],
-  [checkIris, 'createIris', 'putIris', 'patchIris', 'deleteIris', 'trainIris'],
-  ['in_handler', 'registerDag', 'applyDags', 'submitRun', 'train', 'batchPredict', 'previewDag'],
-  ['in_handler', 'approveOperator', 'rejectOperator', 'changeRuns', 'revokeTaskCalls'],
-  ['in_handler', 'uploadDataset', 'checkConnections', 'planRun'],
-  ['in_handler', 'acknowledgeItem', 'undoAcknowledgement'],
-  ['admin', 'addTeam', 'removeTeam', 'grantTeamRole', 'revokeTeamRole', 'moveToTeam'],
-  ['admin', 'createUser', 'patchUser', 'setPool', 'importPools', 'removePool', 'startRetention'],
-  ['admin', 'controlWorkers', 'purgeQueue', 'pauseQueue', 'resumeQueue'],
-  ['admin', 'resendNotification', 'testNotificationTarget'],
-  // A bundle is named by its content, and a plan is only read.
-  ['unowned', 'uploadBundle', 'planDagRun', 'validateDag', 'findColumns', 'previewSchedule'],
-  // A bulk change of calls belongs to whoever started it.
-  ['in_handler', 'stopTaskChange'],
-  ['unowned', 'planRerun'],
-  ['unowned', 'predict', 'predictIris', 'invocations', 'invokeModel', 'v2Infer', 'v2InferVersion', 'v2Index'],
-  ['unowned', 'register', 'login', 'logout', 'logoutAll', 'changePassword', 'createToken', 'revokeToken'],
-  ['unowned', 'openSession', 'closeSession', 'createSessionLink', 'startSso', 'loginWithSso'],
-  ['unowned', 'registerArticles', 'loginArticles', 'logoutArticles', 'logoutAllArticles'],
-  ['unowned', 'renewArticlesToken'],
-]
-
-export const ownershipRules: ReadonlyMap<string, OwnershipRule> = new Map(
-  rules.flatMap(([rule, ...ids]) => ids.map((id) => [id, rule] as const)),
-)
+export const ownershipChecks: Readonly<Record<OwnershipRule, Check | null>> = {
+  dag: (input, deps) => requireDagOwner(nameIn(input), deps),
+  dag_change: (input, deps) => requireDagOwner(nameIn(input), deps, { isChange: true }),
+  run: (input, deps) => requireRunOwner(nameIn(input), deps),
+  rerun: (input, deps) => requireRunOwner(nameIn(input), deps, { runsAgain: true }),
+  schedule: checkSchedule,
+  schedule_trigger: checkTrigger,
+  dataset: ownerOf('dataset'),
+  model: ownerOf('model'),
+  task_queue: ({ body }, deps) => requireOwner([taskQueueOf(body?.queue, deps)], deps),
+  task_retry: checkRetry,
+  parked_messages: async (_input, deps) => requireAdmin('parked messages may belong to any team', deps),
+  iris: checkIris,
+  in_handler: null,
+  unowned: null,
+  admin: null,
+}

@@ -20,28 +20,23 @@ export interface TeamDeps extends UseDeps {
   readonly accounts: Pick<Accounts, 'teams'>
 }
 
-const path = '/api/v1/teams/{team}'
 const teamParams = z.object({ team: teamNameSchema.describe('Name of the team.') })
 const change = { tag: 'accounts', access: 'admin' } as const
 const target = ({ team }: Readonly<Record<string, unknown>>): unknown => team
 const membership = {
   ...change,
-  path: `${path}/members/{id}`,
   params: teamParams.extend(userParams.shape),
   answers: { 200: { description: "The user's role in the team", schema: teamMemberSchema } },
   errors: ['NOT_FOUND_TEAM', 'NOT_FOUND_USER'],
 } as const
 
 export const teamRoutes: readonly Route<TeamDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/teams',
+  defineRoute('GET /api/v1/teams', {
     operationId: 'listTeams',
     tag: 'accounts',
     summary: 'Lists the teams. Admins also get their members.',
     access: 'viewer',
     answers: { 200: { description: 'All teams', schema: teamListSchema } },
-    errors: [],
     async handle({ caller }, { store }) {
       const all = caller !== null && mayUse(caller, 'admin') ? await store.listTeamMembers() : null
       const items = (await store.listTeams()).map((name): TeamView => {
@@ -56,50 +51,58 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
       return { status: 200, body: { items } }
     },
   }),
-  defineRoute({
+  defineRoute('PUT /api/v1/teams/{team}', {
     ...change,
-    method: 'put',
-    path,
     operationId: 'addTeam',
     summary: 'Adds a team. Safe to repeat.',
     description:
       'From the second team on, a write needs the role editor in the team that owns its object. The header `X-Celeriac-Team` limits a write to one team, which owns whatever it creates.',
-    audit: { action: 'team.add', target },
+    ownership: 'admin',
+    audit: { action: 'team.add', text: 'a team was added', target },
     params: teamParams,
     answers: { 200: { description: 'The team', schema: teamSchema } },
-    errors: [],
     async handle({ params: { team } }, { store, accounts }) {
       await store.createTeam(team)
       await accounts.teams.reload()
       return { status: 200, body: { name: team } }
     },
   }),
-  defineRoute({
+  defineRoute('PUT /api/v1/teams/{team}/members/{id}', {
     ...membership,
-    method: 'put',
     operationId: 'grantTeamRole',
     summary: 'Gives a user a role in a team.',
-    audit: { action: 'team.grant', target, details: (answer) => teamMemberSchema.parse(answer) },
+    ownership: 'admin',
+    audit: {
+      action: 'team.grant',
+      text: 'a user was given a role in a team',
+      target,
+      details: (answer) => teamMemberSchema.parse(answer),
+    },
     body: jsonBody(teamMemberBodySchema),
     handle: ({ params, body }, deps) => setRole(params, body.role, deps),
   }),
-  defineRoute({
+  defineRoute('DELETE /api/v1/teams/{team}/members/{id}', {
     ...membership,
-    method: 'delete',
     operationId: 'revokeTeamRole',
     summary: "Removes a user from a team. The user's tokens for that team can then only read.",
-    audit: { action: 'team.revoke', target, details: (answer) => teamMemberSchema.parse(answer) },
+    ownership: 'admin',
+    audit: {
+      action: 'team.revoke',
+      text: 'a user was removed from a team',
+      target,
+      details: (answer) => teamMemberSchema.parse(answer),
+    },
     handle: ({ params }, deps) => setRole(params, null, deps),
   }),
-  defineRoute({
+  defineRoute('POST /api/v1/teams/{team}/moves', {
     ...change,
-    method: 'post',
-    path: `${path}/moves`,
     operationId: 'moveToTeam',
     summary: 'Gives DAGs, models, data sets, schedules, pools and task queues to a team, all or none.',
     description: 'A DAG takes its runs and schedules along.',
+    ownership: 'admin',
     audit: {
       action: 'team.move',
+      text: 'objects were moved to a team',
       target,
       details: (answer) => ({ moved: teamMoveSchema.parse(answer).moved }),
     },
@@ -112,13 +115,12 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
       return { status: 200, body: await moveObjects(team, body.objects, deps) }
     },
   }),
-  defineRoute({
+  defineRoute('DELETE /api/v1/teams/{team}', {
     ...change,
-    method: 'delete',
-    path,
     operationId: 'removeTeam',
     summary: 'Removes a team that owns nothing, and deletes its tokens.',
-    audit: { action: 'team.remove', target },
+    ownership: 'admin',
+    audit: { action: 'team.remove', text: 'a team was removed', target },
     params: teamParams,
     answers: { 200: { description: 'The removed team', schema: teamSchema } },
     errors: ['NOT_FOUND_TEAM', 'CONFLICT_TEAM_IN_USE'],

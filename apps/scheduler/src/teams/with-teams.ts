@@ -1,9 +1,8 @@
-import { AppError } from '@celeriac/core'
 import type { Accounts } from '../accounts/accounts.ts'
 import { known } from '../accounts/routes/auth.ts'
-import type { BoundRoute } from '../http/route.ts'
-import { ownershipRules, requireCallOwner, type RuleDeps, type RuleInput } from './ownership-rules.ts'
-import { addOwners, shownOwners } from './shown-owners.ts'
+import type { BoundRoute, OwnershipRule } from '../http/route.ts'
+import { ownershipChecks, requireCallOwner, type RuleDeps, type RuleInput } from './ownership-rules.ts'
+import { addOwners } from './shown-owners.ts'
 
 export interface OwnershipDeps extends Omit<RuleDeps, 'teamGuard'> {
   readonly accounts: Pick<Accounts, 'teams'>
@@ -12,18 +11,20 @@ export interface OwnershipDeps extends Omit<RuleDeps, 'teamGuard'> {
 /** Puts a route under its ownership rule, or has it show owners. Other routes, such as predictions, stay as they are. */
 export const withTeams = (route: BoundRoute, deps: OwnershipDeps): BoundRoute => ({
   ...route,
-  handle: route.method === 'get' ? showOwners(route, deps) : enforceRule(route, deps),
+  handle: route.ownership === undefined ? showOwners(route, deps) : enforceRule(route.ownership, route, deps),
 })
 
-function enforceRule({ operationId, handle }: BoundRoute, shared: OwnershipDeps): BoundRoute['handle'] {
-  const rule = ownershipRules.get(operationId)
+function enforceRule(
+  rule: OwnershipRule,
+  { handle }: BoundRoute,
+  shared: OwnershipDeps,
+): BoundRoute['handle'] {
   if (rule === 'unowned') return handle
   return async (input, deps) => {
     const teamGuard = await shared.accounts.teams.openGuard(known(input.caller), input.headers)
     if (!teamGuard.isOn) return handle(input, { ...deps, teamGuard })
-    if (rule === undefined) throw new AppError('INTERNAL_ERROR', `${operationId} has no ownership rule`)
     const ruleDeps = { ...shared, teamGuard }
-    if (typeof rule === 'function') await rule(input as RuleInput, ruleDeps)
+    await ownershipChecks[rule]?.(input as RuleInput, ruleDeps)
     const admitCalls = (ids: readonly string[]): Promise<void> => requireCallOwner(ids, ruleDeps)
     const answer = await handle(input, { ...deps, teamGuard, admitCalls })
     return { ...answer, team: teamGuard.touchedTeam }
@@ -31,10 +32,9 @@ function enforceRule({ operationId, handle }: BoundRoute, shared: OwnershipDeps)
 }
 
 function showOwners(
-  { operationId, handle }: BoundRoute,
+  { showsOwner: identify, handle }: BoundRoute,
   { accounts, store }: OwnershipDeps,
 ): BoundRoute['handle'] {
-  const identify = shownOwners[operationId]
   if (identify === undefined) return handle
   return async (input, deps) => {
     const { team } = (input.query ?? {}) as { readonly team?: string }

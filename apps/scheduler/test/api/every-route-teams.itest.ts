@@ -3,8 +3,6 @@ import { isRole, tokenScopes } from '@celeriac/core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { fakePredictions } from '../../../../packages/serving/test/gateway/fake-predictions.ts'
 import { routes } from '../../src/api/route-table.ts'
-import { ownershipRules } from '../../src/teams/ownership-rules.ts'
-import { shownOwners } from '../../src/teams/shown-owners.ts'
 import { tokenOf } from './a-token.ts'
 import { startApi } from './api-harness.ts'
 import { makeWorld, routeCases, type World } from './route-cases.ts'
@@ -39,19 +37,19 @@ async function call({ operationId, method }, token?: string) {
 }
 
 test('every writing route has an ownership rule, and only routes that record no change go unchecked', () => {
-  expect([...ownershipRules.keys()].toSorted()).toEqual(
-    writing.map(({ operationId }) => operationId).toSorted(),
-  )
-  const withRule = (rule: string) =>
-    writing.filter(({ operationId }) => ownershipRules.get(operationId) === rule)
-  expect(withRule('unowned').filter(({ audit }) => audit !== undefined)).toEqual([])
+  const withRule = (rule?: string) => writing.filter(({ ownership }) => ownership === rule)
+  expect(withRule(undefined)).toEqual([])
+  expect(withRule('unowned').filter(({ audit }) => typeof audit === 'object')).toEqual([])
   expect(withRule('admin').filter(({ access }) => access !== 'admin')).toEqual([])
 })
 
 test('answers name no team until a second one exists, and then everything belongs to the default team', async () => {
   const { api } = world
   await api.call('PATCH', '/api/v1/pools/night', json({ max_running: 0 }))
-  const showing = [...Object.keys(shownOwners), 'me']
+  const showing = [
+    ...routes.filter(({ showsOwner }) => showsOwner).map(({ operationId }) => operationId),
+    'me',
+  ]
   const listNaming = async () => {
     const answers = await Promise.all(showing.map((operationId) => call({ operationId, method: 'get' })))
     return showing.filter((_, index) => /"teams?":("default"|\[)/.test(JSON.stringify(answers[index]?.body)))

@@ -97,55 +97,6 @@ test('guarded routes say that they may answer 401, public ones that they need no
   }
 })
 
-test('every route that changes something says how that is recorded', () => {
-  const recordedByService = [
-    'register',
-    'login',
-    'loginWithSso',
-    'logout',
-    'logoutAll',
-    'changePassword',
-    'createToken',
-    'revokeToken',
-    'createUser',
-    'patchUser',
-    'registerArticles',
-    'loginArticles',
-    'renewArticlesToken',
-    'logoutArticles',
-    'logoutAllArticles',
-    'openSession',
-    'closeSession',
-    'uploadBundle',
-    'previewDag',
-    'applyDags',
-  ]
-  const changesNothing = [
-    'validateDag',
-    'findColumns',
-    'planRun',
-    'planDagRun',
-    'planRerun',
-    'predict',
-    'v2Infer',
-    'v2InferVersion',
-    'v2Index',
-    'invocations',
-    'invokeModel',
-    'predictIris',
-    'previewSchedule',
-    // What it is good for is recorded when it is used.
-    'createSessionLink',
-    'startSso',
-  ]
-  expect(
-    routes
-      .filter(({ method, audit }) => method !== 'get' && audit === undefined)
-      .map(({ operationId }) => operationId)
-      .toSorted(),
-  ).toEqual([...recordedByService, ...changesNothing].toSorted())
-})
-
 test('the errors of a route carry their status and meaning', () => {
   const { responses } = document.paths['/api/v1/runs'].post
   expect(responses['422'].description).toContain(errorCodes.VALIDATION_DATASET_MISSING.meaning)

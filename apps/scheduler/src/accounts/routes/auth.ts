@@ -14,7 +14,6 @@ import { defineRoute, type Route } from '../../http/route.ts'
 import { callerView, loginView, userView } from '../views.ts'
 import type { Accounts } from '../accounts.ts'
 
-const path = '/api/v1/auth'
 const maxBytes = 262_144
 
 export interface AccountDeps {
@@ -22,13 +21,13 @@ export interface AccountDeps {
 }
 
 export const authRoutes: readonly Route<AccountDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path: `${path}/register`,
+  defineRoute('POST /api/v1/auth/register', {
     operationId: 'register',
     tag: 'accounts',
     summary: 'Creates an account with the role viewer, if `CELERIAC_REGISTRATION` is `open`.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(registerBodySchema, { maxBytes, isSecret: true }),
     answers: { 201: { description: 'The user', schema: userSchema } },
     errors: ['AUTH_FORBIDDEN', 'AUTH_THROTTLED', 'CONFLICT_USER_EXISTS'],
@@ -36,15 +35,15 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
       return { status: 201, body: userView(await accounts.register(body, { address })) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/login`,
+  defineRoute('POST /api/v1/auth/login', {
     operationId: 'login',
     tag: 'accounts',
     summary: 'Exchanges a name and password for a token that expires after 12 hours.',
     description:
       'All invalid credentials get the same response. After several failures, each further attempt for that name or from that address must wait longer: 429 with `Retry-After`.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(loginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
@@ -52,43 +51,41 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
       return { status: 200, body: loginView(await accounts.login(body, { address })) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/logout`,
+  defineRoute('POST /api/v1/auth/logout', {
     operationId: 'logout',
     tag: 'accounts',
     summary: 'Revokes the token that the request is sent with.',
     description: 'The configured admin token cannot be revoked: the count is then 0.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     predictionTokens: 'any',
     answers: { 200: { description: 'The number of tokens revoked', schema: loggedOutSchema } },
-    errors: [],
     async handle({ caller, address }, { accounts }) {
       return { status: 200, body: { revoked: await accounts.logout(known(caller), { address }) } }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/logout-all`,
+  defineRoute('POST /api/v1/auth/logout-all', {
     operationId: 'logoutAll',
     tag: 'accounts',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     answers: { 200: { description: 'The number of tokens revoked', schema: loggedOutSchema } },
-    errors: [],
     async handle({ caller, address }, { accounts }) {
       return { status: 200, body: { revoked: await accounts.logoutAll(known(caller), { address }) } }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/password`,
+  defineRoute('POST /api/v1/auth/password', {
     operationId: 'changePassword',
     tag: 'accounts',
     summary: 'Changes the password of the user who has logged in.',
     description:
       "Ends the user's other logins. The current login and API tokens stay valid. Wrong current passwords are throttled like failed logins.",
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(changePasswordBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'How many other logins were ended', schema: loggedOutSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED'],
@@ -100,16 +97,13 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: `${path}/me`,
+  defineRoute('GET /api/v1/auth/me', {
     operationId: 'me',
     tag: 'accounts',
     summary: "Returns the owner and permissions of the request's token.",
     access: 'viewer',
     predictionTokens: 'any',
     answers: { 200: { description: 'The caller', schema: callerSchema } },
-    errors: [],
     handle: ({ caller }, { accounts }) => ({ status: 200, body: callerView(known(caller), accounts.teams) }),
   }),
 ]

@@ -12,8 +12,6 @@ import { callerView } from '../views.ts'
 import { known } from './auth.ts'
 import { ssoErrors } from './sso.ts'
 
-const path = '/api/v1/auth/session'
-
 export interface SessionDeps {
   readonly accounts: Accounts
   readonly codeRole: CodeRole
@@ -24,23 +22,18 @@ export interface SessionDeps {
 
 /** Sign-in of the console: the browser keeps a cookie that no script can read. */
 export const sessionRoutes: readonly Route<SessionDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path,
+  defineRoute('GET /api/v1/auth/session', {
     operationId: 'getSession',
     tag: 'accounts',
     summary: 'Returns the signed-in user, and the ways to sign in.',
     access: 'public',
     answers: { 200: { description: 'The session', schema: sessionSchema } },
-    errors: [],
     handle: async ({ request }, deps) => ({
       status: 200,
       body: sessionView(await callerIn(request, deps), deps),
     }),
   }),
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/auth/session', {
     operationId: 'openSession',
     tag: 'accounts',
     summary:
@@ -48,6 +41,8 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     description:
       'The response sets a cookie that expires after 12 hours. It authenticates requests without `Authorization`. Requests that change something also need the `X-Celeriac-Console` header and must come from the same origin.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(createSessionBodySchema, { maxBytes: 262_144, isSecret: true }),
     answers: { 200: { description: 'The session', schema: sessionSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED', 'AUTH_TOKEN_INVALID', ...ssoErrors],
@@ -68,13 +63,13 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'delete',
-    path,
+  defineRoute('DELETE /api/v1/auth/session', {
     operationId: 'closeSession',
     tag: 'accounts',
     summary: 'Signs the browser out: ends its login and removes the cookie.',
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     answers: { 200: { description: 'Nobody is signed in', schema: sessionSchema } },
     errors: ['AUTH_FORBIDDEN'],
     async handle({ request, address }, deps) {
@@ -89,13 +84,14 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
       }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/links`,
+  defineRoute('POST /api/v1/auth/session/links', {
     operationId: 'createSessionLink',
     tag: 'accounts',
     summary: 'A link that signs the caller in on the console, once, within ten minutes.',
     access: 'viewer',
+    ownership: 'unowned',
+    // The login is recorded when it happens.
+    audit: 'no_change',
     answers: { 201: { description: 'The link', schema: sessionLinkSchema } },
     errors: ['AUTH_FORBIDDEN'],
     handle({ caller }, { accounts }) {

@@ -5,20 +5,20 @@ import { loopbackPortOf } from '../sso/oidc-provider.ts'
 import { loginView } from '../views.ts'
 import type { AccountDeps } from './auth.ts'
 
-const path = '/api/v1/auth/sso'
 const maxBytes = 262_144
 export const ssoCallbackPath = '/api/sso/callback'
 export const ssoErrors = ['AUTH_FORBIDDEN', 'AUTH_SSO_FAILED', 'AUTH_SSO_UNAVAILABLE'] as const
 
 export const ssoRoutes: readonly Route<AccountDeps>[] = [
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/auth/sso', {
     operationId: 'startSso',
     tag: 'accounts',
     summary: "Starts single sign-on, and returns the URL of the identity provider's sign-in page.",
     description: 'Keep `flow` secret. Any scheduler can finish the sign-in with it.',
     access: 'public',
+    ownership: 'unowned',
+    // The login is recorded when it happens.
+    audit: 'no_change',
     body: jsonBody(startSsoBodySchema, { maxBytes }),
     answers: { 200: { description: 'The sign-in that was started', schema: ssoStartSchema } },
     errors: ssoErrors,
@@ -26,9 +26,7 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
       return { status: 200, body: await accounts.startSso(body.loopback_port) }
     },
   }),
-  defineRoute({
-    method: 'get',
-    path: ssoCallbackPath,
+  defineRoute(`GET ${ssoCallbackPath}`, {
     operationId: 'forwardSsoResponse',
     tag: 'accounts',
     summary: 'The redirect URI to register at the identity provider.',
@@ -36,7 +34,6 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
       "Forwards the provider's response to the console, or to the loopback port that was named at the start. It signs nobody in.",
     access: 'public',
     answers: { 303: { description: 'Forwarded', location: 'The client that started the sign-in' } },
-    errors: [],
     handle({ request }) {
       const query = new URLSearchParams(/\?(.*)/.exec(request.url ?? '')?.[1])
       const port = loopbackPortOf(query.get('state') ?? '')
@@ -47,13 +44,13 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
       return { status: 303, headers: { location, 'referrer-policy': 'no-referrer' } }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path: `${path}/login`,
+  defineRoute('POST /api/v1/auth/sso/login', {
     operationId: 'loginWithSso',
     tag: 'accounts',
     summary: "Exchanges the identity provider's response for a token that expires after 12 hours.",
     access: 'public',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(ssoResponseSchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
     errors: [...ssoErrors, 'AUTH_THROTTLED'],

@@ -12,33 +12,29 @@ import { tokenView } from '../views.ts'
 import { known, type AccountDeps } from './auth.ts'
 import { tokenParams } from '../../http/path-params.ts'
 
-const path = '/api/v1/tokens'
 const dayMs = 86_400_000
 
 export const tokenRoutes: readonly Route<AccountDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path,
+  defineRoute('GET /api/v1/tokens', {
     operationId: 'listTokens',
     tag: 'accounts',
     summary: "Lists the caller's API tokens, or those of all users, newest first.",
     access: 'viewer',
     query: tokensQuerySchema,
     answers: { 200: { description: 'A page of tokens', schema: tokenPageSchema } },
-    errors: [],
     async handle({ query, caller }, { accounts }) {
       const page = await accounts.tokens.list(given(query), known(caller))
       return { status: 200, body: pageView(page, tokenView) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/tokens', {
     operationId: 'createToken',
     tag: 'accounts',
     summary: 'Creates an API token, limited to the permissions of its creator.',
     description: 'Requires a login or the configured admin token: API tokens cannot create tokens.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     body: jsonBody(createTokenBodySchema),
     answers: { 201: { description: 'The token; it cannot be shown again', schema: createdTokenSchema } },
     errors: ['NOT_FOUND_TEAM'],
@@ -54,14 +50,14 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
       return { status: 201, body: { secret: made.secret, token: tokenView(made.token) } }
     },
   }),
-  defineRoute({
-    method: 'delete',
-    path: `${path}/{id}`,
+  defineRoute('DELETE /api/v1/tokens/{id}', {
     operationId: 'revokeToken',
     tag: 'accounts',
     summary: "Revokes one of the caller's tokens; admins can revoke any token. Safe to repeat.",
     description: 'Other schedulers may accept it for up to 5 more seconds.',
     access: 'viewer',
+    ownership: 'unowned',
+    audit: 'in_handler',
     params: tokenParams,
     answers: { 200: { description: 'The revoked token', schema: tokenSchema } },
     errors: ['NOT_FOUND_TOKEN'],

@@ -14,31 +14,27 @@ import { userView, auditView } from '../views.ts'
 import { known, type AccountDeps } from './auth.ts'
 import { userParams } from '../../http/path-params.ts'
 
-const path = '/api/v1/users'
 const maxBytes = 262_144
 
 export const userRoutes: readonly Route<AccountDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path,
+  defineRoute('GET /api/v1/users', {
     operationId: 'listUsers',
     tag: 'accounts',
     summary: 'Lists users by name.',
     access: 'admin',
     query: pageQuerySchema,
     answers: { 200: { description: 'A page of users', schema: userPageSchema } },
-    errors: [],
     async handle({ query }, { accounts }) {
       return { status: 200, body: pageView(await accounts.users.list(given(query)), userView) }
     },
   }),
-  defineRoute({
-    method: 'post',
-    path,
+  defineRoute('POST /api/v1/users', {
     operationId: 'createUser',
     tag: 'accounts',
     summary: 'Creates a user.',
     access: 'admin',
+    ownership: 'admin',
+    audit: 'in_handler',
     body: jsonBody(createUserBodySchema, { maxBytes, isSecret: true }),
     answers: { 201: { description: 'The user', schema: userSchema } },
     errors: ['CONFLICT_USER_EXISTS', 'AUTH_THROTTLED'],
@@ -46,14 +42,14 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
       return { status: 201, body: userView(await accounts.users.create(body, known(caller), { address })) }
     },
   }),
-  defineRoute({
-    method: 'patch',
-    path: `${path}/{id}`,
+  defineRoute('PATCH /api/v1/users/{id}', {
     operationId: 'patchUser',
     tag: 'accounts',
     summary: 'Changes a user, by id or name: role, e-mail, password; disables or enables one.',
     description: 'Setting a new password or disabling the user revokes all their logins and API tokens.',
     access: 'admin',
+    ownership: 'admin',
+    audit: 'in_handler',
     params: userParams,
     body: jsonBody(patchUserBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The updated user', schema: userSchema } },
@@ -70,16 +66,13 @@ export interface AuditDeps {
 }
 
 export const auditRoutes: readonly Route<AuditDeps>[] = [
-  defineRoute({
-    method: 'get',
-    path: '/api/v1/audit',
+  defineRoute('GET /api/v1/audit', {
     operationId: 'listAudit',
     tag: 'accounts',
     summary: 'Lists who did what, newest first.',
     access: 'admin',
     query: pageQuerySchema,
     answers: { 200: { description: 'A page of the audit log', schema: auditPageSchema } },
-    errors: [],
     async handle({ query }, { store }) {
       return { status: 200, body: pageView(await store.listAudit(given(query)), auditView) }
     },
