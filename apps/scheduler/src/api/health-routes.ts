@@ -20,6 +20,7 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
     summary: 'Liveness check. Does not check dependencies.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: healthSchema } },
+    examples: { Health: { status: 'ok', version: '0.1.0' } },
     handle: (_input, { version }) => ({ status: 200, body: { status: 'ok', version } }),
   }),
   defineRoute('GET /readyz', {
@@ -31,6 +32,7 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
       200: { description: 'Ready', schema: readinessSchema },
       503: { description: 'Not ready; the checks say why', schema: readinessSchema },
     },
+    examples: { Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } } },
     async handle(_input, deps) {
       const { ready, checks } = await deps.readiness()
       return { status: ready ? 200 : 503, body: { ready, checks } }

@@ -55,7 +55,7 @@ export function openApiDocument(routes: readonly Route[], version: string, baseP
             'The admin token (`CELERIAC_API_TOKEN`), a login token (`POST /api/v1/auth/login`) or an API token (`POST /api/v1/tokens`).',
         },
       },
-      schemas: componentSchemas(),
+      schemas: componentSchemas(routes),
       headers,
     },
   }
@@ -242,7 +242,8 @@ function inlineSchema(schema: z.ZodType): Json {
   return rest
 }
 
-function componentSchemas(): Json {
+function componentSchemas(routes: readonly Route[]): Json {
+  const examples: Json = Object.assign({}, schemaExamples, ...routes.map((route) => route.examples))
   const { schemas } = z.toJSONSchema(httpSchemas, {
     io: 'input',
     unrepresentable: 'any',
@@ -253,7 +254,7 @@ function componentSchemas(): Json {
   return Object.fromEntries(
     byName.map(([id, { $schema: _dialect, $id: _id, ...schema }]) => [
       id,
-      { ...schema, ...(schemaExamples[id] === undefined ? {} : { examples: [schemaExamples[id]] }) },
+      { ...schema, ...(examples[id] === undefined ? {} : { examples: [examples[id]] }) },
     ]),
   )
 }

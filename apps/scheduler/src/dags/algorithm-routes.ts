@@ -9,6 +9,20 @@ export interface AlgorithmDeps {
   readonly algorithms: AlgorithmCatalog
 }
 
+const exampleAlgorithm = {
+  algo_name: 'algo_local_select_columns',
+  cn_name: '选择列',
+  en_name: 'Select columns',
+  category: 'preprocess',
+  cn_category: '数据预处理',
+  description: 'Keeps, drops, renames and orders columns.',
+  cn_description: '保留、删除、重命名列并调整顺序。',
+  executor: 'local',
+  inputs: [{ index: 0, name: 'table', cn_name: '输入表', type: ['Table'], required: true, multiple: false }],
+  outputs: [{ index: 0, name: 'table', cn_name: '输出表', type: 'Table' }],
+  params: { type: 'object', properties: { include: { type: 'array', items: { type: 'string' } } } },
+}
+
 export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   defineRoute('GET /api/v1/algorithms', {
     operationId: 'listAlgorithms',
@@ -17,6 +31,10 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
     access: 'viewer',
     query: algorithmsQuerySchema,
     answers: { 200: { description: 'All manifests, by name', schema: algorithmListSchema } },
+    examples: {
+      Algorithm: exampleAlgorithm,
+      AlgorithmList: { items: [exampleAlgorithm], port_coercions: portCoercions },
+    },
     handle: ({ query }, { algorithms }) => ({
       status: 200,
       body: {

@@ -26,6 +26,9 @@ const maxParts = {
 
 const uploaded = { schema: uploadedBundleSchema, location: 'The bundle' }
 
+const exampleId = 'e012efd09baa97259ab621ac13c7d9e6423feb08be2b304c03a13548b611084b'
+const exampleFiles = { 'steps/clean.py': 'def run(inputs, params):\n    return inputs[0].dropna()\n' }
+
 export const bundleRoutes: readonly Route<BundleDeps>[] = [
   defineRoute('POST /api/v1/bundles', {
     operationId: 'uploadBundle',
@@ -42,6 +45,10 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
       200: { description: 'The bundle that already had these files', ...uploaded },
     },
     errors: ['AUTH_FORBIDDEN', 'STORE_FULL'],
+    examples: {
+      BundleBody: { files: exampleFiles },
+      UploadedBundle: { id: exampleId, files: Object.keys(exampleFiles) },
+    },
     async handle(input, deps) {
       const { id, paths, json } = encodeBundle(input.body.files)
       // A known bundle brings no code, so an editor can submit an unchanged project with the same command as its author.
@@ -69,6 +76,7 @@ export const bundleRoutes: readonly Route<BundleDeps>[] = [
     params: z.object({ id: bundleIdSchema.describe('The SHA-256 that the upload returned.') }),
     answers: { 200: { description: 'The bundle', schema: bundleSchema } },
     errors: ['NOT_FOUND_BUNDLE'],
+    examples: { Bundle: { id: exampleId, files: exampleFiles } },
     async handle({ params: { id }, caller }, { artifacts }) {
       const files = await readBundle(artifacts, id)
       if (files !== null) return { status: 200, body: { id, ...filesFor(caller, files) } }

@@ -50,6 +50,11 @@ function chooseAuditAction({ change, schedule }: AppliedDagView): string | null 
     : 'dag.register'
 }
 
+const exampleFile = 'dags/sales.yaml'
+const exampleOrigin = { kind: 'file', file: exampleFile, commit: '9f86d081' }
+const exampleSource = 'name: sales\ndag:\n  operator_details:\n    pause: { wait: 1s }\n'
+const exampleReplaced = { version: 1, author: 'sales-editor', origin: exampleOrigin }
+
 export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/applies', {
     operationId: 'applyDags',
@@ -67,6 +72,30 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
       },
     },
     errors: ['LIMIT_DOCUMENTS', 'STORE_CONFLICT'],
+    examples: {
+      DagOrigin: exampleOrigin,
+      ApplyBody: {
+        project: 'analytics',
+        documents: [{ file: exampleFile, source: exampleSource }],
+        dry_run: true,
+      },
+      ApplyResult: {
+        valid: true,
+        applied: false,
+        dags: [
+          {
+            name: 'sales',
+            file: exampleFile,
+            document: 0,
+            change: 'changed',
+            version: 2,
+            replaced: exampleReplaced,
+            schedule: null,
+          },
+        ],
+        problems: [],
+      },
+    },
     async handle({ body, caller, address }, deps) {
       const { project, commit = null, target = null, force } = body
       async function record(dags: readonly AppliedDagView[], store: Store): Promise<void> {
@@ -99,6 +128,17 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
     audit: auditAs('dag.rename', 'a DAG was renamed'),
     body: jsonBody(renameDagBodySchema),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_NAME', 'CONFLICT_DAG_IN_USE', 'CONFLICT_SCHEDULE_EXISTS'],
+    examples: {
+      RenameDagBody: { name: 'revenue' },
+      ChangedDag: {
+        id: '0b9f6c1e-5a3d-4f7b-9c2e-8d1a4b6e7f30',
+        name: 'revenue',
+        version: 2,
+        former_names: ['sales'],
+        schedules: [],
+        notes: [`change the name in ${exampleFile} too`],
+      },
+    },
     async handle({ params, body }, deps) {
       const request = { idOrName: params.id, name: body.name, freesNames: body.free_names }
       return { status: 200, body: await requestRename(request, deps) }
@@ -112,6 +152,7 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
     audit: auditAs('dag.archive', 'a DAG was archived'),
     body: jsonBody(archiveDagBodySchema, { optional: true }),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_IN_USE', 'STORE_CONFLICT'],
+    examples: { ArchiveDagBody: { force: false } },
     async handle({ params, body, caller }, { store }) {
       const request = { idOrName: params.id, by: nameOf(caller), force: body.force }
       return { status: 200, body: await requestArchive(request, store) }

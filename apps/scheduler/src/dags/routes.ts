@@ -45,6 +45,15 @@ export interface DagDeps extends CodeGateDeps, PreviewDeps {
   readonly hasTaskBroker?: boolean
 }
 
+const exampleRows = { is_exact: true, is_sample: true, row_count: 1_000, rows: [[34]] }
+const exampleOutput = {
+  port: 0,
+  type: 'Table',
+  columns: [{ name: 'age', type: 'int64', nulls: 0 }],
+  ...exampleRows,
+}
+const exampleOperators = [{ id: 'read', state: 'previewed', reason: null, outputs: [exampleOutput] }]
+
 export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/dags', {
     operationId: 'registerDag',
@@ -135,6 +144,16 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     body: uncheckedDocumentBody,
     answers: { 200: { description: 'The problems, and the columns at each port', schema: previewSchema } },
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS'],
+    examples: {
+      Preview: {
+        valid: true,
+        name: 'first',
+        operator_count: 1,
+        problems: [],
+        unchecked: null,
+        operators: exampleOperators,
+      },
+    },
     async handle({ query, body, caller, address }, deps) {
       const codeGate = openCodeGate({ caller, address }, deps)
       const record = (target: string, details: JsonObject): Promise<void> =>
@@ -218,6 +237,22 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     body: uncheckedDocumentBody,
     answers: { 200: { description: 'The columns, by port', schema: operatorColumnsSchema } },
     errors: ['VALIDATION_DAG_INVALID', 'NOT_FOUND_OPERATOR', 'LIMIT_DOCUMENTS'],
+    examples: {
+      OperatorColumns: {
+        operator_id: 'evaluate',
+        inputs: [
+          {
+            port: 0,
+            columns: [
+              { name: 'age', type: 'integer', nulls: 1 },
+              { name: 'predict_result', type: null, nulls: null },
+            ],
+            is_exact: false,
+          },
+        ],
+        outputs: [],
+      },
+    },
     async handle({ query: { operator }, body }, deps) {
       const trails = await deps.documents.do('trace', body, operator)
       const inputs = await columnsOf(trails.inputs, deps.store)

@@ -106,6 +106,33 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       'VALIDATION_DATASET_MALFORMED',
       'VALIDATION_DECODING_LIMIT',
     ],
+    examples: {
+      DatasetPreview: {
+        sampled_rows: 4,
+        is_whole: true,
+        columns: [
+          {
+            name: 'age',
+            type: 'integer',
+            nulls: 1,
+            distinct: 2,
+            top: [
+              { value: '24', count: 2 },
+              { value: '26', count: 1 },
+            ],
+            numbers: {
+              min: 24,
+              median: 24,
+              mean: 24.666666666666668,
+              max: 26,
+              std: 0.9428090415820634,
+              histogram: [],
+            },
+          },
+        ],
+        rows: [['24'], ['26']],
+      },
+    },
     async handle({ params, query }, { store }) {
       const dataset = await findDataset(params.id, store)
       const preview = await datasetPreviews.of(dataset)
@@ -120,6 +147,7 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     params: datasetParams,
     answers: { 200: { description: 'Their names', schema: datasetReadersSchema } },
     errors: ['NOT_FOUND_DATASET'],
+    examples: { DatasetReaders: { dags: ['credit'], schedules: ['nightly'] } },
     async handle({ params }, deps) {
       const { id } = await findDataset(params.id, deps.store)
       return { status: 200, body: await findDatasetReaders(id, deps) }

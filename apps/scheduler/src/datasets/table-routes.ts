@@ -32,6 +32,18 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
     query: tableRowsQuerySchema,
     answers: { 200: { description: 'The rows', schema: tableRowsSchema } },
     errors,
+    examples: {
+      TableRows: {
+        columns: ['age', 'city'],
+        rows: [
+          [24, 'Lyon'],
+          [26, null],
+        ],
+        offset: 100,
+        total: 30_000,
+        next_offset: 102,
+      },
+    },
     async handle({ params, query }, deps) {
       const { table } = await openDataset(params.id, deps)
       return { status: 200, body: await queryTable(table, { kind: 'rows', ...query }, deps) }
@@ -44,6 +56,19 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
     query: tableChartQuerySchema,
     answers: { 200: { description: 'The chart', schema: tableChartSchema } },
     errors,
+    examples: {
+      TableChart: {
+        kind: 'histogram',
+        x: 'age',
+        y: null,
+        points: [{ x: 20, x_end: 30, y: 96, rows: 96 }],
+        total: 100,
+        missing: 4,
+        other: 0,
+        is_sample: false,
+        period: null,
+      },
+    },
     async handle({ params, query }, deps) {
       const { table } = await openDataset(params.id, deps)
       return { status: 200, body: await queryTable(table, { kind: 'chart', ...query }, deps) }
@@ -57,6 +82,7 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
     query: tableExportQuerySchema,
     answers: { 200: { description: 'The file is ready', schema: tableExportSchema } },
     errors: [...errors, 'VALIDATION_EXCEL_LIMIT'],
+    examples: { TableExport: { file_name: 'customers.xlsx' } },
     async handle({ params, query }, deps) {
       const { table, name } = await openDataset(params.id, deps)
       await exportTable(table, query, deps)

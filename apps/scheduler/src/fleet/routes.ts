@@ -37,6 +37,40 @@ const change = { tag: 'fleet', access: 'admin' } as const
 const queueErrors = ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'] as const
 const ofWorker = { ...read, params: api.workerParamsSchema, query: api.workerQuerySchema }
 
+const exampleWorker = {
+  name: 'worker-1@host',
+  alive: true,
+  broker: 'engine',
+  pid: 4_711,
+  queues: ['celeriac.local', 'celeriac.predict'],
+  concurrency: 4,
+  active: 1,
+  processed: 812,
+  software: 'celeriac 0.1.0',
+  last_seen_at: '2026-11-21T02:50:01.210Z',
+}
+const exampleBrokers = [{ broker: 'engine', kind: 'rabbitmq', reachable: true }]
+const exampleQueue = { queue: 'mail', broker: 'engine', messages: 3 }
+const exampleUsers = {
+  workers: [],
+  dags: [],
+  dag_count: 0,
+  schedules: ['digest'],
+  schedule_count: 1,
+  has_calls: true,
+}
+const exampleDepth = {
+  ...exampleQueue,
+  consumers: 0,
+  use: 'tasks',
+  warning: 'no_consumer',
+  ...exampleUsers,
+  purgeable: true,
+}
+const exampleCommand = { method: 'pool_grow', n: 2 }
+const exampleNoAnswers = { stats: null, registered: null, active: null, reserved: null, scheduled: null }
+const exampleParked = { id: '9f2c41d07be35a68', queue: 'mail' }
+
 export const fleetRoutes: readonly Route<FleetDeps>[] = [
   defineRoute('GET /api/v1/workers', {
     ...read,
@@ -44,6 +78,10 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     summary: 'Lists the workers on both brokers, including Python Celery workers.',
     answers: { 200: { description: 'All recently seen workers', schema: api.workerListSchema } },
     errors: [],
+    examples: {
+      Worker: exampleWorker,
+      WorkerList: { items: [exampleWorker], gone: [], brokers: exampleBrokers },
+    },
     handle: (_input, { fleet }) => ok(listWorkers(fleet)),
   }),
   defineRoute('GET /api/v1/workers/{worker}', {
@@ -51,6 +89,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     operationId: 'getWorker',
     summary: 'Asks a worker for its statistics, its registered tasks and the tasks that it holds.',
     answers: { 200: { description: 'Its state and its answers', schema: api.workerDetailsSchema } },
+    examples: { WorkerDetails: { state: 'not_answering', worker: exampleWorker, ...exampleNoAnswers } },
     handle: ({ params, query, caller }, { fleet }) =>
       ok(inspectWorker({ ...params, ...query }, toReader(caller), fleet)),
   }),
@@ -60,6 +99,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     summary: 'Asks a worker for its Celery settings. Values that could be secrets are withheld.',
     access: 'admin',
     answers: { 200: { description: 'The settings', schema: api.workerSettingsSchema } },
+    examples: { WorkerSettings: { items: [{ name: 'task_acks_late', value: 'true' }] } },
     handle: ({ params, query }, { fleet }) => ok(readWorkerSettings({ ...params, ...query }, fleet)),
   }),
   defineRoute('POST /api/v1/worker-commands', {
@@ -84,6 +124,13 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     body: jsonBody(api.controlWorkersBodySchema),
     answers: { 200: { description: 'The outcome for each worker', schema: api.workerRepliesSchema } },
     errors: ['CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
+    examples: {
+      ControlWorkersBody: { workers: [{ name: exampleWorker.name }], command: exampleCommand },
+      WorkerReplies: {
+        command: exampleCommand,
+        items: [{ worker: exampleWorker.name, outcome: 'done', message: 'pool will grow' }],
+      },
+    },
     handle: ({ body }, { fleet }) => ok(controlWorkers(body, fleet)),
   }),
   defineRoute('GET /api/v1/queues', {
@@ -91,6 +138,15 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     operationId: 'listQueues',
     summary: 'Lists the queues that the engine, workers, DAGs, schedules and recorded calls name.',
     answers: { 200: { description: 'All queues', schema: api.queueListSchema } },
+    examples: {
+      QueueList: {
+        items: [exampleDepth],
+        parked: 0,
+        unreachable: [],
+        complete: true,
+        brokers: exampleBrokers,
+      },
+    },
     handle: (_input, { fleet }) => ok(listQueues(fleet)),
   }),
   defineRoute('POST /api/v1/queues/purge', {
@@ -107,6 +163,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     body: jsonBody(api.purgeQueueBodySchema),
     answers: { 200: { description: 'The queue was purged', schema: api.purgedQueueSchema } },
     errors: ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'],
+    examples: { PurgeQueueBody: { queue: 'mail', broker: 'engine' }, PurgedQueue: exampleQueue },
     handle: ({ body }, { fleet }) => ok(purgeQueue(body, fleet)),
   }),
   defineRoute('GET /api/v1/queues/counts', {
@@ -116,6 +173,17 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     query: api.queueQuerySchema,
     answers: { 200: { description: 'The counts', schema: api.queueCountsSchema } },
     errors: queueErrors,
+    examples: {
+      QueueCounts: {
+        queue: 'mail',
+        broker: 'engine',
+        is_paused: false,
+        waiting: 12,
+        delayed: null,
+        limited: 3,
+        running: 2,
+      },
+    },
     handle: ({ query }, { fleet }) => ok(countQueue(query, fleet)),
   }),
   defineRoute('POST /api/v1/queues/pause', {
@@ -127,6 +195,10 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     body: jsonBody(api.queueBodySchema),
     answers: { 200: { description: 'The queue is paused', schema: api.queuePauseSchema } },
     errors: queueErrors,
+    examples: {
+      QueueBody: { queue: 'mail', broker: 'engine' },
+      QueuePause: { queue: 'mail', broker: 'engine', is_paused: true },
+    },
     handle: ({ body }, { fleet }) => ok(setQueuePaused(body, true, fleet)),
   }),
   defineRoute('POST /api/v1/queues/resume', {
@@ -146,6 +218,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     summary: 'Lists parked messages without removing them.',
     query: api.parkedQuerySchema,
     answers: { 200: { description: 'The first parked messages', schema: api.parkedListSchema } },
+    examples: { ParkedList: { items: [], total: 0, complete: true } },
     handle: ({ query, caller }, { fleet }) => ok(listParked(query.limit, toReader(caller), fleet)),
   }),
   defineRoute('POST /api/v1/parked-messages/replay', {
@@ -164,6 +237,15 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     body: jsonBody(api.replayParkedBodySchema),
     answers: { 200: { description: 'The outcome for each message', schema: api.parkedReplaySchema } },
     errors: ['BROKER_UNAVAILABLE'],
+    examples: {
+      ReplayParkedBody: { ids: [exampleParked.id] },
+      ParkedReplay: {
+        items: [{ ...exampleParked, outcome: 'replayed' }],
+        replayed: 1,
+        unseen: 0,
+        complete: true,
+      },
+    },
     handle: ({ body }, { fleet }) => ok(replayParked(body, fleet)),
   }),
   defineRoute('GET /api/v1/partitions', {
@@ -172,6 +254,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     summary: "Lists the engine's partitions with their schedulers and open runs.",
     answers: { 200: { description: 'All partitions', schema: api.partitionListSchema } },
     errors: [],
+    examples: {
+      PartitionList: { count: 1, items: [{ partition: 0, owner: 'scheduler-host-7-4be1d0', open_runs: 2 }] },
+    },
     handle: (_input, { fleet }) => ok(listPartitions(fleet)),
   }),
   defineRoute('GET /api/v1/connections', {
@@ -180,6 +265,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     summary: 'Lists the connections of the live workers, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All connections', schema: api.connectionListSchema } },
+    examples: {
+      ConnectionList: { items: [{ name: 'shop', kind: 'postgresql', workers: [exampleWorker.name] }] },
+    },
     handle: (_input, { workers }) => ({ status: 200, body: { items: listConnections(workers()) } }),
   }),
   defineRoute('POST /api/v1/connections/check', {
@@ -199,6 +287,19 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
       200: { description: 'A result per connection and worker', schema: api.connectionCheckSchema },
     },
     errors: ['NOT_FOUND_CONNECTION', 'BROKER_UNAVAILABLE'],
+    examples: {
+      ConnectionCheck: {
+        items: [
+          {
+            name: 'shop',
+            kind: 'postgresql',
+            worker: exampleWorker.name,
+            ok: true,
+            message: 'PostgreSQL 16.4',
+          },
+        ],
+      },
+    },
     async handle({ query: { name, timeout_s: timeoutS } }, deps) {
       const all = listConnections(deps.workers())
       const chosen = name === undefined ? all : requireConnection(all, name)

@@ -14,6 +14,14 @@ export interface RetentionRouteDeps {
   readonly retention: Pick<Retention, 'policy' | 'state' | 'preview' | 'startNow'>
 }
 
+const exampleRetentionPolicy = {
+  runs_s: 7_776_000,
+  logs_s: 2_592_000,
+  artifacts_s: 7_776_000,
+  audit_s: 34_560_000,
+  model_versions_s: null,
+}
+
 export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
   defineRoute('GET /api/v1/retention', {
     operationId: 'getRetention',
@@ -23,6 +31,25 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
     access: 'admin',
     answers: { 200: { description: 'The policy and the last pass', schema: retentionSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: {
+      Retention: {
+        policy: exampleRetentionPolicy,
+        is_running: false,
+        started_at: '2026-11-21T02:50:00.040Z',
+        succeeded_at: '2026-11-21T02:50:01.210Z',
+        removed: {
+          runs: 212,
+          operator_tasks: 1_908,
+          logs: 40,
+          artifacts: 0,
+          task_results: 5_120,
+          audit_entries: 1_040,
+          model_versions: 3,
+          files: 252,
+          files_failed: 0,
+        },
+      },
+    },
     async handle(_input, { retention }) {
       const { holder, startedAt, succeededAt, removed } = await retention.state()
       const body: RetentionView = {
@@ -43,6 +70,22 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
     access: 'admin',
     answers: { 200: { description: 'What would be deleted', schema: retentionPreviewSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: {
+      RetentionPreview: {
+        policy: exampleRetentionPolicy,
+        runs: 212,
+        operator_tasks: 1_908,
+        runs_kept_for_models: 7,
+        logs: 40,
+        artifacts: 0,
+        task_results: 5_120,
+        audit_entries: 1_040,
+        model_versions: 3,
+        files_waiting: 0,
+        bytes: 73_400_320,
+        measured_runs: 200,
+      },
+    },
     async handle(_input, { retention }) {
       const { counts, dagVersions, taskCalls, bytes, measuredRuns } = await retention.preview()
       const body: RetentionPreviewView = {
@@ -77,6 +120,7 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
     },
     answers: { 202: { description: 'A pass is in progress', schema: retentionStartedSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: { RetentionStarted: { status: 'started' } },
     async handle(_input, { retention }) {
       return { status: 202, body: { status: await retention.startNow() } }
     },

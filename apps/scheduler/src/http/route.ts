@@ -147,6 +147,8 @@ export interface RouteSpec<P, Q, B, D> {
   readonly headers?: HeaderSpec
   readonly body?: BodyReader<B>
   readonly answers: Readonly<Record<number, AnswerSpec>>
+  /** Examples for the OpenAPI document, by name of the schema. A schema that several routes use needs only one. */
+  readonly examples?: Readonly<Record<string, unknown>>
   /** Codes that this route may answer beyond those that any route may. */
   readonly errors?: readonly ErrorCode[]
   /** What errors look like; default: problem details. */

@@ -18,6 +18,9 @@ import { actorOf, type Caller } from '../http/caller.ts'
 const maxBytes = 262_144
 const form = { tag: 'articles', errorForm: articlesForm } as const
 
+const exampleUser = { id: '01a1fc20-5c1e-7d43-9a53-0c9be0a1f3d2', username: 'ann', email: 'ann@example.org' }
+const exampleToken = 'cel_s_2XcS7lTz0m8kq4vRj6bYp1wNf3hGd5aEuOi9QyKtZxM'
+
 /** Accounts as the articles' clients know them: the same users and tokens as those of `/api/v1/auth`. */
 export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('POST /api/auth/register', {
@@ -30,6 +33,10 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(articlesRegisterBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The user and a token', schema: articlesLoginSchema } },
     errors: ['AUTH_FORBIDDEN', 'AUTH_THROTTLED', 'CONFLICT_USER_EXISTS'],
+    examples: {
+      ArticlesRegisterBody: { username: 'ann', email: 'ann@example.org', password: 'correct horse battery' },
+      ArticlesLogin: { user: exampleUser, token: exampleToken },
+    },
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: articlesLoginView(await accounts.registerAndLogin(body, { address })) }
     },
@@ -44,6 +51,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(articlesLoginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The user and a token', schema: articlesLoginSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
+    examples: { ArticlesLoginBody: { username: 'ann', password: 'correct horse battery' } },
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: articlesLoginView(await accounts.login(body, { address })) }
     },
@@ -54,6 +62,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     summary: "Returns the owner of the request's token.",
     access: 'viewer',
     answers: { 200: { description: 'The user', schema: articlesUserSchema } },
+    examples: { ArticlesUser: exampleUser },
     handle: ({ caller }) => ({ status: 200, body: articlesUserView(known(caller)) }),
   }),
   defineRoute('POST /api/auth/login/', {
@@ -64,6 +73,7 @@ export const articlesAuthRoutes: readonly Route<AccountDeps>[] = [
     ownership: 'unowned',
     audit: 'in_handler',
     answers: { 200: { description: 'The token', schema: articlesTokenSchema } },
+    examples: { ArticlesToken: { expiry: '2026-11-21T14:50:00.000Z', token: exampleToken } },
     async handle({ caller, address }, { accounts }) {
       const { token, expiresAt } = await accounts.loginAgain(known(caller), { address })
       return { status: 200, body: { expiry: isoOf(expiresAt), token } }

@@ -96,6 +96,7 @@ export const irisRoutes: readonly Route<IrisTableDeps>[] = [
     body: jsonBody(irisPatchSchema),
     answers: { 200: theRow },
     errors: ['NOT_FOUND_IRIS'],
+    examples: { IrisPatch: { category: 'Iris-setosa' } },
     handle: ({ params, body }, deps) => change(params.id, body, deps),
   }),
   defineRoute('DELETE /api/iris/{id}/', {

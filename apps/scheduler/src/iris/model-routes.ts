@@ -60,6 +60,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     },
     errors: ['CONFLICT_DAG_SETTINGS', 'LIMIT_OPEN_RUNS'],
     takesWork: true,
+    examples: { IrisTrainBody: { cluster_number: 3 } },
     async handle({ body, caller }, deps) {
       const training = { clusters: body.cluster_number, submittedBy: nameOf(caller) }
       return answerOf(201, { train_task_id: await startIrisTraining(training, deps) }, deps)
@@ -109,6 +110,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     overload: (_given, { predictions }) => predictions.overload(irisModel),
     refuse: ({ query: { timeout }, headers }, { predictions }) =>
       predictions.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
+    examples: { IrisPrediction: { predicted_cluster: 1 } },
     async handle({ query: { timeout }, body, headers, signal }, deps) {
       const startedAt = deps.clock.now()
       const deadlineAt = startedAt + timeoutSOf(headers, timeout) * 1_000

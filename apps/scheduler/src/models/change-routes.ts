@@ -53,6 +53,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     body: jsonBody(setAliasBodySchema),
     answers,
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    examples: { SetModelAliasBody: { version: 2 } },
     handle({ params, body: { version }, caller }, deps) {
       return changed(
         deps,
@@ -92,6 +93,7 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     body: jsonBody(promoteBodySchema, { optional: true }),
     answers,
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    examples: { PromoteModelBody: { version: 2 } },
     async handle({ params: { name }, body, caller }, deps) {
       const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
       const version = await versionOf(name, wanted, deps.store)
@@ -134,6 +136,9 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     body: jsonBody(modelTrafficBodySchema),
     answers,
     errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    examples: {
+      ModelTrafficBody: { canary: { version: 2, percent: 10 }, shadow: { alias: 'candidate', percent: 100 } },
+    },
     async handle({ params: { name }, body, caller }, deps) {
       const canary = await shareOf(name, body.canary, deps.store)
       const shadow = await shareOf(name, body.shadow, deps.store)

@@ -20,6 +20,20 @@ export interface NotificationDeps {
   readonly notifier: Pick<Notifier, 'targets' | 'test'>
 }
 
+const exampleNotification = {
+  id: '7c0e5a52-3b1f-4d0c-9a67-2f4be1d0c8a3',
+  run_id: '01a1fc1c-c625-74b9-83de-9685714d747d',
+  dag: 'first',
+  event: 'failure',
+  target: 'on-call',
+  state: 'pending',
+  attempts: 1,
+  error: 'the receiver answered 503',
+  created_at: '2026-11-21T02:00:41.120Z',
+  next_attempt_at: '2026-11-21T02:00:47.031Z',
+  finished_at: null,
+}
+
 export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   defineRoute('GET /api/v1/notifications', {
     operationId: 'listNotifications',
@@ -29,6 +43,7 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     query: notificationQuerySchema,
     headers: revisionHeader,
     answers: { 200: { description: 'A page of notifications', schema: notificationPageSchema } },
+    examples: { NotificationPage: { items: [exampleNotification], next_cursor: null } },
     async handle({ query: { run_id: runId, ...query }, headers }, { store }) {
       const withoutApprovals = !isCurrentClient(headers)
       const page = await store.listNotifications(given({ runId, withoutApprovals, ...query }))
@@ -45,6 +60,7 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     params: notificationParamsSchema,
     answers: { 202: { description: 'It is pending', schema: notificationSchema } },
     errors: ['NOT_FOUND_NOTIFICATION'],
+    examples: { Notification: exampleNotification },
     async handle({ params: { id } }, { store }) {
       const found = await store.resendNotification(id)
       if (found === null)
@@ -58,6 +74,9 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
+    examples: {
+      NotificationTargetList: { items: [{ name: 'on-call', kind: 'webhook', on: ['failure', 'deadline'] }] },
+    },
     handle: (_input, { notifier }) => ({ status: 200, body: { items: notifier.targets } }),
   }),
   defineRoute('POST /api/v1/notification-targets/{name}/test', {
@@ -70,6 +89,7 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
     params: notificationTargetParamsSchema,
     answers: { 200: { description: 'Whether it was delivered', schema: notificationTestSchema } },
     errors: ['NOT_FOUND_NOTIFICATION'],
+    examples: { NotificationTest: { target: 'on-call', is_delivered: true, error: null } },
     async handle({ params: { name } }, { notifier }) {
       const refusal = await notifier.test(name)
       return {

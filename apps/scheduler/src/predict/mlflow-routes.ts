@@ -81,6 +81,12 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
       const asked = name ?? invocationsModel?.name
       if (asked !== undefined) predictions.refuse(asked, timeoutSOf(headers, timeout) * 1_000)
     },
+    examples: {
+      InvocationBody: {
+        dataframe_split: { columns: ['mean_radius', 'mean_texture'], data: [[11.42, 20.38]] },
+      },
+      InvocationAnswer: { predictions: ['malignant'] },
+    },
     handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
       const address = name === undefined ? deps.invocationsModel : modelAddress(name, version, alias)
       if (address === null)

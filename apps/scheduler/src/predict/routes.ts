@@ -52,6 +52,14 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
     answers: { 200: { description: 'One prediction per row, in order', schema: predictionSchema } },
     errors: [...scoringErrors, 'VALIDATION_NOT_EXPLAINABLE', 'PREDICT_WORKER_OUTDATED'],
     ...refusalsByModel,
+    examples: {
+      PredictBody: { rows: [{ mean_radius: 11.42, mean_texture: 20.38 }] },
+      Predictions: {
+        model: { name: 'breast-cancer', version: 2, alias: null },
+        route: 'primary',
+        predictions: [{ predict_result: 'malignant', predict_probability: 0.996_351 }],
+      },
+    },
     async handle({ params: { name }, query, body, headers, request }, deps) {
       // The deadline counts from the request's arrival: finding the model is part of the caller's wait.
       const startedAt = deps.clock.now()

@@ -71,11 +71,17 @@ const memoryRoute = (verb: 'load' | 'unload', operationId: string, summary: stri
       'BROKER_UNAVAILABLE',
       'PREDICT_SHED',
     ],
+    examples: {
+      InferenceRepositoryBody: { parameters: { unload_dependents: false } },
+      InferenceRepositoryAnswer: {},
+    },
     async handle({ params }, deps) {
       await deps.modelMemory[verb](params.name)
       return { status: 200, body: {} }
     },
   })
+
+const exampleNoTime = { count: 0, ns: 0 }
 
 /** The repository and statistics extensions of the Open Inference Protocol. */
 export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
@@ -88,6 +94,10 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
     audit: 'no_change',
     body: repositoryBody(v2IndexBodySchema),
     answers: { 200: { description: 'The versions', schema: v2IndexSchema } },
+    examples: {
+      InferenceIndexBody: { ready: true },
+      InferenceIndex: [{ name: 'breast-cancer', version: '2', state: 'READY', reason: '' }],
+    },
     async handle({ body }, deps) {
       const index = await indexOf(deps)
       return { status: 200, body: index.filter(({ state }) => body.ready !== true || state === 'READY') }
@@ -109,6 +119,30 @@ export const inferenceRepositoryRoutes: readonly Route<RepositoryDeps>[] = [
     summary: 'Requests, rows and times of all model versions, since this scheduler started.',
     access: 'viewer',
     answers: { 200: { description: 'The statistics', schema: v2StatisticsSchema } },
+    examples: {
+      InferenceStatistics: {
+        model_stats: [
+          {
+            name: 'breast-cancer',
+            version: '2',
+            last_inference: 1_795_229_400_000,
+            inference_count: 2,
+            execution_count: 1,
+            inference_stats: {
+              success: { count: 1, ns: 1_204_000 },
+              fail: exampleNoTime,
+              queue: { count: 1, ns: 310_000 },
+              compute_input: exampleNoTime,
+              compute_infer: { count: 1, ns: 42_000 },
+              compute_output: exampleNoTime,
+              cache_hit: exampleNoTime,
+              cache_miss: exampleNoTime,
+            },
+            batch_stats: [],
+          },
+        ],
+      },
+    },
     async handle(_input, deps) {
       return { status: 200, body: statistics(await versionsOf({}, deps), deps) }
     },

@@ -45,6 +45,8 @@ export interface InferenceDeps extends PredictDeps {
   readonly readiness: () => Promise<{ readonly ready: boolean }>
 }
 
+const exampleInput = { name: 'mean_radius', shape: [2], datatype: 'FP64', data: [11.42, 20.57] }
+
 /** The Open Inference Protocol, V2: server, models and inference. The repository has a file of its own. */
 export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
   defineRoute('GET /v2', {
@@ -54,6 +56,13 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     access: 'viewer',
     predictionTokens: 'any',
     answers: { 200: { description: 'The server', schema: v2ServerSchema } },
+    examples: {
+      InferenceServer: {
+        name: 'celeriac',
+        version: '0.1.0',
+        extensions: ['binary_tensor_data', 'model_repository'],
+      },
+    },
     handle: (_input, { version }) => ({ status: 200, body: { name: 'celeriac', version, extensions } }),
   }),
   defineRoute('GET /v2/health/live', {
@@ -62,6 +71,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     summary: 'Liveness check, like `/healthz`.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: v2LiveSchema } },
+    examples: { InferenceServerLive: { live: true } },
     handle: () => ({ status: 200, body: { live: true } }),
   }),
   defineRoute('GET /v2/health/ready', {
@@ -73,6 +83,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       200: { description: 'Ready', schema: v2ReadySchema },
       503: { description: 'Not ready', schema: v2ReadySchema },
     },
+    examples: { InferenceServerReady: { ready: true } },
     async handle(_input, deps) {
       const { ready: isReady } = await deps.readiness()
       const ready = isReady && (await deps.modelHealth.isServed())
@@ -89,6 +100,19 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       params,
       answers: { 200: { description: 'The model', schema: v2ModelSchema } },
       errors: modelErrors,
+      examples: {
+        InferenceModel: {
+          name: 'breast-cancer',
+          versions: ['1', '2'],
+          platform: 'celeriac_native',
+          inputs: [{ name: 'mean_radius', datatype: 'FP64', shape: [-1] }],
+          outputs: [
+            { name: 'predict_result', datatype: 'BYTES', shape: [-1] },
+            { name: 'predict_probability', datatype: 'FP64', shape: [-1] },
+            { name: 'probabilities', datatype: 'FP64', shape: [-1, 2] },
+          ],
+        },
+      },
       async handle({ params: place }, deps) {
         const { model, signature } = await deps.predictions.describe(addressOf(place))
         const { items } = await deps.store.listModelVersions({ name: model.name, limit: mostVersions })
@@ -115,6 +139,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       params,
       answers: { 200: { description: 'It can', schema: v2ModelReadySchema } },
       errors: modelErrors,
+      examples: { InferenceModelReady: { name: 'breast-cancer', ready: true } },
       async handle({ params: place }, deps) {
         const { model } = await deps.predictions.describe(addressOf(place))
         await deps.modelHealth.require(model)
@@ -150,6 +175,25 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       errors: scoringErrors,
       isDirect: true,
       ...refusalsByModel,
+      examples: {
+        InferenceInput: exampleInput,
+        InferenceRequest: {
+          id: 'row-17',
+          parameters: { timeout: 250_000 },
+          inputs: [
+            exampleInput,
+            { name: 'mean_texture', shape: [2], datatype: 'FP64', data: [20.38, 17.77] },
+          ],
+          outputs: [{ name: 'predict_result' }],
+        },
+        InferenceAnswer: {
+          model_name: 'breast-cancer',
+          model_version: '2',
+          id: 'row-17',
+          parameters: { route: 'primary' },
+          outputs: [{ name: 'predict_result', datatype: 'BYTES', shape: [2], data: ['malignant', 'benign'] }],
+        },
+      },
       async handle({ params: place, query: { timeout }, body, headers, request }, deps) {
         // The deadline counts from the request's arrival, as in every protocol.
         const startedAt = deps.clock.now()

@@ -38,6 +38,14 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
     query: attentionQuerySchema,
     headers: revisionHeader,
     answers: { 200: { description: 'The causes', schema: attentionSchema } },
+    examples: {
+      Attention: {
+        items: [{ kind: 'paused_pool', subject: 'production', count: 40, since: '2026-01-05T09:30:00.000Z' }],
+        unknown: [{ source: 'queues', message: 'the task broker is unreachable' }],
+        cut: [],
+        at: '2026-01-05T10:00:00.000Z',
+      },
+    },
     handle: async ({ query, headers }, deps) => ({
       status: 200,
       body: attentionFor(headers, await readAttention(query.days, deps, query.acknowledged)),
@@ -59,6 +67,21 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
     body: jsonBody(acknowledgeBodySchema, { optional: true }),
     answers: { 200: { description: 'The acknowledged item', schema: attentionItemSchema } },
     errors: ['NOT_FOUND_ATTENTION_ITEM'],
+    examples: {
+      AcknowledgeBody: { note: 'The warehouse is being moved.' },
+      AttentionItem: {
+        id: '5d1c09e47ab2',
+        kind: 'paused_pool',
+        subject: 'production',
+        count: 40,
+        since: '2026-01-05T09:30:00.000Z',
+        acknowledgement: {
+          by: 'on-call',
+          at: '2026-01-05T10:00:00.000Z',
+          note: 'The warehouse is being moved.',
+        },
+      },
+    },
     handle: async ({ params: { id }, body: { days = 7, note = null }, caller }, deps) => ({
       status: 200,
       body: await acknowledgeItem({ id, days, note, by: nameOf(known(caller)) }, deps),

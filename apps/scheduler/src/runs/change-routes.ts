@@ -41,6 +41,9 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     headers: revisionHeader,
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'CONFLICT_RUN_FINISHED', 'BROKER_UNAVAILABLE'],
+    examples: {
+      ItemCounts: { total: 40, counts: { succeeded: 12, running: 8, pending: 20 }, max_active: 8 },
+    },
     async handle({ params, headers }, deps) {
       requireRunId(params.id)
       await requestCancel(params.id, deps, { mayForce: true })
@@ -68,6 +71,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
       'CONFLICT_OPERATOR_STATE',
     ],
     takesWork: true,
+    examples: { RerunBody: { from: 'failed', only: false } },
     async handle({ params, body, headers, caller }, deps) {
       requireRunId(params.id)
       await refuseImportRerun(params.id, caller, deps)
@@ -106,6 +110,7 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
     answers: { 202: accepted },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE', 'CONFLICT_DAG_ARCHIVED'],
     takesWork: true,
+    examples: { SkipBody: { attempt: 1 } },
     async handle({ params, body: { attempt }, headers, caller }, deps) {
       const found = await findOperatorTask(params, deps)
       await refuseImportRerun(params.id, caller, deps)

@@ -46,6 +46,7 @@ export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'al
       target: ({ id }) => id,
     },
     body: jsonBody(annotateRunBodySchema),
+    examples: { AnnotateRunBody: { add_tags: ['baseline'], note: 'Before the new features.' } },
     async handle({ params, body, caller }, { store }) {
       return { status: 200, body: await annotateRun(params.id, body, nameOf(caller), store) }
     },

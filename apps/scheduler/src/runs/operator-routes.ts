@@ -25,6 +25,19 @@ import { operatorParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { findOperatorTask, maySeeSensitive } from './operator-task.ts'
 
+const exampleRunId = '01a1fc1c-c625-74b9-83de-9685714d747d'
+const exampleSince = '2026-11-21T02:50:01.210Z'
+const exampleDeadline = '2026-11-24T02:50:01.210Z'
+const exampleSubject = { run_id: exampleRunId, operator_id: 'sign_off', attempt: 1 }
+const exampleApproval = {
+  ...exampleSubject,
+  dag_name: 'first',
+  message: 'AUC is 0.91',
+  role: 'admin',
+  since: exampleSince,
+  deadline_at: exampleDeadline,
+}
+
 export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}', {
     operationId: 'getOperator',
@@ -34,6 +47,18 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
     params: operatorParams,
     answers: { 200: { description: 'The operator task', schema: operatorTaskSchema } },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR'],
+    examples: {
+      OperatorWait: {
+        kind: 'approval',
+        since: exampleSince,
+        until: null,
+        next_poll_at: null,
+        polls: 0,
+        note: exampleApproval.message,
+        deadline_at: exampleDeadline,
+        role: 'admin',
+      },
+    },
     async handle({ params, caller }, deps) {
       const isAdmin = maySeeSensitive(caller)
       const { task } = await findOperatorTask(params, deps)
@@ -81,6 +106,7 @@ export const operatorRoutes: readonly Route<ChangeRunDeps>[] = [
     showsOwner: ({ dag_name: name }) => ['dag', name],
     query: approvalsQuerySchema,
     answers: { 200: { description: 'A page of approvals', schema: approvalPageSchema } },
+    examples: { Approval: exampleApproval, ApprovalPage: { items: [exampleApproval], next_cursor: null } },
     async handle({ query: { run_id: runId, ...query } }, { store }) {
       const page = await store.listOpenApprovals(given({ runId, ...query }))
       return { status: 200, body: pageView(page, approvalView) }
@@ -120,6 +146,16 @@ function decisionRoute(
       },
     },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'CONFLICT_OPERATOR_STATE', 'BROKER_UNAVAILABLE'],
+    examples: {
+      DecisionBody: { comment: 'better than the champion', attempt: 1 },
+      Decision: {
+        ...exampleSubject,
+        decision: 'approved',
+        by: 'ada',
+        comment: 'better than the champion',
+        is_applied: true,
+      },
+    },
     async handle({ params, body: { attempt, comment = null }, caller }, deps) {
       if (caller === null) throw new AppError('AUTH_TOKEN_MISSING', 'a decision needs a token')
       const found = await findOperatorTask(params, deps)

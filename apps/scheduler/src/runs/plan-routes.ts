@@ -52,6 +52,16 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     body: documentBody,
     answers,
     errors: ['VALIDATION_DAG_INVALID', 'LIMIT_DOCUMENTS', ...errors],
+    examples: {
+      RunPlan: {
+        reuse: null,
+        context: null,
+        operators: [
+          { id: 'read', action: 'run', cache: true, skipped: false, changes: [] },
+          { id: 'train', action: 'leave_out', cache: false, skipped: false, changes: [] },
+        ],
+      },
+    },
     async handle({ query, body }, deps) {
       const checked = await deps.documents.do('check', body, query.name)
       const { planJson, schedule } = checked
@@ -72,6 +82,7 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     body: jsonBody(createRunBodySchema, { optional: true, revise: withExactParameters }),
     answers,
     errors: ['NOT_FOUND_DAG', ...errors],
+    examples: { CreateRunBody: { version: 1 } },
     async handle({ params, body }, deps) {
       const { version, parameters } = body
       const dag = await findDag({ idOrName: params.id, ...(version !== undefined && { version }) }, deps)

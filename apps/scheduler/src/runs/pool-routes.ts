@@ -31,6 +31,10 @@ export interface PoolDeps extends GuardDeps {
   }
 }
 
+const exampleSettings = { weight: 3, min_share: 2, mode: 'fair', max_running: null }
+const exampleExecutors = [{ executor: 'local', running: 7, waiting: 40, share: 6, slots: 8 }]
+const examplePool = { name: 'production', ...exampleSettings, is_defined: true, executors: exampleExecutors }
+
 export const poolRoutes: readonly Route<PoolDeps>[] = [
   defineRoute('GET /api/v1/pools', {
     operationId: 'listPools',
@@ -40,6 +44,7 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
     showsOwner: ({ name }) => ['pool', name],
     answers: { 200: { description: 'All pools', schema: poolListSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: { PoolList: { in_use: true, items: [examplePool] } },
     async handle(_input, { store, pools }) {
       const defined = await store.listPools()
       const usage = pools.usage()
@@ -66,6 +71,10 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
     body: jsonBody(poolImportBodySchema),
     answers: { 200: { description: 'The pools of the file', schema: importedPoolsSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: {
+      PoolImportBody: { xml: '<allocations><pool name="production"><weight>3</weight></pool></allocations>' },
+      ImportedPools: { items: [examplePool], warnings: [] },
+    },
     async handle({ body }, deps) {
       const { changes, warnings } = readFairSchedulerFile(body.xml)
       return { status: 200, body: { items: await save(changes, deps), warnings } }
@@ -87,6 +96,7 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
     body: jsonBody(poolBodySchema),
     answers: { 200: { description: 'The pool', schema: poolSchema } },
     errors: ['STORE_UNAVAILABLE'],
+    examples: { Pool: examplePool, PoolBody: exampleSettings },
     async handle({ params, body }, deps) {
       const [pool] = await save([changeOf(params.pool, body)], deps)
       return { status: 200, body: pool }

@@ -23,6 +23,8 @@ const shared = {
   errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
 } as const
 
+const examplePoints = [0.69, 0.41].map((value, step) => [step, value])
+
 export const trackingRoutes: readonly Route<TrackingDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking', {
     ...shared,
@@ -30,6 +32,15 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
     summary: 'The metrics, curves, files and links that an attempt of a Python operator has recorded so far.',
     query: trackingQuerySchema,
     answers: { 200: { description: 'The record, which may be empty', schema: trackingSchema } },
+    examples: {
+      Tracking: {
+        attempt: 1,
+        metrics: [{ name: 'loss', value: 0.41 }],
+        curves: [{ name: 'loss', count: 2, points: examplePoints }],
+        files: [{ name: 'roc.png', bytes: 18_204, id: 'file-5c1e09a7b3d2f846' }],
+        links: [{ label: 'MLflow', url: 'https://mlflow.example.com/#/experiments/1' }],
+      },
+    },
     async handle(input, deps) {
       return { status: 200, body: await readTracked(input, deps, describeTracking) }
     },
@@ -40,6 +51,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
     summary: 'Every point of a curve; for the next page, repeat the request with `next_offset`.',
     query: curveQuerySchema,
     answers: { 200: { description: 'A page of points', schema: curvePageSchema } },
+    examples: { CurvePage: { attempt: 1, points: examplePoints, next_offset: null } },
     async handle(input, deps) {
       return { status: 200, body: await readTracked(input, deps, (each) => readCurve(each, input.query)) }
     },

@@ -45,6 +45,26 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
       'LIMIT_OPEN_RUNS',
     ],
     takesWork: true,
+    examples: {
+      BackfillBody: { from: '2024-01-01', to: '2024-01-01', when: { cron: '0 2 * * *' }, dry_run: true },
+      Backfill: {
+        dag_name: 'credit-default',
+        dag_version: 1,
+        pool: 'backfill',
+        max_active: 4,
+        dry_run: true,
+        items: [
+          {
+            due_at: '2024-01-01T02:00:00.000Z',
+            interval_start: '2023-12-31T02:00:00.000Z',
+            action: 'run',
+            run_id: null,
+            state: null,
+            is_backfill: false,
+          },
+        ],
+      },
+    },
     async handle({ params, body, caller }, deps) {
       return {
         status: 200,

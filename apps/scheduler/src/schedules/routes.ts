@@ -95,6 +95,13 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     body: jsonBody(createScheduleBodySchema, exactArguments),
     answers: { 201: created },
     errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
+    examples: {
+      CreateScheduleBody: {
+        name: 'add-hourly',
+        when: { every: '1h' },
+        target: { task: 'tasks.add', args: [2, 3], queue: 'celery' },
+      },
+    },
     handle: async ({ body: { name, ...body } }, deps) =>
       createdAnswer(await createSchedule(name, body, deps), deps.store),
   }),
@@ -107,6 +114,10 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     audit: 'no_change',
     body: jsonBody(previewScheduleBodySchema, { maxBytes: 262_144 }),
     answers: { 200: { description: 'The next due times', schema: schedulePreviewSchema } },
+    examples: {
+      PreviewScheduleBody: { when: { cron: '0 2 * * *', timezone: 'Europe/Berlin' }, count: 2 },
+      SchedulePreview: { due_at: ['2026-11-22T01:00:00.000Z', '2026-11-23T01:00:00.000Z'] },
+    },
     async handle({ body }, { store }) {
       const now = await store.readClock()
       return { status: 200, body: { due_at: dueAfter(now, body.when, body.count).map(isoOf) } }
@@ -172,6 +183,7 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'VALIDATION_SCHEDULE_INVALID',
       'STORE_CONFLICT',
     ],
+    examples: { PatchScheduleBody: { enabled: false } },
     async handle({ params, body, headers }, deps) {
       return shown(await patchSchedule(params.name, body, deps), deps.store, headers)
     },

@@ -127,6 +127,15 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
     query: taskLogsQuerySchema,
     answers: { 200: { description: 'A page of lines', schema: taskLogPageSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_PLAIN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
+    examples: {
+      TaskLogPage: {
+        attempt: 1,
+        lines: [{ at: '2026-11-21T02:50:01.040Z', stream: 'stdout', text: 'auc = 0.998300' }],
+        next_offset: 71,
+        complete: true,
+        stage: 'train',
+      },
+    },
     async handle({ params: { id }, query: { stage, ...query }, caller }, deps) {
       const operator = stage ?? mainStageOf(await findTaskRun(id, deps), deps)
       const page = await readLogs({ id, operator }, query, caller, deps).catch((error: unknown) =>

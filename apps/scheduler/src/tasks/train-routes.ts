@@ -45,6 +45,17 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
       'LIMIT_OPEN_RUNS',
     ],
     takesWork: true,
+    examples: {
+      TrainBody: {
+        algorithm: 'gbdt',
+        dataset: 7,
+        target: 'diagnosis',
+        params: { n_estimators: 100, max_depth: 3 },
+        transforms: ['fill_missing', { type: 'standardize', params: { ddof: 0 } }],
+        split: { test: 0.2, seed: 1 },
+        deploy: { name: 'breast-cancer', alias: 'champion' },
+      },
+    },
     async handle({ body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
       return accepted(await submitTraining({ body, idempotencyKey, submittedBy: nameOf(caller) }, deps))
@@ -77,6 +88,7 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
       'LIMIT_OPEN_RUNS',
     ],
     takesWork: true,
+    examples: { BatchPredictBody: { dataset: 8, alias: 'champion', keep: ['customer'], format: 'csv' } },
     async handle({ params, body, headers, caller }, deps) {
       const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
       return accepted(await submitBatchPredict({ modelName: params.name, body, ...requester }, deps))

@@ -30,6 +30,9 @@ const membership = {
   errors: ['NOT_FOUND_TEAM', 'NOT_FOUND_USER'],
 } as const
 
+const exampleTeam = { name: 'risk', members: [{ username: 'risk-editor', role: 'editor', sso: false }] }
+const exampleDag = { kind: 'dag', name: 'nightly' }
+
 export const teamRoutes: readonly Route<TeamDeps>[] = [
   defineRoute('GET /api/v1/teams', {
     operationId: 'listTeams',
@@ -37,6 +40,7 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     summary: 'Lists the teams. Admins also get their members.',
     access: 'viewer',
     answers: { 200: { description: 'All teams', schema: teamListSchema } },
+    examples: { TeamList: { items: [{ name: 'default' }, exampleTeam] } },
     async handle({ caller }, { store }) {
       const all = caller !== null && mayUse(caller, 'admin') ? await store.listTeamMembers() : null
       const items = (await store.listTeams()).map((name): TeamView => {
@@ -61,6 +65,7 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     audit: { action: 'team.add', text: 'a team was added', target },
     params: teamParams,
     answers: { 200: { description: 'The team', schema: teamSchema } },
+    examples: { Team: exampleTeam },
     async handle({ params: { team } }, { store, accounts }) {
       await store.createTeam(team)
       await accounts.teams.reload()
@@ -79,6 +84,10 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
       details: (answer) => teamMemberSchema.parse(answer),
     },
     body: jsonBody(teamMemberBodySchema),
+    examples: {
+      TeamMemberBody: { role: 'editor' },
+      TeamMember: { team: 'risk', username: 'risk-editor', role: 'editor' },
+    },
     handle: ({ params, body }, deps) => setRole(params, body.role, deps),
   }),
   defineRoute('DELETE /api/v1/teams/{team}/members/{id}', {
@@ -110,6 +119,10 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     body: jsonBody(teamMoveBodySchema),
     answers: { 200: { description: 'What was moved', schema: teamMoveSchema } },
     errors: ['NOT_FOUND_TEAM', ...Object.values(notFoundCodes)],
+    examples: {
+      TeamMoveBody: { objects: [exampleDag] },
+      TeamMove: { team: 'risk', moved: [{ ...exampleDag, from: 'default' }], warnings: [] },
+    },
     async handle({ params: { team }, body }, deps) {
       await deps.accounts.teams.require(team)
       return { status: 200, body: await moveObjects(team, body.objects, deps) }

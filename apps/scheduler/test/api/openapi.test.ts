@@ -51,10 +51,13 @@ test('every reference leads to a part of the document', () => {
 
 test('every named schema has an example that fits it', () => {
   const named = Object.keys(document.components.schemas)
-  expect(Object.keys(schemaExamples).toSorted()).toEqual(named.toSorted())
+  const declared = [schemaExamples, ...routes.map(({ examples = {} }) => examples)].flatMap(Object.entries)
+  const examples = Object.fromEntries(declared)
+  expect(Object.keys(examples).toSorted()).toEqual(named.toSorted())
+  for (const [id, example] of declared) expect(example, `${id} has two examples`).toEqual(examples[id])
   for (const [id, schema] of namedSchemas) {
-    expect(schema.safeParse(schemaExamples[id]).error, id).toBeUndefined()
-    expect(document.components.schemas[id].examples).toEqual([schemaExamples[id]])
+    expect(schema.safeParse(examples[id]).error, id).toBeUndefined()
+    expect(document.components.schemas[id].examples).toEqual([examples[id]])
   }
 })
 

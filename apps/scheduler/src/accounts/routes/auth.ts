@@ -47,6 +47,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(loginBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_FORBIDDEN', 'AUTH_THROTTLED'],
+    examples: { LoginBody: { username: 'ann', password: 'correct horse battery' } },
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: loginView(await accounts.login(body, { address })) }
     },
@@ -61,6 +62,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
     audit: 'in_handler',
     predictionTokens: 'any',
     answers: { 200: { description: 'The number of tokens revoked', schema: loggedOutSchema } },
+    examples: { LoggedOut: { revoked: 1 } },
     async handle({ caller, address }, { accounts }) {
       return { status: 200, body: { revoked: await accounts.logout(known(caller), { address }) } }
     },
@@ -89,6 +91,7 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(changePasswordBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'How many other logins were ended', schema: loggedOutSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED'],
+    examples: { ChangePasswordBody: { current: 'correct horse battery', new: 'another long password' } },
     async handle({ body, caller, address }, { accounts }) {
       const given = { current: body.current, next: body.new }
       return {

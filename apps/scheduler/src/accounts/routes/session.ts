@@ -28,6 +28,7 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     summary: 'Returns the signed-in user, and the ways to sign in.',
     access: 'public',
     answers: { 200: { description: 'The session', schema: sessionSchema } },
+    examples: { Session: { caller: null, is_registration_open: false, version: '0.1.0' } },
     handle: async ({ request }, deps) => ({
       status: 200,
       body: sessionView(await callerIn(request, deps), deps),
@@ -46,6 +47,7 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     body: jsonBody(createSessionBodySchema, { maxBytes: 262_144, isSecret: true }),
     answers: { 200: { description: 'The session', schema: sessionSchema } },
     errors: ['AUTH_CREDENTIALS', 'AUTH_THROTTLED', 'AUTH_TOKEN_INVALID', ...ssoErrors],
+    examples: { CreateSessionBody: { username: 'ann', password: 'correct horse battery' } },
     async handle({ request, body, address }, deps) {
       // Else another site could sign somebody in as somebody else.
       if (!isOwnPage(request))
@@ -94,6 +96,12 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
     audit: 'no_change',
     answers: { 201: { description: 'The link', schema: sessionLinkSchema } },
     errors: ['AUTH_FORBIDDEN'],
+    examples: {
+      SessionLink: {
+        link: 'eyJpZCI6IjAxYTI5ZjI0In0.rUNjbPDCEfiJTJOpPvoh',
+        expires_at: '2026-11-21T03:00:00.000Z',
+      },
+    },
     handle({ caller }, { accounts }) {
       const { link, expiresAt } = accounts.sessions.link(known(caller))
       return { status: 201, body: { link, expires_at: isoOf(expiresAt) } }

@@ -22,6 +22,13 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(startSsoBodySchema, { maxBytes }),
     answers: { 200: { description: 'The sign-in that was started', schema: ssoStartSchema } },
     errors: ssoErrors,
+    examples: {
+      StartSsoBody: { loopback_port: 49_152 },
+      SsoStart: {
+        url: 'https://login.example.org/authorize?client_id=celeriac&response_type=code&state=Zk3vQ8.49152',
+        flow: 'p7Yw0cN2sLx9.49152',
+      },
+    },
     async handle({ body }, { accounts }) {
       return { status: 200, body: await accounts.startSso(body.loopback_port) }
     },
@@ -54,6 +61,7 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(ssoResponseSchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The token and its owner', schema: loginSchema } },
     errors: [...ssoErrors, 'AUTH_THROTTLED'],
+    examples: { SsoResponse: { flow: 'p7Yw0cN2sLx9.49152', query: 'code=SplxlOBeZQ&state=Zk3vQ8.49152' } },
     async handle({ body, address }, { accounts }) {
       return { status: 200, body: loginView(await accounts.loginWithSso(body, { address })) }
     },

@@ -38,6 +38,7 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(createTokenBodySchema),
     answers: { 201: { description: 'The token; it cannot be shown again', schema: createdTokenSchema } },
     errors: ['NOT_FOUND_TEAM'],
+    examples: { CreateTokenBody: { name: 'nightly', scopes: ['read', 'run'], expires_in_days: 90 } },
     async handle({ body, caller, address, headers }, { accounts }) {
       const { expires_in_days: days, ...wish } = body
       const lifetimeMs = days === null ? null : days * dayMs

@@ -54,6 +54,7 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
     body: jsonBody(patchUserBodySchema, { maxBytes, isSecret: true }),
     answers: { 200: { description: 'The updated user', schema: userSchema } },
     errors: ['NOT_FOUND_USER', 'AUTH_THROTTLED'],
+    examples: { PatchUserBody: { role: 'viewer' } },
     async handle({ params, body, caller, address }, { accounts }) {
       const user = await accounts.users.update(params.id, body, known(caller), { address })
       return { status: 200, body: userView(user) }

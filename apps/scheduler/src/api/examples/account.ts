@@ -1,5 +1,3 @@
-import { teamExamples } from './team.ts'
-
 const user = {
   id: '01a1fc20-5c1e-7d43-9a53-0c9be0a1f3d2',
   username: 'ann',
@@ -35,12 +33,8 @@ const registration = { username: 'ann', email: 'ann@example.org', password: 'cor
 
 /** Examples of the schemas of users, tokens and the audit log. */
 export const accountExamples: Readonly<Record<string, unknown>> = {
-  ...teamExamples,
   RegisterBody: registration,
-  LoginBody: { username: 'ann', password: 'correct horse battery' },
-  ChangePasswordBody: { current: 'correct horse battery', new: 'another long password' },
   CreateUserBody: { ...registration, role: 'editor' },
-  PatchUserBody: { role: 'viewer' },
   User: user,
   UserPage: { items: [user], next_cursor: null },
   Login: {
@@ -52,9 +46,7 @@ export const accountExamples: Readonly<Record<string, unknown>> = {
   Token: token,
   TokenPage: { items: [token], next_cursor: null },
   CreatedToken: { secret: 'cel_a_k3VQx9lTz0m8kq4vRj6bYp1wNf3hGd5aEuOi9QyKtZx', token },
-  CreateTokenBody: { name: 'nightly', scopes: ['read', 'run'], expires_in_days: 90 },
   Caller: { kind: 'api', user, role: 'editor', scopes: ['read', 'run'], token },
-  LoggedOut: { revoked: 1 },
   AuditEntry: entry,
   AuditPage: { items: [entry], next_cursor: null },
 }

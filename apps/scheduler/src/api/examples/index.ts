@@ -1,24 +1,14 @@
-/** Examples of the OpenAPI document. A test checks each against its schema, and that none is missing. */
+/**
+ * Examples of the OpenAPI document whose data several files share. Routes declare the others.
+ * A test checks each against its schema, and that none is missing.
+ */
 
-import { portCoercions } from '@celeriac/dag'
-import { consoleExamples } from './console.ts'
 import { accountExamples } from './account.ts'
-import { experimentExamples } from './experiments.ts'
-import { fleetExamples } from './fleet.ts'
 import { gridExamples } from './grid.ts'
-import { inferenceExamples } from './inference.ts'
 import { irisExamples } from '../../iris/examples.ts'
-import { bundleExamples } from './bundle.ts'
-import { operatorExamples } from './operator.ts'
-import { lifeCycleExamples } from './dag-life-cycle.ts'
-import { trackingExamples } from './tracking.ts'
-import { poolExamples } from './pool.ts'
-import { previewExamples } from './preview.ts'
-import { retentionExamples } from './retention.ts'
 import { taskExamples } from './task.ts'
 import { modelExamples } from './model.ts'
 import { taskCallExamples } from './task-calls.ts'
-import { notificationExamples } from './notification.ts'
 
 const runId = '01a1fc1c-c625-74b9-83de-9685714d747d'
 const dagId = '6fed062e-8d2d-47f4-85fd-012311453373'
@@ -154,19 +144,6 @@ const dataset = {
   columns: [{ name: 'diagnosis', type: 'string', nulls: 0 }],
   created_at: createdAt,
 }
-const algorithm = {
-  algo_name: 'algo_local_select_columns',
-  cn_name: '选择列',
-  en_name: 'Select columns',
-  category: 'preprocess',
-  cn_category: '数据预处理',
-  description: 'Keeps, drops, renames and orders columns.',
-  cn_description: '保留、删除、重命名列并调整顺序。',
-  executor: 'local',
-  inputs: [{ index: 0, name: 'table', cn_name: '输入表', type: ['Table'], required: true, multiple: false }],
-  outputs: [{ index: 0, name: 'table', cn_name: '输出表', type: 'Table' }],
-  params: { type: 'object', properties: { include: { type: 'array', items: { type: 'string' } } } },
-}
 const schedule = {
   when: { cron: '0 2 * * *', timezone: 'Europe/Berlin' },
   target: { dag: 'first', version: null },
@@ -206,7 +183,6 @@ const firing = {
   created_at: createdAt,
   started_at: createdAt,
 }
-/** By name of the schema. */
 const reason = {
   code: 'waits_for_upstream',
   message: 'it is waiting for read (running); it runs when all upstream operators have succeeded',
@@ -220,6 +196,7 @@ const explainedOperator = {
   reasons: [reason],
   next: 'read ends',
 }
+/** By name of the schema. */
 export const schemaExamples: Readonly<Record<string, unknown>> = {
   Problem: problem,
   ProblemDetails: {
@@ -242,16 +219,14 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
   RegisteredDag: { ...dagSummary, is_new: true, operator_count: 2, warnings: [], schedule: null },
   Validation: { valid: false, name: null, operator_count: 0, problems: [problem] },
   RunSummary: runSummary,
-  ...experimentExamples(runSummary),
-  RunPage: { items: [runSummary], next_cursor: null },
-  RunPlan: {
-    reuse: null,
-    context: null,
-    operators: [
-      { id: 'read', action: 'run', cache: true, skipped: false, changes: [] },
-      { id: 'train', action: 'leave_out', cache: false, skipped: false, changes: [] },
-    ],
+  RunAnnotations: { run_id: runId, tags: ['baseline'], note: null },
+  ExperimentPage: {
+    metrics: [{ key: 'auc', name: 'auc', operator: null, better: 'higher' }],
+    parameters: [{ key: 'depth', name: 'depth', operator: null, differs: false }],
+    items: [{ ...runSummary, note: null, models: [], metrics: { auc: 0.78 }, parameters: { depth: 3 } }],
+    next_cursor: null,
   },
+  RunPage: { items: [runSummary], next_cursor: null },
   SubmittedRun: {
     ...runSummary,
     state: 'queued',
@@ -273,31 +248,10 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     ],
     next_cursor: null,
   },
-  ...operatorExamples,
   Run: run,
   RunChange: runChange,
   OperatorChange: operatorChange,
   RunEnd: runEnd,
-  BackfillBody: { from: '2024-01-01', to: '2024-01-01', when: { cron: '0 2 * * *' }, dry_run: true },
-  Backfill: {
-    dag_name: 'credit-default',
-    dag_version: 1,
-    pool: 'backfill',
-    max_active: 4,
-    dry_run: true,
-    items: [
-      {
-        due_at: '2024-01-01T02:00:00.000Z',
-        interval_start: '2023-12-31T02:00:00.000Z',
-        action: 'run',
-        run_id: null,
-        state: null,
-        is_backfill: false,
-      },
-    ],
-  },
-  CreateRunBody: { version: 1 },
-  RerunBody: { from: 'failed', only: false },
   Reason: reason,
   RunOperatorExplanation: explainedOperator,
   OperatorExplanation: { run_id: runId, as_of: startedAt, ...explainedOperator },
@@ -327,35 +281,22 @@ export const schemaExamples: Readonly<Record<string, unknown>> = {
     preview: { columns: ['age', 'balance'], rows: [[31, 1_200.5]] },
   },
   Dataset: dataset,
-  DatasetReaders: { dags: ['credit'], schedules: ['nightly'] },
   RemovedDataset: { ...dataset, failing_schedules: ['nightly'] },
   DatasetPage: { items: [dataset], next_cursor: null },
-  Algorithm: algorithm,
-  AlgorithmList: { items: [algorithm], port_coercions: portCoercions },
   ...accountExamples,
-  ...consoleExamples,
   ...gridExamples,
-  ...inferenceExamples,
-  ...irisExamples,
-  ...bundleExamples,
-  ...lifeCycleExamples,
-  ...poolExamples,
-  ...trackingExamples,
-  ...previewExamples,
-  ...taskExamples,
-  ...retentionExamples,
-  ...notificationExamples,
-  ...taskCallExamples,
-  ...fleetExamples,
-  Health: { status: 'ok', version: '0.1.0' },
-  Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } },
-  PutScheduleBody: schedule,
-  CreateScheduleBody: {
-    name: 'add-hourly',
-    when: { every: '1h' },
-    target: { task: 'tasks.add', args: [2, 3], queue: 'celery' },
+  InferenceError: {
+    error:
+      'the tensors cannot be read: inputs[0].datatype: FP16 has no portable form in JSON and is not supported; send FP32',
   },
-  PatchScheduleBody: { enabled: false },
+  InvocationError: {
+    error_code: 'INVALID_PARAMETER_VALUE',
+    message: 'the rows do not match the model: rows[0].mean_radius: number expected, got "x"',
+  },
+  ...irisExamples,
+  ...taskExamples,
+  ...taskCallExamples,
+  PutScheduleBody: schedule,
   Schedule: scheduled,
   DocumentSchedule: documentSchedule,
   SchedulePage: { items: [scheduled], next_cursor: null },

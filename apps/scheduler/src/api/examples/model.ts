@@ -40,46 +40,12 @@ const change = {
   actor: 'ada',
   at: createdAt,
 }
-const drift = {
-  name: 'breast-cancer',
-  version: 2,
-  verdict: 'shifted',
-  reason: null,
-  psi: 0.607,
-  score: 'predict_probability',
-  scores: 4_000,
-  least_scores: 100,
-  window_seconds: 86_400,
-  expected_rows: 398,
-  bins: [
-    { from: 0.002, to: 0.31, expected: 0.5, served: 0.85, count: 3_400 },
-    { from: 0.31, to: 0.998, expected: 0.5, served: 0.15, count: 600 },
-  ],
-  reference: 'held_out',
-  inputs_verdict: 'shifted',
-  inputs: [
-    {
-      name: 'mean_radius',
-      verdict: 'shifted',
-      psi: 0.81,
-      rows: 4_000,
-      nulls: 0,
-      expected_null_share: 0,
-      unknown: null,
-    },
-  ],
-  at: '2026-11-22T02:50:00.000Z',
-}
 
 export const modelExamples: Readonly<Record<string, unknown>> = {
   ModelVersion: modelVersion,
   ModelPage: { items: [modelVersion], next_cursor: null },
   ModelState: state,
   ModelRoute: { ...state, primary: { version: 1, percent: 90 } },
-  ModelDrift: drift,
   ModelChange: change,
   ModelChangePage: { items: [change], next_cursor: null },
-  SetModelAliasBody: { version: 2 },
-  PromoteModelBody: { version: 2 },
-  ModelTrafficBody: { canary: { version: 2, percent: 10 }, shadow: { alias: 'candidate', percent: 100 } },
 }

@@ -43,16 +43,6 @@ const task = {
 
 /** By name of the schema. */
 export const taskExamples: Readonly<Record<string, unknown>> = {
-  TrainBody: {
-    algorithm: 'gbdt',
-    dataset: 7,
-    target: 'diagnosis',
-    params: { n_estimators: 100, max_depth: 3 },
-    transforms: ['fill_missing', { type: 'standardize', params: { ddof: 0 } }],
-    split: { test: 0.2, seed: 1 },
-    deploy: { name: 'breast-cancer', alias: 'champion' },
-  },
-  BatchPredictBody: { dataset: 8, alias: 'champion', keep: ['customer'], format: 'csv' },
   SubmittedTask: {
     task_id: id,
     run_id: id,
@@ -76,11 +66,4 @@ export const taskExamples: Readonly<Record<string, unknown>> = {
     finished_at: '2026-11-21T02:50:04.210Z',
   },
   TaskNews: { ...status, stage },
-  TaskLogPage: {
-    attempt: 1,
-    lines: [{ at: '2026-11-21T02:50:01.040Z', stream: 'stdout', text: 'auc = 0.998300' }],
-    next_offset: 71,
-    complete: true,
-    stage: 'train',
-  },
 }
