@@ -16,7 +16,6 @@ export interface HealthDeps {
 export const healthRoutes: readonly Route<HealthDeps>[] = [
   defineRoute('GET /healthz', {
     operationId: 'health',
-    tag: 'service',
     summary: 'Liveness check. Does not check dependencies.',
     access: 'public',
     answers: { 200: { description: 'Alive', schema: healthSchema } },
@@ -25,7 +24,6 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
   }),
   defineRoute('GET /readyz', {
     operationId: 'readiness',
-    tag: 'service',
     summary: 'Readiness check: the database and broker are available.',
     access: 'public',
     answers: {
@@ -40,7 +38,6 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
   }),
   defineRoute('GET /metrics', {
     operationId: 'metrics',
-    tag: 'service',
     summary: 'Metrics in the Prometheus text format. Requests from other machines need a token.',
     access: 'loopback',
     answers: { 200: { description: 'All metrics', contentType: 'text/plain' } },
@@ -58,7 +55,6 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
 export const openApiRoute = (others: () => readonly Route[]): Route<HealthDeps> =>
   defineRoute('GET /api/openapi.json', {
     operationId: 'openapi',
-    tag: 'service',
     summary: 'This API as an OpenAPI 3.1 document.',
     access: 'viewer',
     answers: { 200: { description: 'The document', schema: jsonObjectSchema } },

@@ -1,4 +1,4 @@
-import type { Route, BoundRoute } from '../http/route.ts'
+import type { Route, BoundRoute, RouteTag } from '../http/route.ts'
 import { algorithmRoutes } from '../dags/algorithm-routes.ts'
 import { articlesAuthRoutes } from '../iris/auth-routes.ts'
 import { attentionRoutes } from '../runs/attention-routes.ts'
@@ -48,41 +48,62 @@ import { trackingRoutes } from '../runs/tracking-routes.ts'
 import { tokenRoutes } from '../accounts/routes/tokens.ts'
 import { teamRoutes } from '../teams/routes.ts'
 
+const withTag = <R extends Route>(tag: RouteTag, routes: readonly R[]): R[] =>
+  routes.map((route) => ({ tag, ...route }))
+
 /** The routes of each feature, in the order of matching and of the OpenAPI document. */
 const features = {
-  dags: [...dagRoutes, ...lifeCycleRoutes],
-  bundles: bundleRoutes,
-  runs: hideQuotedSecrets([
-    ...runRoutes,
-    ...runPlanRoutes,
-    ...runChangeRoutes,
-    ...gridRoutes,
-    ...operatorRoutes,
-    ...experimentRoutes,
+  dags: withTag('dags', [...dagRoutes, ...lifeCycleRoutes]),
+  bundles: withTag('dags', bundleRoutes),
+  runs: withTag(
+    'runs',
+    hideQuotedSecrets([
+      ...runRoutes,
+      ...runPlanRoutes,
+      ...runChangeRoutes,
+      ...gridRoutes,
+      ...operatorRoutes,
+      ...experimentRoutes,
+    ]),
+  ),
+  explain: withTag('runs', explainRoutes),
+  runEvents: withTag('runs', runEventRoutes),
+  results: withTag('runs', [...logRoutes, ...outputRoutes, ...trackingRoutes, ...datasetTableRoutes]),
+  pools: withTag('runs', poolRoutes),
+  training: withTag('tasks', trainRoutes),
+  tasks: withTag('tasks', taskRoutes),
+  calls: withTag('history', [...callRoutes, ...callChangeRoutes]),
+  schedules: withTag(
+    'schedules',
+    hideQuotedSecrets([...scheduleRoutes, ...scheduleFiringRoutes, ...backfillRoutes]),
+  ),
+  datasets: withTag('datasets', datasetRoutes),
+  algorithms: withTag('algorithms', algorithmRoutes),
+  models: withTag('models', [
+    ...modelRoutes,
+    ...modelImportRoutes,
+    ...modelChangeRoutes,
+    ...modelDriftRoutes,
   ]),
-  explain: explainRoutes,
-  runEvents: runEventRoutes,
-  results: [...logRoutes, ...outputRoutes, ...trackingRoutes, ...datasetTableRoutes],
-  pools: poolRoutes,
-  training: trainRoutes,
-  tasks: taskRoutes,
-  calls: [...callRoutes, ...callChangeRoutes],
-  schedules: hideQuotedSecrets([...scheduleRoutes, ...scheduleFiringRoutes, ...backfillRoutes]),
-  datasets: datasetRoutes,
-  algorithms: algorithmRoutes,
-  models: [...modelRoutes, ...modelImportRoutes, ...modelChangeRoutes, ...modelDriftRoutes],
-  predict: predictRoutes,
+  predict: withTag('models', predictRoutes),
   // The repository comes first: `/v2/models/stats` is no model.
-  inference: [...inferenceRepositoryRoutes, ...inferenceRoutes],
-  mlflow: mlflowRoutes,
-  fleet: fleetRoutes,
-  attention: attentionRoutes,
-  retention: retentionRoutes,
-  notifications: notificationRoutes,
-  accounts: [...authRoutes, ...sessionRoutes, ...ssoRoutes, ...tokenRoutes, ...userRoutes, ...auditRoutes],
-  teams: teamRoutes,
-  iris: [...articlesAuthRoutes, ...irisRoutes, ...irisModelRoutes],
-  health: [...healthRoutes, openApiRoute((): readonly Route[] => routes)],
+  inference: withTag('inference', [...inferenceRepositoryRoutes, ...inferenceRoutes]),
+  mlflow: withTag('inference', mlflowRoutes),
+  fleet: withTag('fleet', fleetRoutes),
+  attention: withTag('service', attentionRoutes),
+  retention: withTag('service', retentionRoutes),
+  notifications: withTag('notifications', notificationRoutes),
+  accounts: withTag('accounts', [
+    ...authRoutes,
+    ...sessionRoutes,
+    ...ssoRoutes,
+    ...tokenRoutes,
+    ...userRoutes,
+    ...auditRoutes,
+  ]),
+  teams: withTag('accounts', teamRoutes),
+  iris: withTag('articles', [...articlesAuthRoutes, ...irisRoutes, ...irisModelRoutes]),
+  health: withTag('service', [...healthRoutes, openApiRoute((): readonly Route[] => routes)]),
 }
 type Features = typeof features
 

@@ -26,7 +26,6 @@ const exampleAlgorithm = {
 export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   defineRoute('GET /api/v1/algorithms', {
     operationId: 'listAlgorithms',
-    tag: 'algorithms',
     summary: 'The manifests of all algorithms: ports, parameters with defaults, names.',
     access: 'viewer',
     query: algorithmsQuerySchema,
@@ -48,7 +47,6 @@ export const algorithmRoutes: readonly Route<AlgorithmDeps>[] = [
   }),
   defineRoute('GET /api/v1/algorithms/validators.js', {
     operationId: 'getAlgorithmValidators',
-    tag: 'algorithms',
     summary: 'The compiled parameter schemas, for the console. The content may change in any release.',
     access: 'viewer',
     answers: { 200: { description: 'A JavaScript module', contentType: 'text/javascript' } },

@@ -17,7 +17,7 @@ import {
 } from '@celeriac/workflows'
 import { actorOf, nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
-import { defineRoute, type AuditSpec, type Route } from '../http/route.ts'
+import { defineRoute, ok, type AuditSpec, type Route } from '../http/route.ts'
 import { describePublication } from './authorship.ts'
 import { openCodeGate } from './code-gate.ts'
 import type { DagDeps } from './routes.ts'
@@ -25,7 +25,6 @@ import type { DagDeps } from './routes.ts'
 export const maxProjectBytes = 64 * 1_048_576
 
 const ofOneDag = {
-  tag: 'dags',
   access: 'editor',
   params: dagParams,
   answers: { 200: { description: 'The DAG', schema: changedDagSchema } },
@@ -58,7 +57,6 @@ const exampleReplaced = { version: 1, author: 'sales-editor', origin: exampleOri
 export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/applies', {
     operationId: 'applyDags',
-    tag: 'dags',
     summary: 'Checks the documents of a project together, and publishes all of them or none.',
     description: 'Their order does not matter. A request without documents archives nothing.',
     access: 'editor',
@@ -165,9 +163,7 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
     ownership: 'dag_change',
     audit: auditAs('dag.restore', 'an archived DAG was restored'),
     errors: ['NOT_FOUND_DAG', 'STORE_CONFLICT'],
-    async handle({ params }, { store }) {
-      return { status: 200, body: await requestRestore(params.id, store) }
-    },
+    handle: ({ params }, { store }) => ok(requestRestore(params.id, store)),
   }),
   defineRoute('DELETE /api/v1/dags/{id}', {
     ...ofOneDag,
@@ -176,8 +172,6 @@ export const lifeCycleRoutes: readonly Route<DagDeps>[] = [
     ownership: 'dag_change',
     audit: auditAs('dag.delete', 'an archived DAG was deleted'),
     errors: ['NOT_FOUND_DAG', 'CONFLICT_DAG_IN_USE'],
-    async handle({ params }, { store }) {
-      return { status: 200, body: await requestDeletion(params.id, store) }
-    },
+    handle: ({ params }, { store }) => ok(requestDeletion(params.id, store)),
   }),
 ]

@@ -36,7 +36,7 @@ import { describePublication, originHeader, readAuthorship } from './authorship.
 import { openCodeGate, type CodeGateDeps } from './code-gate.ts'
 import { documentBody, uncheckedDocumentBody } from './document-body.ts'
 import { dagFor } from './viewer-secrets.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import { dagParams, dagVersionParams } from '../http/path-params.ts'
 
 const location = 'The DAG version'
@@ -57,7 +57,6 @@ const exampleOperators = [{ id: 'read', state: 'previewed', reason: null, output
 export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/dags', {
     operationId: 'registerDag',
-    tag: 'dags',
     summary:
       'Publishes a DAG document as an immutable version; the same content again gives the same version.',
     description:
@@ -116,7 +115,6 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/validate', {
     operationId: 'validateDag',
-    tag: 'dags',
     summary: 'Checks a DAG document and lists every problem; stores nothing.',
     access: 'viewer',
     ownership: 'unowned',
@@ -126,13 +124,10 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
       200: { description: 'The result, whether or not the document is valid', schema: validationSchema },
     },
     errors: ['LIMIT_DOCUMENTS'],
-    async handle({ body }, deps) {
-      return { status: 200, body: await validateFully(body, deps) }
-    },
+    handle: ({ body }, deps) => ok(validateFully(body, deps)),
   }),
   defineRoute('POST /api/v1/dags/validate/data', {
     operationId: 'previewDag',
-    tag: 'dags',
     summary: 'Checks a DAG document by running it on a sample of rows; stores and changes nothing.',
     description:
       'A worker runs the operators that have no side effects, for up to 30 seconds. The audit log records the connections and queries.',
@@ -163,19 +158,15 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags', {
     operationId: 'listDags',
-    tag: 'dags',
     summary: 'Lists DAGs with their newest version, newest first.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
     query: dagsQuerySchema,
     answers: { 200: { description: 'A page of DAGs', schema: dagPageSchema } },
-    async handle({ query }, { store }) {
-      return { status: 200, body: await listDagViews(given(query), store) }
-    },
+    handle: ({ query }, { store }) => ok(listDagViews(given(query), store)),
   }),
   defineRoute('GET /api/v1/dags/{id}', {
     operationId: 'getDag',
-    tag: 'dags',
     summary: 'The newest version of a DAG, by id or name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
@@ -191,7 +182,6 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags/{id}/versions', {
     operationId: 'listDagVersions',
-    tag: 'dags',
     summary: 'Lists the versions of a DAG, by id or name, newest first.',
     access: 'viewer',
     params: dagParams,
@@ -212,7 +202,6 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   }),
   defineRoute('GET /api/v1/dags/{id}/versions/{version}', {
     operationId: 'getDagVersion',
-    tag: 'dags',
     summary: 'One version of a DAG, by id or name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['dag', name],
@@ -227,7 +216,6 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
   defineRoute('POST /api/v1/dags/validate/columns', {
     // `/dags/columns` is the address of a DAG with that name.
     operationId: 'findColumns',
-    tag: 'dags',
     summary: 'The columns at the table ports of one operator of a document; nothing is run or stored.',
     description: 'The document may be unfinished: missing parameters and edges are allowed.',
     access: 'viewer',

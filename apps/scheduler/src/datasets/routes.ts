@@ -35,7 +35,6 @@ export interface DatasetDeps extends ReceiveDeps {
 export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   defineRoute('POST /api/v1/datasets', {
     operationId: 'uploadDataset',
-    tag: 'datasets',
     summary:
       'Uploads a table: CSV, TSV, xlsx, JSON lines, a JSON array or Parquet, optionally compressed with gzip or zip. The response says how it was read.',
     access: 'editor',
@@ -69,7 +68,6 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets', {
     operationId: 'listDatasets',
-    tag: 'datasets',
     summary: 'Lists data sets, newest first.',
     access: 'viewer',
     showsOwner: ({ id }) => ['dataset', id],
@@ -81,7 +79,6 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}', {
     operationId: 'getDataset',
-    tag: 'datasets',
     summary: 'A data set: where it is, its size and its columns.',
     access: 'viewer',
     showsOwner: ({ id }) => ['dataset', id],
@@ -94,7 +91,6 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}/preview', {
     operationId: 'previewDataset',
-    tag: 'datasets',
     summary: 'The first rows of a data set, and what its columns hold: frequent values, histograms.',
     access: 'viewer',
     params: datasetParams,
@@ -141,7 +137,6 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('GET /api/v1/datasets/{id}/readers', {
     operationId: 'getDatasetReaders',
-    tag: 'datasets',
     summary: 'The DAGs and schedules that read a data set.',
     access: 'viewer',
     params: datasetParams,
@@ -155,7 +150,6 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/datasets/{id}', {
     operationId: 'deleteDataset',
-    tag: 'datasets',
     summary: 'Removes a data set. Its file is kept while another data set or a run uses it.',
     access: 'editor',
     ownership: 'dataset',

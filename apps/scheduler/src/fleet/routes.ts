@@ -22,7 +22,7 @@ import {
   type Fleet,
 } from '@celeriac/fleet'
 import type { Caller } from '../http/caller.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 
 export interface FleetDeps extends ConnectionCheckDeps {
   readonly workers: () => readonly WorkerInfo[]
@@ -31,9 +31,7 @@ export interface FleetDeps extends ConnectionCheckDeps {
 }
 
 const toReader = (caller: Caller | null) => ({ maySeeArguments: caller !== null && mayUse(caller, 'editor') })
-const ok = async (body: Promise<unknown>) => ({ status: 200, body: await body })
-const read = { tag: 'fleet', access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
-const change = { tag: 'fleet', access: 'admin' } as const
+const read = { access: 'viewer', errors: ['BROKER_UNAVAILABLE'] } as const
 const queueErrors = ['NOT_FOUND_QUEUE', 'CONFLICT_QUEUE_RESERVED', 'BROKER_UNAVAILABLE'] as const
 const ofWorker = { ...read, params: api.workerParamsSchema, query: api.workerQuerySchema }
 
@@ -103,9 +101,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     handle: ({ params, query }, { fleet }) => ok(readWorkerSettings({ ...params, ...query }, fleet)),
   }),
   defineRoute('POST /api/v1/worker-commands', {
-    ...change,
     operationId: 'controlWorkers',
     summary: 'Sends a remote control command to workers, and waits up to 5 seconds for their answers.',
+    access: 'admin',
     ownership: 'admin',
     audit: {
       action: 'worker.control',
@@ -150,9 +148,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     handle: (_input, { fleet }) => ok(listQueues(fleet)),
   }),
   defineRoute('POST /api/v1/queues/purge', {
-    ...change,
     operationId: 'purgeQueue',
     summary: 'Deletes the messages that wait in a queue of plain tasks, or all parked messages of a broker.',
+    access: 'admin',
     ownership: 'admin',
     audit: {
       action: 'queue.purge',
@@ -187,9 +185,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     handle: ({ query }, { fleet }) => ok(countQueue(query, fleet)),
   }),
   defineRoute('POST /api/v1/queues/pause', {
-    ...change,
     operationId: 'pauseQueue',
     summary: 'Pauses a queue of plain tasks until it is resumed, also for workers that start later.',
+    access: 'admin',
     ownership: 'admin',
     audit: { action: 'queue.pause', text: 'a queue was paused', target: (_params, { queue }) => queue },
     body: jsonBody(api.queueBodySchema),
@@ -202,9 +200,9 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     handle: ({ body }, { fleet }) => ok(setQueuePaused(body, true, fleet)),
   }),
   defineRoute('POST /api/v1/queues/resume', {
-    ...change,
     operationId: 'resumeQueue',
     summary: 'Lets workers start the calls of a paused queue again.',
+    access: 'admin',
     ownership: 'admin',
     audit: { action: 'queue.resume', text: 'a queue was resumed', target: (_params, { queue }) => queue },
     body: jsonBody(api.queueBodySchema),
@@ -222,7 +220,6 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     handle: ({ query, caller }, { fleet }) => ok(listParked(query.limit, toReader(caller), fleet)),
   }),
   defineRoute('POST /api/v1/parked-messages/replay', {
-    ...change,
     operationId: 'replayParkedMessages',
     summary: 'Sends parked messages back to their original queues.',
     access: 'editor',
@@ -261,7 +258,6 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   }),
   defineRoute('GET /api/v1/connections', {
     operationId: 'listConnections',
-    tag: 'fleet',
     summary: 'Lists the connections of the live workers, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All connections', schema: api.connectionListSchema } },
@@ -272,7 +268,6 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
   }),
   defineRoute('POST /api/v1/connections/check', {
     operationId: 'checkConnections',
-    tag: 'fleet',
     summary: 'Tries each connection from every worker that has it, and waits for the results.',
     access: 'editor',
     ownership: 'in_handler',

@@ -25,7 +25,6 @@ const exampleRetentionPolicy = {
 export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
   defineRoute('GET /api/v1/retention', {
     operationId: 'getRetention',
-    tag: 'service',
     summary:
       'How long finished runs, logs, artifacts and the audit log are kept, and what the last pass removed.',
     access: 'admin',
@@ -64,7 +63,6 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
   }),
   defineRoute('GET /api/v1/retention/preview', {
     operationId: 'previewRetention',
-    tag: 'service',
     summary:
       'Previews what a retention pass would delete. It counts every expired item, so it can be slow on a large database.',
     access: 'admin',
@@ -109,7 +107,6 @@ export const retentionRoutes: readonly Route<RetentionRouteDeps>[] = [
   }),
   defineRoute('POST /api/v1/retention', {
     operationId: 'startRetention',
-    tag: 'service',
     summary: 'Starts a retention pass now instead of within the hour. `GET` reports when it is done.',
     access: 'admin',
     ownership: 'admin',

@@ -81,6 +81,8 @@ export interface RouteAnswer {
   readonly headers?: Readonly<Record<string, string>>
 }
 
+export const ok = async (body: Promise<unknown>): Promise<RouteAnswer> => ({ status: 200, body: await body })
+
 /** An answer without `schema` and `contentType` has no body. */
 export interface AnswerSpec {
   readonly description: string
@@ -130,7 +132,8 @@ export interface RouteSpec<P, Q, B, D> {
   /** Other spellings of the path. The OpenAPI document leaves them out. */
   readonly alsoAt?: readonly string[]
   readonly operationId: string
-  readonly tag: RouteTag
+  /** Default: the tag of the route's feature in `api/route-table.ts`. */
+  readonly tag?: RouteTag
   readonly summary: string
   /** What the summary has no room for; Markdown. */
   readonly description?: string

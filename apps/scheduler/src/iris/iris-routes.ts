@@ -12,10 +12,9 @@ import { irisChange, irisIdOf, irisNotFound, irisView, maxIrisRows, newIris } fr
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import type { IrisTable } from './iris-table.ts'
 
-const form = { tag: 'articles', errorForm: articlesForm } as const
-const list = { ...form, alsoAt: ['/api/iris.json'] } as const
+const list = { errorForm: articlesForm, alsoAt: ['/api/iris.json'] } as const
 const one = {
-  ...form,
+  errorForm: articlesForm,
   // Whatever is no number of a row is the number of none: 404, as in the articles.
   params: z.object({ id: z.string().describe('Number of the row; `.json` may follow.') }),
 } as const

@@ -28,8 +28,6 @@ export interface IrisModelDeps extends SubmissionDeps, PredictDeps {
   readonly isArticlesJsonDouble: boolean
 }
 
-const form = { tag: 'articles', errorForm: articlesForm } as const
-
 /** What such a route answers with `CELERIAC_COMPAT_DOUBLE_JSON` off, and on. */
 const perhapsDouble = <S extends z.ZodType>(schema: S) =>
   z.union([schema, z.string().describe('With `CELERIAC_COMPAT_DOUBLE_JSON`: the same as JSON text.')])
@@ -42,7 +40,6 @@ const answerOf = (status: number, body: unknown, deps: IrisModelDeps): RouteAnsw
 
 export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
   defineRoute('POST /api/train', {
-    ...form,
     operationId: 'trainIris',
     summary: 'Clusters the rows of the iris table as they are now, in the background.',
     description:
@@ -60,6 +57,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     },
     errors: ['CONFLICT_DAG_SETTINGS', 'LIMIT_OPEN_RUNS'],
     takesWork: true,
+    errorForm: articlesForm,
     examples: { IrisTrainBody: { cluster_number: 3 } },
     async handle({ body, caller }, deps) {
       const training = { clusters: body.cluster_number, submittedBy: nameOf(caller) }
@@ -67,13 +65,13 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     },
   }),
   defineRoute('GET /api/train', {
-    ...form,
     operationId: 'getIrisTraining',
     summary: 'Returns the state of a training task and, once it has succeeded, its rows and their clusters.',
     access: 'viewer',
     query: irisTrainQuerySchema,
     answers: { 200: { description: 'The training', schema: perhapsDouble(irisTrainingSchema) } },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OUTPUT'],
+    errorForm: articlesForm,
     async handle({ query: { train_task_id: id } }, deps) {
       requireRunId(id)
       const run = await deps.store.findRun(id)
@@ -82,7 +80,6 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     },
   }),
   defineRoute('POST /api/predict', {
-    ...form,
     operationId: 'predictIris',
     summary: 'Predicts the cluster of a flower with the most recently trained model.',
     description: 'With `CELERIAC_COMPAT_DOUBLE_JSON` the status is 201.',
@@ -110,6 +107,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     overload: (_given, { predictions }) => predictions.overload(irisModel),
     refuse: ({ query: { timeout }, headers }, { predictions }) =>
       predictions.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
+    errorForm: articlesForm,
     examples: { IrisPrediction: { predicted_cluster: 1 } },
     async handle({ query: { timeout }, body, headers, signal }, deps) {
       const startedAt = deps.clock.now()

@@ -40,7 +40,6 @@ export interface ModelChangeDeps {
 export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   defineRoute('PUT /api/v1/models/{name}/aliases/{alias}', {
     operationId: 'setModelAlias',
-    tag: 'models',
     summary: 'Points an alias at a version.',
     access: 'editor',
     ownership: 'model',
@@ -64,7 +63,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/models/{name}/aliases/{alias}', {
     operationId: 'removeModelAlias',
-    tag: 'models',
     summary: 'Removes an alias; the version is kept.',
     description: 'Without a champion the newest version that is not archived serves.',
     access: 'editor',
@@ -79,7 +77,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/models/{name}/promote', {
     operationId: 'promoteModel',
-    tag: 'models',
     summary: 'Makes a version the champion, which serves requests by default.',
     description: `Defaults to the version that \`${candidateAlias}\` points to. Its share of canary or shadow traffic ends.`,
     access: 'editor',
@@ -103,7 +100,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/models/{name}/rollback', {
     operationId: 'rollBackModel',
-    tag: 'models',
     summary: 'Restores the previous champion. Repeat to go further back.',
     description: 'Canary traffic ends.',
     access: 'editor',
@@ -122,7 +118,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
   defineRoute('PUT /api/v1/models/{name}/traffic', {
     operationId: 'setModelTraffic',
-    tag: 'models',
     summary: 'Sets canary and shadow traffic. An omitted or null value turns it off.',
     description: 'A share for the version that is already serving has no effect.',
     access: 'editor',
@@ -152,7 +147,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   ...(['archive', 'restore'] as const).map((verb): Route<ModelChangeDeps> =>
     defineRoute(`POST /api/v1/models/{name}/versions/{version}/${verb}`, {
       operationId: `${verb}ModelVersion`,
-      tag: 'models',
       summary:
         verb === 'archive'
           ? 'Archives a version: it is kept, but cannot be served or given an alias.'
@@ -183,7 +177,6 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   ),
   defineRoute('DELETE /api/v1/models/{name}/versions/{version}', {
     operationId: 'deleteModelVersion',
-    tag: 'models',
     summary: 'Permanently deletes an archived version. Its number is not reused.',
     description: [
       'Refused while an alias or traffic points to it, a rollback would make it champion again, or an unfinished run created it or',

@@ -32,7 +32,6 @@ export interface ModelImportDeps extends SubmissionDeps {
 export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
   defineRoute('POST /api/v1/models/{name}/versions', {
     operationId: 'importModel',
-    tag: 'models',
     summary: 'Uploads a model that was trained elsewhere; a run checks it and registers it as a new version.',
     description: [
       'The body is the file, up to 1 GiB: skops, joblib, ONNX, XGBoost, LightGBM, or an MLflow model directory as tar or zip.',

@@ -31,7 +31,6 @@ export interface ModelDeps {
 export const modelRoutes: readonly Route<ModelDeps>[] = [
   defineRoute('GET /api/v1/models', {
     operationId: 'listModels',
-    tag: 'models',
     summary: 'Lists model versions, newest first.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -43,7 +42,6 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}', {
     operationId: 'getModel',
-    tag: 'models',
     summary: 'A model version: by number, by alias, or the newest.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -57,7 +55,6 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}', {
     operationId: 'getModelVersion',
-    tag: 'models',
     summary: 'A model version with its lineage.',
     access: 'viewer',
     showsOwner: ({ name }) => ['model', name],
@@ -70,7 +67,6 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}/download', {
     operationId: 'downloadModelVersion',
-    tag: 'models',
     summary: 'The files of a model version: description, model, transforms, scorer, sample.',
     description:
       'One folder, `<name>-<version>`. `model.joblib` is a pickle: load it only where you trust who trained it.',
@@ -95,7 +91,6 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/route', {
     operationId: 'getModelRoute',
-    tag: 'models',
     summary: "Returns the model's aliases, and how requests without a version are routed.",
     access: 'viewer',
     params: modelParams,
@@ -108,7 +103,6 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
   }),
   defineRoute('GET /api/v1/models/{name}/changes', {
     operationId: 'listModelChanges',
-    tag: 'models',
     summary: "Lists a model's history, newest first.",
     access: 'viewer',
     params: modelParams,

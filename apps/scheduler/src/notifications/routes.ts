@@ -37,7 +37,6 @@ const exampleNotification = {
 export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   defineRoute('GET /api/v1/notifications', {
     operationId: 'listNotifications',
-    tag: 'notifications',
     summary: 'Lists notifications and their delivery status, newest first.',
     access: 'viewer',
     query: notificationQuerySchema,
@@ -52,7 +51,6 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   }),
   defineRoute('POST /api/v1/notifications/{id}/resend', {
     operationId: 'resendNotification',
-    tag: 'notifications',
     summary: 'Resends a notification now, under the same id, whatever its state.',
     access: 'admin',
     ownership: 'admin',
@@ -70,7 +68,6 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   }),
   defineRoute('GET /api/v1/notification-targets', {
     operationId: 'listNotificationTargets',
-    tag: 'notifications',
     summary: 'Lists the targets that documents can use, without their addresses and secrets.',
     access: 'viewer',
     answers: { 200: { description: 'All targets', schema: notificationTargetListSchema } },
@@ -81,7 +78,6 @@ export const notificationRoutes: readonly Route<NotificationDeps>[] = [
   }),
   defineRoute('POST /api/v1/notification-targets/{name}/test', {
     operationId: 'testNotificationTarget',
-    tag: 'notifications',
     summary: 'Sends a test message to a target, once, and waits up to 20 s for the outcome.',
     access: 'admin',
     ownership: 'admin',

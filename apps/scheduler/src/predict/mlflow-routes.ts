@@ -38,10 +38,9 @@ import {
 } from './requests.ts'
 import { modelAddress } from './model-setting.ts'
 
-const mlflowRoute = { tag: 'inference', errorForm: mlflowErrorForm } as const
-const statusRoute = { ...mlflowRoute, access: 'public' } as const
+const statusRoute = { errorForm: mlflowErrorForm, access: 'public' } as const
 const invocationRoute = {
-  ...mlflowRoute,
+  errorForm: mlflowErrorForm,
   description:
     'The body has exactly one of `dataframe_split`, `dataframe_records`, `instances` and `inputs`, or it is CSV with a header.',
   access: 'viewer',

@@ -27,7 +27,6 @@ import { modelAddress } from './model-setting.ts'
 export const predictRoutes: readonly Route<PredictDeps>[] = [
   defineRoute('POST /api/v1/models/{name}/predict', {
     operationId: 'predict',
-    tag: 'models',
     summary: 'Scores rows with a model version, synchronously.',
     description: [
       'Without a version or an alias the model’s route decides: its champion (else its newest version), or the canary',

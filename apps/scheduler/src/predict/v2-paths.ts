@@ -5,7 +5,7 @@ import { z } from 'zod'
 import { v2ErrorForm } from './error-forms.ts'
 import type { Route } from '../http/route.ts'
 
-export const v2Route = { tag: 'inference', errorForm: v2ErrorForm } as const
+export const v2Route = { errorForm: v2ErrorForm } as const
 
 const modelName = textSchema(300).describe('Name of the model.')
 

@@ -19,7 +19,7 @@ import { z } from 'zod'
 import { known } from '../accounts/routes/auth.ts'
 import { attentionFor, revisionHeader } from '../http/api-revision.ts'
 import { nameOf } from '../http/caller.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 
 const itemParams = z.object({ id: textSchema(100).describe('The `id` of an item of the attention list.') })
 
@@ -31,7 +31,6 @@ function describeItem(answer: object): JsonObject {
 export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   defineRoute('GET /api/v1/attention', {
     operationId: 'getAttention',
-    tag: 'service',
     summary: 'Lists what needs a person, grouped by cause. Sources that cannot be read are named.',
     access: 'viewer',
     showsOwner: ({ kind, subject }) => [subjectKinds[kind as AttentionItem['kind']], subject],
@@ -53,7 +52,6 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
   }),
   defineRoute('PUT /api/v1/attention/{id}/acknowledgement', {
     operationId: 'acknowledgeItem',
-    tag: 'service',
     summary: 'Takes an item off the attention list. Failures that came after you read its id stay listed.',
     access: 'editor',
     ownership: 'in_handler',
@@ -82,14 +80,11 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
         },
       },
     },
-    handle: async ({ params: { id }, body: { days = 7, note = null }, caller }, deps) => ({
-      status: 200,
-      body: await acknowledgeItem({ id, days, note, by: nameOf(known(caller)) }, deps),
-    }),
+    handle: ({ params: { id }, body: { days = 7, note = null }, caller }, deps) =>
+      ok(acknowledgeItem({ id, days, note, by: nameOf(known(caller)) }, deps)),
   }),
   defineRoute('DELETE /api/v1/attention/{id}/acknowledgement', {
     operationId: 'undoAcknowledgement',
-    tag: 'service',
     summary: 'Puts an acknowledged item back on the attention list.',
     access: 'editor',
     ownership: 'in_handler',
@@ -102,6 +97,6 @@ export const attentionRoutes: readonly Route<AttentionDeps>[] = [
     params: itemParams,
     answers: { 200: { description: 'The item', schema: attentionItemSchema } },
     errors: ['NOT_FOUND_ATTENTION_ITEM'],
-    handle: async ({ params }, deps) => ({ status: 200, body: await undoAcknowledgement(params.id, deps) }),
+    handle: ({ params }, deps) => ok(undoAcknowledgement(params.id, deps)),
   }),
 ]

@@ -30,7 +30,6 @@ export const runCancelled = { action: 'run.cancel', text: 'a run was cancelled' 
 export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
   defineRoute('POST /api/v1/runs/{id}/cancel', {
     operationId: 'cancelRun',
-    tag: 'runs',
     summary: 'Cancels a run: stops its running operators and starts no new ones.',
     description:
       '`finally` operators still run. Cancelling a run that is `cancelling` ends them too; otherwise a repeat changes nothing. `POST /api/v1/run-changes` never ends them, so it is safe to retry.',
@@ -52,7 +51,6 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/runs/{id}/rerun', {
     operationId: 'rerunRun',
-    tag: 'runs',
     summary:
       'Reruns a finished run from its failed operators or from a given operator; the others keep their outputs.',
     access: 'editor',
@@ -93,7 +91,6 @@ export const runChangeRoutes: readonly Route<RunChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/runs/{id}/operators/{operator}/skip', {
     operationId: 'skipOperator',
-    tag: 'runs',
     summary: 'Skips a failed operator or item, so that the operators that it has held back run.',
     description:
       'Refused for an approval, and for an operator whose outputs or values another operator reads.',

@@ -8,10 +8,9 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { annotateRun, listExperiments, readAnnotations, type SubmissionDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { runParams } from '../http/path-params.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 
 const annotations = {
-  tag: 'runs',
   params: runParams,
   answers: { 200: { description: 'The tags and the note', schema: runAnnotationsSchema } },
   errors: ['NOT_FOUND_RUN'],
@@ -20,19 +19,18 @@ const annotations = {
 export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'algorithms'>>[] = [
   defineRoute('GET /api/v1/experiments', {
     operationId: 'listExperiments',
-    tag: 'runs',
     summary: 'Lists runs with their metrics, parameters, tags, notes and models, newest first.',
     access: 'viewer',
     query: experimentsQuerySchema,
     answers: { 200: { description: 'A page of runs, and its columns', schema: experimentPageSchema } },
-    handle: async ({ query }, deps) => ({ status: 200, body: await listExperiments(query, deps) }),
+    handle: ({ query }, deps) => ok(listExperiments(query, deps)),
   }),
   defineRoute('GET /api/v1/runs/{id}/annotations', {
     ...annotations,
     operationId: 'getRunAnnotations',
     summary: 'The tags and the note of a run.',
     access: 'viewer',
-    handle: async ({ params }, { store }) => ({ status: 200, body: await readAnnotations(params.id, store) }),
+    handle: ({ params }, { store }) => ok(readAnnotations(params.id, store)),
   }),
   defineRoute('PATCH /api/v1/runs/{id}/annotations', {
     ...annotations,
@@ -47,8 +45,6 @@ export const experimentRoutes: readonly Route<Pick<SubmissionDeps, 'store' | 'al
     },
     body: jsonBody(annotateRunBodySchema),
     examples: { AnnotateRunBody: { add_tags: ['baseline'], note: 'Before the new features.' } },
-    async handle({ params, body, caller }, { store }) {
-      return { status: 200, body: await annotateRun(params.id, body, nameOf(caller), store) }
-    },
+    handle: ({ params, body, caller }, { store }) => ok(annotateRun(params.id, body, nameOf(caller), store)),
   }),
 ]

@@ -24,7 +24,6 @@ import { operatorParams, runParams } from '../http/path-params.ts'
 export const explainRoutes: readonly Route<GatherDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/explain', {
     operationId: 'explainRun',
-    tag: 'runs',
     summary: 'Explains why a run and each of its unfinished operators are in their current state.',
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',
@@ -57,7 +56,6 @@ export const explainRoutes: readonly Route<GatherDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/explain', {
     operationId: 'explainOperator',
-    tag: 'runs',
     summary: 'Explains why an operator task is in its current state, and what it is waiting for.',
     description: "Based on stored state and on this scheduler's view of the workers.",
     access: 'viewer',

@@ -8,7 +8,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { changeRuns, readDagGrid, runChangesAudit, type ChangeRunsDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 
 export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
   defineRoute('GET /api/v1/dags/{id}/grid', {
@@ -20,14 +20,10 @@ export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
     query: dagGridQuerySchema,
     answers: { 200: { description: 'A page of the grid', schema: dagGridSchema } },
     errors: ['NOT_FOUND_DAG'],
-    handle: async ({ params, query }, { store }) => ({
-      status: 200,
-      body: await readDagGrid(params.id, query, store),
-    }),
+    handle: ({ params, query }, { store }) => ok(readDagGrid(params.id, query, store)),
   }),
   defineRoute('POST /api/v1/run-changes', {
     operationId: 'changeRuns',
-    tag: 'runs',
     summary: 'Reruns or cancels many runs, and reports the outcome for each.',
     access: 'editor',
     ownership: 'in_handler',
@@ -35,8 +31,7 @@ export const gridRoutes: readonly Route<ChangeRunsDeps>[] = [
     body: jsonBody(changeRunsBodySchema),
     answers: { 200: { description: 'The outcomes, or the planned outcomes', schema: changedRunsSchema } },
     takesWork: true,
-    async handle({ body, caller }, deps) {
-      return { status: 200, body: await changeRuns({ ...body, caller, submittedBy: nameOf(caller) }, deps) }
-    },
+    handle: ({ body, caller }, deps) =>
+      ok(changeRuns({ ...body, caller, submittedBy: nameOf(caller) }, deps)),
   }),
 ]

@@ -3,7 +3,7 @@ import { logPageSchema, logsQuerySchema, type LogPageView } from '@celeriac/cont
 import { AppError, engineExecutor, isFinalTaskState, type OperatorTask, type Store } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
 import type { z } from 'zod'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import type { Caller } from '../http/caller.ts'
 import { findOperatorTask, maySeeSensitive } from './operator-task.ts'
 import { operatorParams } from '../http/path-params.ts'
@@ -16,7 +16,6 @@ export interface LogDeps {
 export const logRoutes: readonly Route<LogDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/logs', {
     operationId: 'getLogs',
-    tag: 'runs',
     summary:
       'Log lines of an attempt from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',
@@ -24,9 +23,7 @@ export const logRoutes: readonly Route<LogDeps>[] = [
     query: logsQuerySchema,
     answers: { 200: { description: 'A page of lines', schema: logPageSchema } },
     errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
-    async handle({ params, query, caller }, deps) {
-      return { status: 200, body: await readLogs(params, query, caller, deps) }
-    },
+    handle: ({ params, query, caller }, deps) => ok(readLogs(params, query, caller, deps)),
   }),
 ]
 

@@ -41,7 +41,6 @@ export interface OutputDeps extends MaterializeDeps {
 export const outputRoutes: readonly Route<OutputDeps>[] = [
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}', {
     operationId: 'getOutput',
-    tag: 'runs',
     summary: 'An output of an operator task: its description and, for tables, the first rows.',
     access: 'viewer',
     params: outputParams,
@@ -77,7 +76,6 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/rows', {
     operationId: 'getOutputRows',
-    tag: 'runs',
     summary:
       'A page of table rows, optionally sorted and filtered; for the next page, repeat the request with `next_offset`.',
     access: 'viewer',
@@ -115,7 +113,6 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/download', {
     operationId: 'downloadOutput',
-    tag: 'runs',
     summary: 'A table as a Parquet, CSV or Excel file, optionally sorted and filtered.',
     description:
       'A table that was written as several Parquet files comes as one. For a Files or an Object output, set `format=file`.',
@@ -145,7 +142,6 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/export', {
     operationId: 'exportOutput',
-    tag: 'runs',
     summary: 'Prepares the download of a table without sending it.',
     description: exportDescription,
     access: 'viewer',
@@ -162,7 +158,6 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/outputs/{port}/chart', {
     operationId: 'getOutputChart',
-    tag: 'runs',
     summary: 'A chart of one or two columns of a table, over all rows that match the filter.',
     access: 'viewer',
     params: outputParams,

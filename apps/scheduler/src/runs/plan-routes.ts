@@ -43,7 +43,6 @@ export interface RunPlanDeps extends SubmissionDeps {
 export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   defineRoute('POST /api/v1/run-plans', {
     operationId: 'planRun',
-    tag: 'runs',
     summary: 'Shows what a run of a DAG document would do; stores nothing.',
     access: 'editor',
     ownership: 'in_handler',
@@ -73,7 +72,6 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/{id}/run-plans', {
     operationId: 'planDagRun',
-    tag: 'runs',
     summary: 'Shows what a run of a published DAG would do; stores nothing.',
     access: 'editor',
     ownership: 'unowned',
@@ -91,7 +89,6 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
   }),
   defineRoute('POST /api/v1/runs/{id}/rerun-plans', {
     operationId: 'planRerun',
-    tag: 'runs',
     summary: 'Shows what a rerun would repeat, read and change; stores nothing.',
     access: 'editor',
     ownership: 'unowned',

@@ -38,7 +38,6 @@ const examplePool = { name: 'production', ...exampleSettings, is_defined: true, 
 export const poolRoutes: readonly Route<PoolDeps>[] = [
   defineRoute('GET /api/v1/pools', {
     operationId: 'listPools',
-    tag: 'runs',
     summary: 'Lists the scheduling pools with their running and waiting operators.',
     access: 'viewer',
     showsOwner: ({ name }) => ['pool', name],
@@ -57,7 +56,6 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
   }),
   defineRoute('POST /api/v1/pools', {
     operationId: 'importPools',
-    tag: 'runs',
     summary:
       "Imports pools from Spark's `fairscheduler.xml` atomically. Limits and other pools are unchanged.",
     access: 'admin',
@@ -82,7 +80,6 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
   }),
   defineRoute('PATCH /api/v1/pools/{pool}', {
     operationId: 'setPool',
-    tag: 'runs',
     summary: 'Creates or updates a pool. Omitted settings are unchanged.',
     access: 'admin',
     ownership: 'admin',
@@ -104,7 +101,6 @@ export const poolRoutes: readonly Route<PoolDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/pools/{pool}', {
     operationId: 'removePool',
-    tag: 'runs',
     summary: 'Removes the definition of a pool. Its runs continue with the default settings.',
     access: 'admin',
     ownership: 'admin',

@@ -55,7 +55,6 @@ export const runSubmitted = { action: 'run.submit', text: 'a run was submitted' 
 export const runRoutes: readonly Route<RunDeps>[] = [
   defineRoute('POST /api/v1/runs', {
     operationId: 'submitRun',
-    tag: 'runs',
     summary: 'Publishes a DAG document and runs it.',
     access: 'editor',
     ownership: 'in_handler',
@@ -111,7 +110,6 @@ export const runRoutes: readonly Route<RunDeps>[] = [
   }),
   defineRoute('POST /api/v1/dags/{id}/runs', {
     operationId: 'runDag',
-    tag: 'runs',
     summary: 'Runs a published DAG, by id or name; its newest version unless the body names one.',
     access: 'editor',
     ownership: 'dag',
@@ -156,7 +154,6 @@ export const runRoutes: readonly Route<RunDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs', {
     operationId: 'listRuns',
-    tag: 'runs',
     summary: 'Lists runs, newest first.',
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],
@@ -172,7 +169,6 @@ export const runRoutes: readonly Route<RunDeps>[] = [
   }),
   defineRoute('GET /api/v1/runs/{id}', {
     operationId: 'getRun',
-    tag: 'runs',
     summary: 'A run with its operator tasks.',
     access: 'viewer',
     showsOwner: ({ dag_name: name }) => ['dag', name],

@@ -6,7 +6,7 @@ import {
   trackingSchema,
 } from '@celeriac/contracts'
 import { operatorParams } from '../http/path-params.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import {
   describeTracking,
   openTrackedFile,
@@ -17,7 +17,6 @@ import {
 import { buildUserFileHeaders } from './user-file-headers.ts'
 
 const shared = {
-  tag: 'runs',
   access: 'viewer',
   params: operatorParams,
   errors: ['NOT_FOUND_RUN', 'NOT_FOUND_OPERATOR', 'NOT_FOUND_OUTPUT'],
@@ -41,9 +40,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
         links: [{ label: 'MLflow', url: 'https://mlflow.example.com/#/experiments/1' }],
       },
     },
-    async handle(input, deps) {
-      return { status: 200, body: await readTracked(input, deps, describeTracking) }
-    },
+    handle: (input, deps) => ok(readTracked(input, deps, describeTracking)),
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/curve', {
     ...shared,
@@ -52,9 +49,7 @@ export const trackingRoutes: readonly Route<TrackingDeps>[] = [
     query: curveQuerySchema,
     answers: { 200: { description: 'A page of points', schema: curvePageSchema } },
     examples: { CurvePage: { attempt: 1, points: examplePoints, next_offset: null } },
-    async handle(input, deps) {
-      return { status: 200, body: await readTracked(input, deps, (each) => readCurve(each, input.query)) }
-    },
+    handle: (input, deps) => ok(readTracked(input, deps, (each) => readCurve(each, input.query))),
   }),
   defineRoute('GET /api/v1/runs/{id}/operators/{operator}/tracking/file', {
     ...shared,

@@ -4,7 +4,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { backfill, type BackfillDeps } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { dagParams } from '../http/path-params.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import { withExactParameters } from '../http/exact-parameters.ts'
 
 /** For the audit log: how many runs were made, and for which due times. */
@@ -65,11 +65,7 @@ export const backfillRoutes: readonly Route<BackfillDeps>[] = [
         ],
       },
     },
-    async handle({ params, body, caller }, deps) {
-      return {
-        status: 200,
-        body: await backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps),
-      }
-    },
+    handle: ({ params, body, caller }, deps) =>
+      ok(backfill({ idOrName: params.id, submittedBy: nameOf(caller), ...body }, deps)),
   }),
 ]

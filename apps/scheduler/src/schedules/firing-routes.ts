@@ -9,7 +9,6 @@ import { scheduleParams } from '../http/path-params.ts'
 export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute('POST /api/v1/schedules/{name}/trigger', {
     operationId: 'triggerSchedule',
-    tag: 'schedules',
     summary: 'Fires a schedule now, in addition to its due times. Works for disabled schedules too.',
     description: 'Starts even if earlier firings are still running. A task is sent within a second.',
     access: 'editor',
@@ -34,7 +33,6 @@ export const scheduleFiringRoutes: readonly Route<SubmissionDeps>[] = [
   }),
   defineRoute('GET /api/v1/schedules/{name}/firings', {
     operationId: 'listFirings',
-    tag: 'schedules',
     summary: "Lists a schedule's firings, newest first. They are kept for 30 days.",
     access: 'viewer',
     params: scheduleParams,

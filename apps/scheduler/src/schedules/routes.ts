@@ -68,7 +68,6 @@ const createdAnswer = async (schedule: ScheduleRecord, store: Store): Promise<Ro
 export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   defineRoute('GET /api/v1/schedules', {
     operationId: 'listSchedules',
-    tag: 'schedules',
     summary: 'Lists schedules by name.',
     access: 'viewer',
     showsOwner: ({ name }) => ['schedule', name],
@@ -85,7 +84,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('POST /api/v1/schedules', {
     operationId: 'createSchedule',
-    tag: 'schedules',
     summary: 'Creates a schedule for a DAG or a plain Celery task.',
     description:
       'The first due time is in the future; intervals are counted from now. Only later events count.',
@@ -107,7 +105,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('POST /api/v1/schedules/preview', {
     operationId: 'previewSchedule',
-    tag: 'schedules',
     summary: 'Previews the next due times without creating a schedule.',
     access: 'viewer',
     ownership: 'unowned',
@@ -125,7 +122,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('GET /api/v1/schedules/{name}', {
     operationId: 'getSchedule',
-    tag: 'schedules',
     summary: 'A schedule with its next due time, or what it waits for.',
     access: 'viewer',
     showsOwner: ({ name }) => ['schedule', name],
@@ -139,7 +135,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('PUT /api/v1/schedules/{name}', {
     operationId: 'putSchedule',
-    tag: 'schedules',
     summary: 'Creates or replaces a schedule.',
     description: 'If `when` is unchanged, intervals keep their starting point.',
     access: 'editor',
@@ -162,7 +157,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('PATCH /api/v1/schedules/{name}', {
     operationId: 'patchSchedule',
-    tag: 'schedules',
     summary: 'Updates part of a schedule, for example to enable, disable or reschedule it.',
     description:
       'Times missed while it was disabled are skipped. For a schedule defined in a DAG document, only `enabled` can be changed.',
@@ -190,7 +184,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('POST /api/v1/schedules/{name}/release', {
     operationId: 'releaseSchedule',
-    tag: 'schedules',
     summary:
       'Lets a schedule with `after: previous` go on although the due time that it waits for has not succeeded.',
     description: 'The run of that due time must have ended. The next firing starts within a second.',
@@ -209,7 +202,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('POST /api/v1/schedules/{name}/dismiss', {
     operationId: 'dismissMissingIntervals',
-    tag: 'schedules',
     summary:
       'Stops reporting the intervals that a schedule has missed so far. A backfill can still run them.',
     access: 'editor',
@@ -226,7 +218,6 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/schedules/{name}', {
     operationId: 'deleteSchedule',
-    tag: 'schedules',
     summary: 'Removes a schedule and its history. Work that it started continues.',
     access: 'editor',
     ownership: 'schedule',

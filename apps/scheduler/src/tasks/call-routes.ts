@@ -14,7 +14,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { callTask, listCalls, measureCalls, readCall, retryCall, type CallDeps } from '@celeriac/task-history'
 import type { Caller } from '../http/caller.ts'
 import { taskParams } from '../http/path-params.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import { withExactArguments } from './exact-bodies.ts'
 
 /** Arguments often hold personal data. Results are as visible as in `GET /tasks/{id}`. */
@@ -25,20 +25,15 @@ export const callsRetried = { action: 'task.retry', text: 'calls of plain tasks 
 export const callRoutes: readonly Route<CallDeps>[] = [
   defineRoute('GET /api/v1/task-calls', {
     operationId: 'listTaskCalls',
-    tag: 'history',
     summary: 'Lists recorded calls of plain tasks, the most recently changed first.',
     access: 'viewer',
     query: taskCallsQuerySchema,
     answers: { 200: { description: 'A page of calls', schema: taskCallPageSchema } },
     errors: ['CONFLICT_HISTORY_OFF'],
-    handle: async ({ query, caller }, deps) => ({
-      status: 200,
-      body: await listCalls(query, toReader(caller), deps),
-    }),
+    handle: ({ query, caller }, deps) => ok(listCalls(query, toReader(caller), deps)),
   }),
   defineRoute('POST /api/v1/task-calls', {
     operationId: 'callTask',
-    tag: 'history',
     summary: 'Calls a plain task by name. Each request sends a new call, as unsigned JSON.',
     // Editors can already schedule any task.
     access: 'editor',
@@ -56,20 +51,15 @@ export const callRoutes: readonly Route<CallDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-calls/{id}', {
     operationId: 'getTaskCall',
-    tag: 'history',
     summary: 'Returns a call with its attempts, tracebacks and relatives.',
     access: 'viewer',
     params: taskParams,
     answers: { 200: { description: 'The call', schema: taskCallSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_HISTORY_OFF'],
-    handle: async ({ params, caller }, deps) => ({
-      status: 200,
-      body: await readCall(params.id, toReader(caller), deps),
-    }),
+    handle: ({ params, caller }, deps) => ok(readCall(params.id, toReader(caller), deps)),
   }),
   defineRoute('POST /api/v1/task-calls/{id}/retry', {
     operationId: 'retryTaskCall',
-    tag: 'history',
     summary: 'Sends a finished call again as a new call, optionally with other arguments. Safe to repeat.',
     access: 'editor',
     ownership: 'task_retry',
@@ -83,16 +73,15 @@ export const callRoutes: readonly Route<CallDeps>[] = [
     body: jsonBody(retryTaskCallBodySchema, { optional: true, isSecret: true, revise: withExactArguments }),
     answers: { 200: { description: 'The new call was sent, now or earlier', schema: taskCallOutcomeSchema } },
     errors: ['NOT_FOUND_TASK', 'CONFLICT_TASK_RETRY', 'CONFLICT_HISTORY_OFF', 'BROKER_UNAVAILABLE'],
-    handle: async ({ params, body }, deps) => ({ status: 200, body: await retryCall(params.id, body, deps) }),
+    handle: ({ params, body }, deps) => ok(retryCall(params.id, body, deps)),
   }),
   defineRoute('GET /api/v1/task-stats', {
     operationId: 'getTaskStats',
-    tag: 'history',
     summary: 'Returns the number of calls, run times and waiting times of each task.',
     access: 'viewer',
     query: taskStatsQuerySchema,
     answers: { 200: { description: 'The figures', schema: taskStatsSchema } },
     errors: ['CONFLICT_HISTORY_OFF'],
-    handle: async ({ query }, deps) => ({ status: 200, body: await measureCalls(query, deps) }),
+    handle: ({ query }, deps) => ok(measureCalls(query, deps)),
   }),
 ]

@@ -61,7 +61,6 @@ const ownerFilter = (caller: Caller | null): string | null =>
 export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   defineRoute('POST /api/v1/task-retries', {
     operationId: 'retryTaskCalls',
-    tag: 'history',
     summary: 'Retries calls by id or by filter. Each call is retried once at most.',
     description: `A filter selects calls that were not retried yet, by default the failed and rejected ones. ${paging}`,
     access: 'editor',
@@ -74,7 +73,6 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/task-revocations', {
     operationId: 'revokeTaskCalls',
-    tag: 'history',
     summary: 'Revokes calls by id or by filter, also for workers that start later. Safe to repeat.',
     description: `An id need not be in the history. By default, a filter selects unfinished calls. ${paging}`,
     access: 'editor',
@@ -87,7 +85,6 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-changes', {
     operationId: 'listTaskChanges',
-    tag: 'history',
     summary: 'Lists the latest 20 retries and revocations that were sent with `background` in the last week.',
     access: 'viewer',
     answers: listed,
@@ -96,7 +93,6 @@ export const callChangeRoutes: readonly Route<CallChangeDeps>[] = [
   }),
   defineRoute('POST /api/v1/task-changes/{id}/stop', {
     operationId: 'stopTaskChange',
-    tag: 'history',
     summary: 'Stops a retry or revocation that you started, after its current page. Admins can stop any.',
     access: 'editor',
     // A bulk change of calls belongs to whoever started it.

@@ -24,7 +24,7 @@ import {
 } from '@celeriac/workflows'
 import { z } from 'zod'
 import { eventStreamAnswer } from '../http/event-stream.ts'
-import { defineRoute, type Route } from '../http/route.ts'
+import { defineRoute, ok, type Route } from '../http/route.ts'
 import { readLogs } from '../runs/log-routes.ts'
 import { maySeeSensitive, isRunId } from '../runs/operator-task.ts'
 import { taskParams } from '../http/path-params.ts'
@@ -40,7 +40,6 @@ export interface TaskDeps extends ChangeRunDeps, Pick<CallDeps, 'history' | 'tas
 export const taskRoutes: readonly Route<TaskDeps>[] = [
   defineRoute('GET /api/v1/tasks/{id}', {
     operationId: 'getTask',
-    tag: 'tasks',
     summary: 'A task: state, progress, and at the end its result or error.',
     description: [
       'Every run is a task, under the same id. A plain task is known here when it has a state in the result backend',
@@ -50,13 +49,10 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
     params: taskParams,
     answers: { 200: { description: 'The task', schema: taskSchema } },
     errors: ['NOT_FOUND_TASK'],
-    async handle({ params }, deps) {
-      return { status: 200, body: await readTask(params.id, deps) }
-    },
+    handle: ({ params }, deps) => ok(readTask(params.id, deps)),
   }),
   defineRoute('GET /api/v1/tasks/{id}/result', {
     operationId: 'getTaskResult',
-    tag: 'tasks',
     summary: "Returns a task's result or error, or 409 if it has not finished.",
     access: 'viewer',
     params: taskParams,
@@ -74,7 +70,6 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('GET /api/v1/tasks/{id}/events', {
     operationId: 'watchTask',
-    tag: 'tasks',
     summary: "Streams a task's progress as Server-Sent Events. Runs only; poll for plain tasks.",
     description: [
       'First `task`, the task as `GET /api/v1/tasks/{id}` shows it; then `progress` for what changes: state and progress of',
@@ -119,7 +114,6 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('GET /api/v1/tasks/{id}/logs', {
     operationId: 'getTaskLogs',
-    tag: 'tasks',
     summary:
       'Log lines of one stage of a task from a byte offset; to follow the log, repeat the request with `next_offset`.',
     access: 'viewer',
@@ -146,7 +140,6 @@ export const taskRoutes: readonly Route<TaskDeps>[] = [
   }),
   defineRoute('POST /api/v1/tasks/{id}/cancel', {
     operationId: 'cancelTask',
-    tag: 'tasks',
     summary: 'Cancels a task: stops its running stages and starts no new ones. Safe to repeat.',
     description: 'A plain task must be in the task history. It is revoked, but not stopped if it is running.',
     access: 'editor',

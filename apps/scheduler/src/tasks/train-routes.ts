@@ -22,7 +22,6 @@ export const submittedTask = {
 export const trainRoutes: readonly Route<SubmissionDeps>[] = [
   defineRoute('POST /api/v1/train', {
     operationId: 'train',
-    tag: 'tasks',
     summary:
       'Trains an algorithm on a data set: splits, preprocesses, fits, evaluates and deploys, as requested.',
     description: [
@@ -63,7 +62,6 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
   }),
   defineRoute('POST /api/v1/models/{name}/batch-predict', {
     operationId: 'batchPredict',
-    tag: 'tasks',
     summary:
       'Scores a data set with a model version, as a run; the result is a table that can be downloaded.',
     description: [

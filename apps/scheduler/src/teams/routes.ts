@@ -21,10 +21,9 @@ export interface TeamDeps extends UseDeps {
 }
 
 const teamParams = z.object({ team: teamNameSchema.describe('Name of the team.') })
-const change = { tag: 'accounts', access: 'admin' } as const
 const target = ({ team }: Readonly<Record<string, unknown>>): unknown => team
 const membership = {
-  ...change,
+  access: 'admin',
   params: teamParams.extend(userParams.shape),
   answers: { 200: { description: "The user's role in the team", schema: teamMemberSchema } },
   errors: ['NOT_FOUND_TEAM', 'NOT_FOUND_USER'],
@@ -36,7 +35,6 @@ const exampleDag = { kind: 'dag', name: 'nightly' }
 export const teamRoutes: readonly Route<TeamDeps>[] = [
   defineRoute('GET /api/v1/teams', {
     operationId: 'listTeams',
-    tag: 'accounts',
     summary: 'Lists the teams. Admins also get their members.',
     access: 'viewer',
     answers: { 200: { description: 'All teams', schema: teamListSchema } },
@@ -56,11 +54,11 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     },
   }),
   defineRoute('PUT /api/v1/teams/{team}', {
-    ...change,
     operationId: 'addTeam',
     summary: 'Adds a team. Safe to repeat.',
     description:
       'From the second team on, a write needs the role editor in the team that owns its object. The header `X-Celeriac-Team` limits a write to one team, which owns whatever it creates.',
+    access: 'admin',
     ownership: 'admin',
     audit: { action: 'team.add', text: 'a team was added', target },
     params: teamParams,
@@ -104,10 +102,10 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     handle: ({ params }, deps) => setRole(params, null, deps),
   }),
   defineRoute('POST /api/v1/teams/{team}/moves', {
-    ...change,
     operationId: 'moveToTeam',
     summary: 'Gives DAGs, models, data sets, schedules, pools and task queues to a team, all or none.',
     description: 'A DAG takes its runs and schedules along.',
+    access: 'admin',
     ownership: 'admin',
     audit: {
       action: 'team.move',
@@ -129,9 +127,9 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     },
   }),
   defineRoute('DELETE /api/v1/teams/{team}', {
-    ...change,
     operationId: 'removeTeam',
     summary: 'Removes a team that owns nothing, and deletes its tokens.',
+    access: 'admin',
     ownership: 'admin',
     audit: { action: 'team.remove', text: 'a team was removed', target },
     params: teamParams,

@@ -23,7 +23,6 @@ export interface AccountDeps {
 export const authRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('POST /api/v1/auth/register', {
     operationId: 'register',
-    tag: 'accounts',
     summary: 'Creates an account with the role viewer, if `CELERIAC_REGISTRATION` is `open`.',
     access: 'public',
     ownership: 'unowned',
@@ -37,7 +36,6 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/login', {
     operationId: 'login',
-    tag: 'accounts',
     summary: 'Exchanges a name and password for a token that expires after 12 hours.',
     description:
       'All invalid credentials get the same response. After several failures, each further attempt for that name or from that address must wait longer: 429 with `Retry-After`.',
@@ -54,7 +52,6 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/logout', {
     operationId: 'logout',
-    tag: 'accounts',
     summary: 'Revokes the token that the request is sent with.',
     description: 'The configured admin token cannot be revoked: the count is then 0.',
     access: 'viewer',
@@ -69,7 +66,6 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/logout-all', {
     operationId: 'logoutAll',
-    tag: 'accounts',
     summary: "Ends all of the user's logins, including this one. API tokens stay valid.",
     access: 'viewer',
     ownership: 'unowned',
@@ -81,7 +77,6 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/password', {
     operationId: 'changePassword',
-    tag: 'accounts',
     summary: 'Changes the password of the user who has logged in.',
     description:
       "Ends the user's other logins. The current login and API tokens stay valid. Wrong current passwords are throttled like failed logins.",
@@ -102,7 +97,6 @@ export const authRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('GET /api/v1/auth/me', {
     operationId: 'me',
-    tag: 'accounts',
     summary: "Returns the owner and permissions of the request's token.",
     access: 'viewer',
     predictionTokens: 'any',

@@ -24,7 +24,6 @@ export interface SessionDeps {
 export const sessionRoutes: readonly Route<SessionDeps>[] = [
   defineRoute('GET /api/v1/auth/session', {
     operationId: 'getSession',
-    tag: 'accounts',
     summary: 'Returns the signed-in user, and the ways to sign in.',
     access: 'public',
     answers: { 200: { description: 'The session', schema: sessionSchema } },
@@ -36,7 +35,6 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/session', {
     operationId: 'openSession',
-    tag: 'accounts',
     summary:
       'Signs a browser in: by name and password, by a token, by single sign-on, or by a link that works once.',
     description:
@@ -67,7 +65,6 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/auth/session', {
     operationId: 'closeSession',
-    tag: 'accounts',
     summary: 'Signs the browser out: ends its login and removes the cookie.',
     access: 'public',
     ownership: 'unowned',
@@ -88,7 +85,6 @@ export const sessionRoutes: readonly Route<SessionDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/session/links', {
     operationId: 'createSessionLink',
-    tag: 'accounts',
     summary: 'A link that signs the caller in on the console, once, within ten minutes.',
     access: 'viewer',
     ownership: 'unowned',

@@ -1,6 +1,6 @@
 import { loginSchema, ssoResponseSchema, ssoStartSchema, startSsoBodySchema } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
-import { defineRoute, type Route } from '../../http/route.ts'
+import { defineRoute, ok, type Route } from '../../http/route.ts'
 import { loopbackPortOf } from '../sso/oidc-provider.ts'
 import { loginView } from '../views.ts'
 import type { AccountDeps } from './auth.ts'
@@ -12,7 +12,6 @@ export const ssoErrors = ['AUTH_FORBIDDEN', 'AUTH_SSO_FAILED', 'AUTH_SSO_UNAVAIL
 export const ssoRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('POST /api/v1/auth/sso', {
     operationId: 'startSso',
-    tag: 'accounts',
     summary: "Starts single sign-on, and returns the URL of the identity provider's sign-in page.",
     description: 'Keep `flow` secret. Any scheduler can finish the sign-in with it.',
     access: 'public',
@@ -29,13 +28,10 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
         flow: 'p7Yw0cN2sLx9.49152',
       },
     },
-    async handle({ body }, { accounts }) {
-      return { status: 200, body: await accounts.startSso(body.loopback_port) }
-    },
+    handle: ({ body }, { accounts }) => ok(accounts.startSso(body.loopback_port)),
   }),
   defineRoute(`GET ${ssoCallbackPath}`, {
     operationId: 'forwardSsoResponse',
-    tag: 'accounts',
     summary: 'The redirect URI to register at the identity provider.',
     description:
       "Forwards the provider's response to the console, or to the loopback port that was named at the start. It signs nobody in.",
@@ -53,7 +49,6 @@ export const ssoRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/auth/sso/login', {
     operationId: 'loginWithSso',
-    tag: 'accounts',
     summary: "Exchanges the identity provider's response for a token that expires after 12 hours.",
     access: 'public',
     ownership: 'unowned',

@@ -17,7 +17,6 @@ const dayMs = 86_400_000
 export const tokenRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('GET /api/v1/tokens', {
     operationId: 'listTokens',
-    tag: 'accounts',
     summary: "Lists the caller's API tokens, or those of all users, newest first.",
     access: 'viewer',
     query: tokensQuerySchema,
@@ -29,7 +28,6 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/tokens', {
     operationId: 'createToken',
-    tag: 'accounts',
     summary: 'Creates an API token, limited to the permissions of its creator.',
     description: 'Requires a login or the configured admin token: API tokens cannot create tokens.',
     access: 'viewer',
@@ -53,7 +51,6 @@ export const tokenRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('DELETE /api/v1/tokens/{id}', {
     operationId: 'revokeToken',
-    tag: 'accounts',
     summary: "Revokes one of the caller's tokens; admins can revoke any token. Safe to repeat.",
     description: 'Other schedulers may accept it for up to 5 more seconds.',
     access: 'viewer',

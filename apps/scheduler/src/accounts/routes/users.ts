@@ -19,7 +19,6 @@ const maxBytes = 262_144
 export const userRoutes: readonly Route<AccountDeps>[] = [
   defineRoute('GET /api/v1/users', {
     operationId: 'listUsers',
-    tag: 'accounts',
     summary: 'Lists users by name.',
     access: 'admin',
     query: pageQuerySchema,
@@ -30,7 +29,6 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('POST /api/v1/users', {
     operationId: 'createUser',
-    tag: 'accounts',
     summary: 'Creates a user.',
     access: 'admin',
     ownership: 'admin',
@@ -44,7 +42,6 @@ export const userRoutes: readonly Route<AccountDeps>[] = [
   }),
   defineRoute('PATCH /api/v1/users/{id}', {
     operationId: 'patchUser',
-    tag: 'accounts',
     summary: 'Changes a user, by id or name: role, e-mail, password; disables or enables one.',
     description: 'Setting a new password or disabling the user revokes all their logins and API tokens.',
     access: 'admin',
@@ -69,7 +66,6 @@ export interface AuditDeps {
 export const auditRoutes: readonly Route<AuditDeps>[] = [
   defineRoute('GET /api/v1/audit', {
     operationId: 'listAudit',
-    tag: 'accounts',
     summary: 'Lists who did what, newest first.',
     access: 'admin',
     query: pageQuerySchema,
