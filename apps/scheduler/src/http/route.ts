@@ -213,8 +213,5 @@ export function defineRoute<D, E extends Endpoint, P = undefined, Q = undefined,
   spec: RouteSpec<P, Q, B, NoInfer<D>> & (E extends `GET ${string}` ? ReadingSpec : WritingSpec),
 ): Route<D> {
   const [method = '', path] = endpoint.split(' ')
-  const route = { errors: [], ...spec, method: method.toLowerCase(), path } as unknown as Route<D>
-  if (route.method !== 'get' && (route.ownership === undefined || route.audit === undefined))
-    throw new TypeError(`the route ${endpoint} may change something, so it must declare ownership and audit`)
-  return route
+  return { errors: [], ...spec, method: method.toLowerCase(), path } as unknown as Route<D>
 }

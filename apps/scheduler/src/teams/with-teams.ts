@@ -9,10 +9,13 @@ export interface OwnershipDeps extends Omit<RuleDeps, 'teamGuard'> {
 }
 
 /** Puts a route under its ownership rule, or has it show owners. Other routes, such as predictions, stay as they are. */
-export const withTeams = (route: BoundRoute, deps: OwnershipDeps): BoundRoute => ({
-  ...route,
-  handle: route.ownership === undefined ? showOwners(route, deps) : enforceRule(route.ownership, route, deps),
-})
+export function withTeams(route: BoundRoute, deps: OwnershipDeps): BoundRoute {
+  const { method, operationId, ownership, audit } = route
+  if (method === 'get') return { ...route, handle: showOwners(route, deps) }
+  if (ownership === undefined || !(ownership in ownershipChecks) || audit === undefined)
+    throw new TypeError(`the writing route ${operationId} must declare a known ownership rule and its audit`)
+  return { ...route, handle: enforceRule(ownership, route, deps) }
+}
 
 function enforceRule(
   rule: OwnershipRule,

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { routes } from '../../src/api/route-table.ts'
 import { defineRoute } from '../../src/http/route.ts'
+import { withTeams } from '../../src/teams/with-teams.ts'
 
 // The other tests of all routes trust the declarations. After an intended change, run vitest with -u and read the diff.
 test('the role, ownership rule and audit decision of each route are the recorded ones', async () => {
@@ -19,6 +20,10 @@ test('the role, ownership rule and audit decision of each route are the recorded
 })
 
 test.each(['POST', 'PUT', 'PATCH', 'DELETE'])('a %s route needs both ownership and audit', (method) => {
-  for (const spec of [{ ownership: 'unowned' }, { audit: 'no_change' }])
-    expect(() => defineRoute(`${method} /things`, spec)).toThrow(/things .* must declare ownership and audit/)
+  for (const spec of [
+    { ownership: 'unowned' },
+    { audit: 'no_change' },
+    { ownership: 'dga', audit: 'no_change' },
+  ])
+    expect(() => withTeams(defineRoute(`${method} /things`, spec), {})).toThrow('must declare')
 })
