@@ -36,6 +36,7 @@ export async function renderReference() {
   const reference = {
     'states.md': states(core),
     'errors.md': errors(core),
+    'warnings.md': warnings(core),
     'document-problems.md': problems(contracts),
     'metrics.md': metrics({ Scheduler: scheduler.schedulerMetrics, Worker: worker.workerMetrics }),
     'configuration.md': configuration(runtime, {
@@ -94,6 +95,18 @@ function errors({ errorCodes }) {
     meaning,
   ])
   return `# Error codes\n\n${note}\nHTTP errors are RFC 9457 problem details with one of these codes in \`code\`. Failed attempts have it in \`error.code\`. A retryable call may succeed if you repeat it later.\n\n${table(['code', 'HTTP', 'retryable', 'meaning'], rows)}`
+}
+
+function warnings({ warningCodes }) {
+  const parts = Object.entries(warningCodes).map(([subject, codes]) => {
+    const rows = Object.entries(codes).map(([code, text]) => {
+      const [, meaning, advice] = /^(.+?\.) (.+)$/.exec(text) ?? []
+      if (advice === undefined) throw new Error(`the warning ${code} needs a second sentence: what to do`)
+      return [`\`${code}\``, meaning, advice]
+    })
+    return `## ${subject}\n\n${table(['code', 'meaning', 'what to do'], rows)}`
+  })
+  return `# Run warnings\n\n${note}\nA warning is a reason to check an operator's result, and does not fail the run. Each entry in an operator's \`warnings\` has a \`code\`, and a \`message\` with the details. [Custom algorithms](../guide/extending.md) may use codes of their own. Validation reports [problems of DAG documents](document-problems.md) instead.\n\n${parts.join('\n')}`
 }
 
 function problems({ problemCodes }) {

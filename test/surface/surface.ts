@@ -22,7 +22,7 @@ export async function describeSurface(root: string): Promise<string[]> {
   const [cli, scheduler, worker] = await Promise.all(
     ['cli', 'scheduler', 'worker'].map((app) => load(root, 'apps', app, 'src/index.ts')),
   )
-  const { errorCodes } = await load(root, 'packages/core/src/index.ts')
+  const { errorCodes, warningCodes = {} } = await load(root, 'packages/core/src/index.ts')
   const runtime = await load(root, 'packages/runtime/src/index.ts')
   const schemas = {
     scheduler: scheduler.schedulerConfigSchema,
@@ -38,6 +38,7 @@ export async function describeSurface(root: string): Promise<string[]> {
       Object.values(schema).map(({ env }) => `setting ${program} ${env}`),
     ),
     ...Object.entries(errorCodes).map(([code, { status }]) => `error ${code} ${status}`),
+    ...Object.values(warningCodes).flatMap((codes) => Object.keys(codes).map((code) => `warning ${code}`)),
     ...Object.entries(cli.exitCodes).map(([reason, { code }]) => `exit ${reason} ${code}`),
     ...listMigrations(join(root, 'packages/store/migrations')),
     ...listAlgorithms(await runtime.loadAlgorithms([runtime.builtinAlgorithmsDir()])),

@@ -1,4 +1,4 @@
-import { isErrorCode, readingDoubtCodes } from '@celeriac/core'
+import { isErrorCode, readingDoubtCodes, warningCodes } from '@celeriac/core'
 import { problemCodes } from '@celeriac/dag'
 import { afterAll, expect, test } from 'vitest'
 import { texts as english } from '../../src/text/en/index.ts'
@@ -21,6 +21,11 @@ test('both languages have the same texts', () => {
 test('every problem of a document has a Chinese sentence, and every translated error exists', () => {
   expect(Object.keys(problemCodes).filter((code) => !(code in server.problem))).toEqual([])
   expect(Object.keys(server.error).filter((code) => !isErrorCode(code))).toEqual([])
+})
+
+test('every translated warning is in the table of warnings', () => {
+  const known = Object.values(warningCodes).flatMap((codes) => Object.keys(codes))
+  expect(Object.keys(server.warning).filter((code) => !known.includes(code))).toEqual([])
 })
 
 test('every warning about how a file was read has a Chinese sentence', () => {

@@ -1,33 +1,11 @@
+import { readingDoubts } from '../errors/warning-codes.ts'
+
 export const datasetSourceFormats = ['csv', 'parquet', 'xlsx', 'jsonl'] as const
 
 /** In UTF-16 units. Headers that hold the whole question of a survey are shorter. */
 export const longestColumnName = 4_000
 
-export const readingDoubtCodes = [
-  'encoding',
-  'delimiter',
-  'title_rows',
-  'no_header',
-  'empty_rows',
-  'total_row',
-  'other_sheets',
-  'error_cells',
-  'stray_text',
-  'null_or_code',
-  'unlisted_null',
-  'padded_text',
-  'decimal_or_thousands',
-  'written_numbers',
-  'amounts',
-  'written_dates',
-  'day_or_month',
-  'written_booleans',
-  'codes',
-  'nested_columns',
-  'renamed_columns',
-  'second_header',
-  'bare_quote',
-] as const
+export const readingDoubtCodes = /* @__PURE__ */ Object.keys(readingDoubts) as (keyof typeof readingDoubts)[]
 
 /** A parameter of the upload's query. */
 export interface UploadOption {

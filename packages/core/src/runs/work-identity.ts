@@ -1,4 +1,5 @@
 /** The names under which operators keep their write receipts. `celeriac/data/work.py` turns them into ids. */
+import type { WarningCode } from '../errors/warning-codes.ts'
 import { workOf } from './inherit-origin.ts'
 import type { JsonValue } from '../encoding/json.ts'
 import type { AttemptWork } from '../ports/executor.ts'
@@ -48,7 +49,7 @@ export function attemptWork(run: Run, ordinal: number): AttemptWork {
   }
 }
 
-const skippedWriteCodes: ReadonlySet<string> = new Set([
+const skippedWriteCodes: ReadonlySet<WarningCode> = new Set([
   'sql_already_written',
   'sql_already_executed',
   'already_written',

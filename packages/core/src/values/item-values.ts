@@ -1,4 +1,5 @@
 /** What a `for_each` passes on of the values of its items. */
+import type { WarningCode } from '../errors/warning-codes.ts'
 import { skippedInChild } from '../plans/effects.ts'
 import { itemId } from '../runs/items.ts'
 import type { JsonObject, JsonValue } from '../encoding/json.ts'
@@ -71,7 +72,7 @@ function withChildReport(result: TaskResult, items: readonly OperatorTask[]): Ta
   return first.length === 0 ? result : { ...result, warnings: [...(result.warnings ?? []), ...first] }
 }
 
-const withWarning = (result: TaskResult, code: string, message: string | null): TaskResult =>
+const withWarning = (result: TaskResult, code: WarningCode, message: string | null): TaskResult =>
   message === null ? result : { ...result, warnings: [...(result.warnings ?? []), { code, message }] }
 
 /** Names the first operator whose code gets null in place of an item, if there is one. */

@@ -1,4 +1,5 @@
 import type { ModelView } from '@celeriac/contracts/http'
+import type { WarningCode } from '@celeriac/core'
 import { useTranslation } from 'react-i18next'
 import { isFromTrial } from '../../learn/model-lines.ts'
 import { Warnings } from '../../run/warnings.tsx'
@@ -8,7 +9,7 @@ import { Note } from '../../ui/fault.tsx'
 export function ServingFindings({ model }: { readonly model: ModelView }) {
   const { t } = useTranslation('models')
   const warnings = model.serving_check?.findings.map(({ is_mismatch: isMismatch, message }) => ({
-    code: isMismatch ? 'serving_mismatch' : 'step_not_served',
+    code: (isMismatch ? 'serving_mismatch' : 'step_not_served') satisfies WarningCode,
     message,
   }))
   return (

@@ -1,0 +1,147 @@
+/** An upload lists these as doubts, and a read by path reports them as warnings. */
+export const readingDoubts = {
+  encoding: 'The file was read in the declared encoding, but looks like UTF-8. Correct `encoding`.',
+  delimiter: 'Two delimiters fit, and the better fit was used. Set `delimiter`.',
+  title_rows: 'Lines above the supposed header, such as a title, were skipped. Set `skip_rows`.',
+  no_header: 'The header looks like data. Set `header` to false, or confirm it with `header_rows: 1`.',
+  empty_rows: 'Empty rows such as `,,,` were skipped. Set `empty_rows`.',
+  total_row: 'The last row looks like a total, but was read as data. Set `skip_footer`.',
+  other_sheets: 'Only the first sheet of an uploaded workbook was read. Set `sheet`.',
+  error_cells: 'Cells such as `#DIV/0!` in an uploaded workbook were read as missing. Fix the sheet.',
+  stray_text: 'Cells such as `?` among numbers made a column text. Fix them, or add them to `null_tokens`.',
+  null_or_code:
+    '`NA` or a similar word was read as missing, but may be a value. Remove it from `null_tokens`, or upload with `types=country:string`.',
+  unlisted_null: 'A cell such as `?` among words stays text. If it means missing, add it to `null_tokens`.',
+  padded_text: 'Text keeps the spaces around it, as in `39, clerk`. Set `trim`.',
+  decimal_or_thousands: 'The point in `1.250` may separate decimals or thousands. Set `decimal`.',
+  written_numbers: 'Numbers such as `"3,677,472"` or `"2,5"` stay text. Set `decimal` and `thousands`.',
+  amounts: 'Amounts such as `12%`, `$15` or `(3.25)` stay text. Convert them with `cast`.',
+  written_dates: 'Dates such as `31.01.2024` stay text. Set `date_format`, or `types` for nanosecond times.',
+  day_or_month: 'Dates such as `01/02/2024` are ambiguous, and stay text. Set `date_format`.',
+  written_booleans: 'Words such as `yes` and `no` stay text. Declare the column as `bool` in `types`.',
+  codes: 'A possible code, such as `4758E12` or `"12"` in uploaded JSON, was read as a number. Set `types`.',
+  nested_columns: 'Nested columns, such as lists, were left out. Flatten the file if you need them.',
+  renamed_columns: 'Empty or repeated column names became names such as `c2` and `a_2`. Set `rename`.',
+  second_header: 'The first data row looks like part of the header. Set `header_rows` or `skip_rows`.',
+  bare_quote: 'A quote in an unquoted cell, as in `12" pipe`, was kept as text. Quote the cell.',
+}
+
+/**
+ * Every warning that Celeriac gives an operator, by subject: one sentence of meaning, then what to do.
+ * The compiler checks TypeScript against this table, and `test_warning_codes_unit.py` checks Python and SQL.
+ */
+export const warningCodes = {
+  'Doubts about a file': readingDoubts,
+  'Files and tables': {
+    converted_text:
+      'Decimal commas, times such as `10:15+00`, or null tokens in JSON were converted. Set `decimal` or `types` to confirm that or keep the text.',
+    numbers_read_as_text: 'A cell such as `#N/A` made a numeric column text. Add it to `null_tokens`.',
+    empty_file: 'An empty file was skipped. Check the program that wrote it.',
+    formula_text: 'A spreadsheet would run some written text as a formula. Set `format: spreadsheet`.',
+    text_looks_typed: 'Written text reads back from CSV as another type. Read with `types`, or use Parquet.',
+    column_renamed: '`pivot` numbered a column whose name is taken, ignoring case. Use the new name.',
+    dataset_held:
+      'The data set keeps the rows of a run that was due later. To replace them, backfill with `--move-aliases`.',
+  },
+  'Databases and HTTP': {
+    sql_already_written: 'The rerun skipped rows that are already appended. To repeat them, start a new run.',
+    sql_already_executed:
+      'The rerun skipped statements that were already executed. If they are safe to repeat, set `idempotent: true`.',
+    later_run_wrote: 'A later run of the same work has written, so this one did not. Check that run.',
+    sql_not_atomic: 'A statement ended the transaction early. Look for a `COMMIT`, as in a procedure.',
+    sql_nothing_written: 'The table was not created, because the input has no columns. Check its source.',
+    sql_rows_deleted: 'Rows were deleted and none written, because the input is empty. Check its source.',
+    sql_keys_merged: 'An upsert matched a key with another spelling. Use a binary collation without padding.',
+    sql_column_renamed: 'The query repeats a column name, so it was numbered. Name the column with `AS`.',
+    sql_value_changed:
+      'A value was rounded, replaced or read as text to fit a type, or a local time is ambiguous. Check the column or time that the message names.',
+    sql_option_ignored:
+      "A MySQL connection's `serverTimezone` or `charset` is ignored. Set `time_zone`, or convert text in the query.",
+    store_unreachable:
+      'The work is done, but the artifact store did not answer, so it has no record. Check the target before you rerun.',
+    body_not_encoded:
+      'An HTTP body is not encoded as its `Content-Type` says. Write JSON as a mapping and XML or CSV as text, and put the type under `headers`.',
+    number_in_form: 'A form field is a number, so `007` would be sent as `7`. Write it in quotes.',
+  },
+  'Values, items and child runs': {
+    value_masked:
+      'A secret in a value, report or file became `***`, or a NUL character was replaced. Pass secrets through connections.',
+    value_left_out: 'A response or query value is too large or invalid to pass on. Request less or fix it.',
+    value_rounded: 'A condition rounded an integer that exceeds 64 bits. Compare it as text.',
+    text_left_out: 'Items gave both numbers and text, and the table has only the numbers. Use one type.',
+    items_failed: 'Items failed, which `allow_failure: items` permits. Fix the cause and rerun them.',
+    null_for_item: 'An item gave no value, so a reader gets null. To drop it, set `allow_failure: items`.',
+    item_moved: 'The item ran at another index before the list changed. Look for its log there.',
+    skipped_in_child: 'A child of a dry run skipped an effect. Review it before you start a real run.',
+  },
+  'Python operators': {
+    frame_changed:
+      'An input has other types or another index than the code may expect. Set `frames`, or convert the data as the message says.',
+    unpinned_requirements: 'Requirements may resolve to other versions on another host. Pin them with `==`.',
+    report_entry_left_out:
+      'An input report lacks an entry that is too large or not plain data. Return it as a table, or convert it.',
+    files_discarded: 'Files in the working folder were discarded. Keep them with `ctx.file`.',
+    figure_discarded: 'A figure in a report could not be kept. Fix the cause that the message names.',
+    file_lost: "An earlier attempt's file is no longer in the artifact store. Record it again.",
+    too_many_metrics: 'Metrics beyond the size limit were dropped. Use one name with `step=`, or a table.',
+    too_many_points: 'The curves end early, at the limit of points. Record less often.',
+    checkpoint_damaged: 'A checkpoint is damaged and was not used. Check the artifact store.',
+    record_rolled_back: 'Resuming undid what was recorded after the checkpoint. Record before you save it.',
+    mlflow_discarded: 'MLflow logged to a temporary folder. Name a connection in the parameter `mlflow`.',
+    mlflow_no_run: 'The code started no run on the MLflow connection. Remove any `mlflow.set_tracking_uri`.',
+    mlflow_runs: 'The metrics come from the last of several MLflow runs. Nest them in one run.',
+    mlflow_metrics: 'The MLflow run has too many metrics to copy them all. Read the rest in MLflow.',
+    mlflow_unreadable: 'MLflow could not be read, so links and metrics are missing. Check its server.',
+  },
+  'Training and evaluation': {
+    leakage:
+      'Held-out labels, rows, groups or times may have reached the training, which makes metrics too optimistic. Change the operator or split that the message names.',
+    evaluated_on_training_rows: 'The model was trained on some evaluated rows. Evaluate only held-out rows.',
+    columns_left_out:
+      'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
+    rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
+  },
+  'Your own and imported models': {
+    column_order: 'The model takes its columns by position. Confirm `features` in `Model.from_object`.',
+    guessed_form: '`predict` fails on a DataFrame, so it gets dicts. Confirm `form` in `Model.from_object`.',
+    no_target: 'The label may be a feature. Drop it, or confirm `features` in `Model.from_object`.',
+    poor_fit: 'Predictions for the training rows are far from the target. Move any scaling into the model.',
+    feature_changed: 'The code changes a feature that predictions get unchanged. Do that inside the model.',
+    transforms_not_served:
+      "The model does not repeat earlier transforms. Name an input's columns as its features, without a sample.",
+    csv_types: 'A CSV input has other types or gaps than predictions get. Give it a `.parquet` path.',
+    python_function:
+      'MLflow itself runs the model, so you get only what its `predict` returns. If you need more, fix the cause that the message names.',
+    ignored_settings: 'A setting of the MLflow model is not applied. Import with `--flavor python_function`.',
+    default_params: 'The MLflow model always gets its default `params`. Save it with the ones you need.',
+    maybe_sparse: 'An XGBoost model may have been trained with zeros as missing values. Pass `--zeros`.',
+  },
+  'Scoring and deployment': {
+    preparation_differs: 'The rows were not prepared like the training rows. Check the operators upstream.',
+    rows_dropped: 'The preparation drops rows with missing values, so they have no score. Fill them first.',
+    unknown_categories: 'The model does not know some categories. Check their spelling, or train again.',
+    category_read_as_missing:
+      'A known category such as `NA` may have been read as missing. Remove it from `null_tokens`, or upload the column as `string`.',
+    text_read_as_value:
+      'A column was text in training but has another type here, so its spelling was guessed. Declare it as `string` in `types`.',
+    threshold_differs: 'The version decides at another threshold than its report. Use one `threshold`.',
+    step_not_served:
+      'A served model may not repeat part of its training DAG. Change the operator that the message names, or send prepared values.',
+    serving_mismatch:
+      'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
+    alias_withheld:
+      'The version did not get its alias, because of a `serving_mismatch`. Fix that, or set `on_mismatch: warn` if callers send prepared values.',
+  },
+  Spark: {
+    not_plain_csv: 'Spark does not handle title rows, decimal commas and the like. Upload the file instead.',
+    conf_ignored: 'A Spark Connect session cannot change a property in `conf`. Set it on the server.',
+    library_version: 'The cluster has another scikit-learn than the model needs. Install the named version.',
+    already_written: 'The rerun skipped rows that are already written. To repeat them, start a new run.',
+    stage_left: 'The rows are written, but their staging data could not be deleted. Delete it yourself.',
+  },
+}
+
+type Subjects = typeof warningCodes
+
+/** `<custom>` stands for any code of a user's algorithm or executor. With `string`, ours would go unchecked. */
+export type WarningCode = { [Name in keyof Subjects]: keyof Subjects[Name] }[keyof Subjects] | '<custom>'
