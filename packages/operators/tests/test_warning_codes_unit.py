@@ -75,9 +75,9 @@ def scan(file, text):
     return codes, sorted(computed)
 
 
-def search(pattern, *globs):
+def search(pattern, *globs, having=""):
     texts = (path.read_text() for glob in globs for path in ROOT.glob(glob))
-    found = {code for text in texts for code in re.findall(pattern, text)}
+    found = {code for text in texts if having in text for code in re.findall(pattern, text)}
     assert found, f"nothing matches {pattern}"
     return found
 
@@ -91,14 +91,16 @@ def scans():
 def test_the_table_has_each_warning_that_is_given_once_and_no_other(scans):
     python = {code for codes, _ in scans.values() for code in codes}
     sql = search(r"'warnings',[^;]*?'code',\s*'?([^,]*?)'?,", "packages/store/rules/*.sql")
-    # The compiler refuses unknown and computed codes in TypeScript, so this only has to show that a row is used.
+    # The codes of errors are in capitals, so any other code in these files is a warning.
     typescript = search(
-        r"(?:warnings: \[.*code: |withWarning\(.*, |skippedInChild = )'(\w+)'",
+        r"(?:\bcode(?::| [=!]==) |withWarning\(.*, )['`]([a-z][^'`]*)",
         *(
             f"{folder}/src/**/*.ts"
             for folder in ("packages/core", "packages/engine", "packages/executors", "apps/worker")
         ),
+        having="warnings",
     )
+    typescript |= search(r"skippedInChild = '(\w+)'", "packages/core/src/plans/effects.ts")
     given = python | sql | typescript | UPLOAD_ONLY
     assert given - set(TABLE) == set(), "add these codes to warning-codes.ts"
     assert sorted(given) == sorted(TABLE), "warning-codes.ts has an unused or repeated code"

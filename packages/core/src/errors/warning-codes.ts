@@ -28,7 +28,7 @@ export const readingDoubts = {
 
 /**
  * Every warning that Celeriac gives an operator, by subject: one sentence of meaning, then what to do.
- * The compiler checks TypeScript against this table, and `test_warning_codes_unit.py` checks Python and SQL.
+ * `test_warning_codes_unit.py` checks Python, TypeScript and SQL against this table.
  */
 export const warningCodes = {
   'Doubts about a file': readingDoubts,
@@ -143,5 +143,5 @@ export const warningCodes = {
 
 type Subjects = typeof warningCodes
 
-/** `<custom>` stands for any code of a user's algorithm or executor. With `string`, ours would go unchecked. */
-export type WarningCode = { [Name in keyof Subjects]: keyof Subjects[Name] }[keyof Subjects] | '<custom>'
+/** A result may have other codes too, from a user's algorithm or executor. */
+export type WarningCode = { [Name in keyof Subjects]: keyof Subjects[Name] }[keyof Subjects]

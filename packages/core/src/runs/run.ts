@@ -1,6 +1,5 @@
 import type { DryOutcome } from '../plans/effects.ts'
 import type { ErrorCode } from '../errors/error-codes.ts'
-import type { WarningCode } from '../errors/warning-codes.ts'
 import type { Instant, JsonObject, JsonValue } from '../encoding/json.ts'
 import type { DagPlan, PoolChoice, Sensitivity } from '../plans/plan.ts'
 import type { RunContext } from './run-context.ts'
@@ -69,7 +68,7 @@ export interface TaskResult {
   /** Parameters that were dropped, renamed or rewritten for the installed libraries. */
   readonly compat: readonly JsonObject[]
   /** Reasons to doubt the result, such as leakage into an evaluation. */
-  readonly warnings?: readonly { readonly code: WarningCode; readonly message: string }[]
+  readonly warnings?: readonly { readonly code: string; readonly message: string }[]
   /** Present when the operator deployed a model: registered in the same transaction as the success. */
   readonly deployment?: JsonObject
   /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */

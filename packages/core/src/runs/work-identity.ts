@@ -49,7 +49,7 @@ export function attemptWork(run: Run, ordinal: number): AttemptWork {
   }
 }
 
-const skippedWriteCodes: ReadonlySet<WarningCode> = new Set([
+const skippedWriteCodes: ReadonlySet<string> = new Set<WarningCode>([
   'sql_already_written',
   'sql_already_executed',
   'already_written',

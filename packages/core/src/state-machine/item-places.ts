@@ -72,7 +72,7 @@ function moveOutcome(draft: RunDraft, source: OperatorTask, target: OperatorTask
   const { deployment: _deployed, written_dataset: _written, ...kept } = source.result ?? noResult
   const result = source.result && {
     ...kept,
-    warnings: [...(kept.warnings ?? []), { code: 'item_moved' as const, message }],
+    warnings: [...(kept.warnings ?? []), { code: 'item_moved', message }],
   }
   draft.put({
     ...target,
