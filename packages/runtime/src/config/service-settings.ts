@@ -15,17 +15,24 @@ import { splitBrokerUrls } from './url-secrets.ts'
 
 export const redisSchemes = ['redis', 'rediss', 'redis+socket', 'sentinel'] as const
 
+export const memoryBrokerAdvice =
+  'is memory://, which no other process can reach: call and run the tasks in one program with app.worker(), or use RabbitMQ or Redis'
+
+const findMemoryFault = (url: unknown): string | null => (url === 'memory://' ? memoryBrokerAdvice : null)
+
 /** One AMQP URL, or a failover list of them. */
 export const brokerUrlSetting = (): z.ZodType<string> =>
   urlListSetting(['amqp', 'amqps'], ({ input }) =>
     urlListSetting(redisSchemes).safeParse(input).success
       ? 'must be a RabbitMQ URL, because Redis carries only plain tasks: set CELERIAC_TASK_BROKER_URL for those'
-      : 'must be a URL that starts with amqp:// or amqps://',
+      : (findMemoryFault(input) ?? 'must be a URL that starts with amqp:// or amqps://'),
   )
 
 /** The broker of plain tasks, which may also be Redis. */
-export const taskBrokerUrlSetting = (): z.ZodType<string> =>
-  urlListSetting(['amqp', 'amqps', ...redisSchemes])
+export function taskBrokerUrlSetting(): z.ZodType<string> {
+  const schemes = ['amqp', 'amqps', ...redisSchemes]
+  return urlListSetting(schemes, ({ input }) => findMemoryFault(input) ?? expectSchemes(schemes))
+}
 
 /** One URL, or several separated by semicolons. */
 export function urlListSetting(
