@@ -58,3 +58,12 @@ test('Redis is refused as the broker of the engine', () => {
     expect.toSatisfy((error) => JSON.stringify(error.details).includes('set CELERIAC_TASK_BROKER_URL')),
   )
 })
+
+test('memory:// is refused in the same words, whether the application or a setting names it', async () => {
+  const advice = 'is memory://, which no other process can reach'
+  await expect(choose('memory://', {})).rejects.toThrow(advice)
+  for (const name of ['amqpUrl', 'brokerUrl']) {
+    const flags = { amqpUrl: engine, [name]: 'memory://' }
+    await expect(async () => loadConfig(workerConfigSchema, { flags })).rejects.toMatchObject(refusal(advice))
+  }
+})

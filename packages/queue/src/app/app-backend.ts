@@ -31,11 +31,11 @@ export function backendOf(options: CeleriacOptions, broker: Broker, logger: Logg
 }
 
 /**
- * A Redis broker keeps the results too, so callers and workers agree whatever their environment. With another broker,
- * results go to the platform's database if there is one, and back to the caller otherwise.
+ * A Redis or memory broker keeps the results too, so callers and workers agree whatever their environment. With another
+ * broker, results go to the platform's database if there is one, and back to the caller otherwise.
  */
 export const defaultBackendUrl = ({ broker }: CeleriacOptions): string => {
-  if (typeof broker === 'string' && isRedisUrl(broker)) return broker
+  if (typeof broker === 'string' && (isRedisUrl(broker) || broker === 'memory://')) return broker
   const url = readVariable(process.env, 'CELERIAC_DATABASE_URL')
   return url === undefined || url === '' ? 'rpc://' : url
 }

@@ -49,12 +49,13 @@ export interface CeleriacOptions
   extends LimitStoreOptions, Pick<MessageCodecOptions, 'signingKeys' | 'signing' | 'limits' | 'nonFinite'> {
   /**
    * An `amqp://…` or `redis://…` URL is connected to on first use. Semicolons separate failover URLs, or `sentinel://…`
-   * URLs. A broker is started and stopped by its owner.
+   * URLs. `memory://` needs no server, but only `app.worker()` can run its calls, and nothing survives the process.
+   * A broker is started and stopped by its owner.
    */
   readonly broker: string | Broker
   /**
    * This is a backend or its URL: `postgres://…`, `django+postgres://…`, `redis://…`, `rpc://`, `memory://` or `disabled://`. It is started on
-   * first use and stopped with the application. @default the broker if it is Redis; else the database of
+   * first use and stopped with the application. @default the broker if it is Redis or `memory://`; else the database of
    * `CELERIAC_DATABASE_URL`; else `rpc://`
    */
   readonly backend?: string | ResultBackend
@@ -196,7 +197,10 @@ const queue = z.strictObject({
 
 const optionsSchema = z.strictObject({
   broker: z.union([
-    urlOf(['amqp', 'amqps', ...redisSchemes]),
+    urlOf(['amqp', 'amqps', ...redisSchemes, 'memory']).refine(
+      (url) => !/^memory:\/\/./s.test(url),
+      'nothing may follow memory://',
+    ),
     z.custom<Broker>(holds(['publish', 'consume']), 'a broker is expected'),
   ]),
   backend: z
@@ -244,6 +248,11 @@ export function checkOptions(options: CeleriacOptions): void {
   check(optionsSchema, options, 'the application options are invalid')
   if (typeof options.broker === 'string' && isRedisUrl(options.broker))
     checkRedisQueues((options.queues ?? []).map(queueDeclaration))
+  if (options.broker === 'memory://' && options.outbox !== undefined)
+    throw new AppError(
+      'CONFIG_INVALID',
+      'an outbox would lose committed calls in memory://; use RabbitMQ or Redis as the broker, or leave out outbox',
+    )
   if (options.routes !== undefined) compileRoutes(options.routes)
 }
 

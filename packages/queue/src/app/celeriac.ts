@@ -224,7 +224,9 @@ export class Celeriac {
    * @throws AppError CONFIG_INVALID, BROKER_UNAVAILABLE, STORE_UNAVAILABLE, EXECUTOR_UNAVAILABLE
    */
   worker(options: EmbeddedWorkerOptions = {}): Promise<EmbeddedWorker> {
-    return this.#connections.substitutes?.startWorker() ?? this.#workers.start(this, this.#options, options)
+    return (
+      this.#connections.substitutes?.startWorker() ?? this.#workers.start(this, this.#connections, options)
+    )
   }
 
   /** Stops its workers and disconnects; whatever waits for results ends without one. Idempotent; a later call connects again. */

@@ -12,6 +12,7 @@ import { backendOf } from './app-backend.ts'
 import { queueDeclaration, type CeleriacOptions } from './app-options.ts'
 import { CallPublisher } from './call-publisher.ts'
 import type { DeclaredTasks } from './declared-tasks.ts'
+import { InProcessServer } from './in-process-server.ts'
 import { OnFirstUse } from './on-first-use.ts'
 import { outgoingMessages } from './outgoing-messages.ts'
 import { ownConnection } from './own-connection.ts'
@@ -26,6 +27,7 @@ export class Connections {
   readonly defaultQueue: string
   /** It may not be started. Its name, `replyTo` and abilities are known all the same. */
   readonly backend: ResultBackend
+  readonly inProcess: InProcessServer | null
   readonly outbox: Outbox | null
   readonly revocations: AppRevocations
   readonly startedBackend = new OnFirstUse(() => this.#startBackend())
@@ -45,7 +47,8 @@ export class Connections {
     this.logger = logger
     this.defaultQueue = options.defaultQueue ?? `${prefix}celery`
     this.#tasks = tasks
-    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger) : broker
+    this.inProcess = broker === 'memory://' ? new InProcessServer(clock, options.logger) : null
+    this.#broker = typeof broker === 'string' ? ownConnection(broker, name, logger, this.inProcess) : broker
     this.backend = backendOf(options, this.#broker, logger)
     this.revocations = new AppRevocations(this, (backend) =>
       backendOf({ ...options, backend }, this.#broker, logger),

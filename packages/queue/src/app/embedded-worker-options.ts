@@ -1,6 +1,8 @@
 import type { Logger } from '@celeriac/runtime'
 import type { Isolation } from '../worker/plain/registered-task.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
+import type { CeleriacOptions } from './app-options.ts'
+import type { InProcessServer } from './in-process-server.ts'
 
 /** The options of `app.worker()`. Times are seconds. */
 export interface EmbeddedWorkerOptions {
@@ -51,4 +53,10 @@ export interface EmbeddedWorker {
 export interface WorkerHost {
   start(): Promise<void>
   forWorker(): Promise<TaskApp>
+}
+
+/** Tells a worker how to reach the broker of its application. */
+export interface HostConnections {
+  readonly options: CeleriacOptions
+  readonly inProcess: InProcessServer | null
 }

@@ -13,8 +13,13 @@ import { ChildPool } from '../worker/pool/child-pool.ts'
 import { canSpawnChildren, isPoolChild, spawnProcess, spawnThread } from '../worker/pool/spawn-child.ts'
 import { createWorkerNode, Worker } from '../worker/worker.ts'
 import type { WorkerOptions } from '../worker/worker-options.ts'
-import { check, type CeleriacOptions } from './app-options.ts'
-import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedded-worker-options.ts'
+import { check } from './app-options.ts'
+import type {
+  EmbeddedWorker,
+  EmbeddedWorkerOptions,
+  HostConnections,
+  WorkerHost,
+} from './embedded-worker-options.ts'
 
 const optionsSchema = z.strictObject({
   queues: z.array(z.string().min(1).max(255)).nonempty().optional(),
@@ -38,7 +43,7 @@ const optionsSchema = z.strictObject({
  */
 export async function startEmbeddedWorker(
   host: WorkerHost,
-  appOptions: CeleriacOptions,
+  { options: appOptions, inProcess }: HostConnections,
   options: EmbeddedWorkerOptions,
 ): Promise<EmbeddedWorker> {
   check(optionsSchema, options, 'the worker options are invalid')
@@ -73,7 +78,8 @@ export async function startEmbeddedWorker(
   const topology = { ...buildTopology({ prefix }), exchanges: [], queues: [], bindings: [] }
   const broker =
     typeof given === 'string'
-      ? createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, writesWhenFull: true })
+      ? (inProcess?.createBroker(logger) ??
+        createBroker({ url: given, topology, name, logger, mayBlockEventLoop: true, writesWhenFull: true }))
       : given
   const connection = broker === given ? null : broker
   const metrics = createMetrics({ processMetrics: false })
@@ -131,17 +137,20 @@ export function declareWorkerTopology(broker: Broker, { prefix }: Topology): Pro
 }
 
 function chooseChildPools(
-  { tasks }: TaskApp,
+  { tasks, broker }: TaskApp,
   { module, isolation = 'inline' }: EmbeddedWorkerOptions,
   logger: Logger,
 ): Pick<PlainTasksOptions, 'pools' | 'quarantine'> {
   const isolationOf = (name: string): string => tasks.find(name)?.options.isolation ?? isolation
   const isolated = tasks.names().filter((name) => isolationOf(name) !== 'inline')
-  if (module === undefined || !canSpawnChildren()) {
+  const isInMemory = broker?.url === 'memory://'
+  if (isInMemory || module === undefined || !canSpawnChildren()) {
     if (isolated.length === 0 && isolation === 'inline') return {}
-    const remedy = canSpawnChildren()
-      ? 'pass the module that exports the application as app.worker({ module })'
-      : 'a bundle cannot start them, so mark celeriac as external'
+    const remedy = isInMemory
+      ? "those cannot reach memory://, so use isolation: 'inline', or RabbitMQ or Redis as the broker"
+      : canSpawnChildren()
+        ? 'pass the module that exports the application as app.worker({ module })'
+        : 'a bundle cannot start them, so mark celeriac as external'
     throw invalid(`tasks need a child process or thread (${isolated.join(', ')}); ${remedy}`)
   }
   const modules = [String(module).startsWith('file:') ? fileURLToPath(module) : path.resolve(String(module))]

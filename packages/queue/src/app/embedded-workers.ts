@@ -1,5 +1,9 @@
-import type { CeleriacOptions } from './app-options.ts'
-import type { EmbeddedWorker, EmbeddedWorkerOptions, WorkerHost } from './embedded-worker-options.ts'
+import type {
+  EmbeddedWorker,
+  EmbeddedWorkerOptions,
+  WorkerHost,
+  HostConnections,
+} from './embedded-worker-options.ts'
 
 export type { EmbeddedWorker, EmbeddedWorkerOptions } from './embedded-worker-options.ts'
 
@@ -11,7 +15,7 @@ export class EmbeddedWorkers {
     return this.#workers.size > 0
   }
 
-  start(host: WorkerHost, app: CeleriacOptions, options: EmbeddedWorkerOptions): Promise<EmbeddedWorker> {
+  start(host: WorkerHost, app: HostConnections, options: EmbeddedWorkerOptions): Promise<EmbeddedWorker> {
     const starting = import('./embedded-worker.ts').then(({ startEmbeddedWorker }) =>
       startEmbeddedWorker(host, app, options),
     )

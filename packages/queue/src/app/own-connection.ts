@@ -1,6 +1,7 @@
 import { buildTopology, createBroker, forwardedOperations } from '@celeriac/broker'
 import { AppError, type Broker, type BrokerState } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
+import type { InProcessServer } from './in-process-server.ts'
 import { OnFirstUse } from './on-first-use.ts'
 
 /**
@@ -8,15 +9,22 @@ import { OnFirstUse } from './on-first-use.ts'
  * is stopped. This broker begins anew with the next `start`, so a program that was there before its broker, or that stops for
  * a while, needs no new application. What was declared and consumed before belongs to the connection that ended.
  */
-export function ownConnection(url: string, name: string, logger: Logger): Broker {
+export function ownConnection(
+  url: string,
+  name: string,
+  logger: Logger,
+  inProcess: InProcessServer | null = null,
+): Broker {
   // An application declares what it uses when it uses it, and leaves the queues of the platform alone.
   const topology = { ...buildTopology(), exchanges: [], queues: [], bindings: [] }
-  const adapter = (): Broker => createBroker({ url, topology, name, logger })
+  const adapter = (): Broker =>
+    inProcess?.createBroker(logger) ?? createBroker({ url, topology, name, logger })
   // Making an adapter checks the URL, so that a wrong one is refused here and not by the first call.
   const { canDelay = false, canKeepOrder } = adapter()
   const listeners = new Set<(state: BrokerState) => void>()
   let current: Broker | null = null
   const started = new OnFirstUse(async () => {
+    inProcess?.warnOnce()
     const broker = (current = adapter())
     broker.onState((state) => listeners.forEach((listener) => listener(state)))
     await broker.start().catch((error: unknown) => {
@@ -29,7 +37,7 @@ export function ownConnection(url: string, name: string, logger: Logger): Broker
       if (current === null) throw new AppError('BROKER_UNAVAILABLE', 'the application is not connected')
       return current
     }),
-    isDurable: true,
+    isDurable: inProcess === null,
     canDelay,
     ...(canKeepOrder && { canKeepOrder }),
     get state() {

@@ -161,7 +161,11 @@ export class AppLimits {
     const { unique, debounce, concurrency, acksLate, rateLimit } = declared
     const { broker } = this.#options()
     if (concurrency?.ordered !== true) return null
-    if (!(typeof broker === 'string' ? isRedisUrl(broker) : broker.canKeepOrder === true))
+    if (
+      !(typeof broker === 'string'
+        ? isRedisUrl(broker) || broker === 'memory://'
+        : broker.canKeepOrder === true)
+    )
       return 'only Redis as the broker keeps the order of calls across workers; use a chain on RabbitMQ'
     if (concurrency.max !== 1) return 'calls that keep their order run one at a time; set max: 1'
     if (unique || debounce) return 'unique and debounced calls cannot also keep their order'
@@ -211,6 +215,7 @@ function describeServer(url: string): string {
 
 function chooseStore({ limitStore, backend, broker }: AppLimitsOptions): string | TaskLimitStore | null {
   if (limitStore !== undefined) return limitStore
+  if (broker === 'memory://') return broker
   if (typeof backend === 'string' && (isRedisUrl(backend) || isPostgresUrl(backend))) return backend
   // Workers in other processes can reach a broker that has a URL, and they would not see this process's memory.
   if (typeof broker === 'string') return isRedisUrl(broker) ? broker : null

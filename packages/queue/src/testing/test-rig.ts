@@ -73,7 +73,8 @@ export async function startRig(
   const { prefix = '', queues = [], broker: real, signingKeys, signing, limits, nonFinite } = original
   const prioritySteps =
     typeof real === 'string' && isRedisUrl(real) ? parseRedisUrl(real).transport.prioritySteps : null
-  const canKeepOrder = typeof real === 'string' ? prioritySteps !== null : real.canKeepOrder === true
+  const canKeepOrder =
+    typeof real === 'string' ? prioritySteps !== null || real === 'memory://' : real.canKeepOrder === true
   const { logger = original.logger ?? silentLogger() } = options
   const clock = new TestClock(now.getTime())
   const log = new AttemptLog(clock)

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { isMainThread } from 'node:worker_threads'
 import { AppError, isAppError, messageOf } from '@celeriac/core'
+import { memoryBrokerAdvice } from '@celeriac/runtime/config'
 import type { TaskApp } from './task-app.ts'
 
 /** What a module of tasks exports, under any name: an application, which can tell a worker what it needs. @internal */
@@ -14,7 +15,7 @@ export interface HasTaskApp {
 /**
  * Imports modules (paths, relative to the working directory, or names of packages) and gives the one application that they
  * export.
- * @throws AppError CONFIG_INVALID when a module cannot be loaded, or there is no application or more than one
+ * @throws AppError CONFIG_INVALID when a module cannot be loaded, there is not exactly one application, or its broker is `memory://`
  * @internal
  */
 export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> {
@@ -26,10 +27,14 @@ export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> 
     for (const value of values) if (isTaskApp(value)) found.add(value)
   }
   const [only] = found
-  if (found.size === 1 && only !== undefined) return only.forWorker()
-  throw new AppError('CONFIG_INVALID', 'the task modules must export one application', {
-    details: { modules: [...modules], found: found.size },
-  })
+  if (found.size !== 1 || only === undefined)
+    throw new AppError('CONFIG_INVALID', 'the task modules must export one application', {
+      details: { modules: [...modules], found: found.size },
+    })
+  const app = await only.forWorker()
+  if (app.broker?.url === 'memory://')
+    throw new AppError('CONFIG_INVALID', `the broker of ${modules.join(', ')} ${memoryBrokerAdvice}`)
+  return app
 }
 
 const isTaskApp = (value: unknown): value is HasTaskApp =>
