@@ -104,3 +104,30 @@ def test_errors(workspace: Workspace, columns: dict, params: dict, error: type |
     with pytest.raises(error) as caught:
         train(workspace, COLUMNS | columns, **params)
     assert message in caught.value.message
+
+
+@pytest.mark.parametrize(
+    ("params", "expected"),
+    [
+        ({}, LogisticRegression()),
+        ({"dual": True, "class_weight": {"v": 2}}, LogisticRegression(class_weight={"v": 2})),
+        (
+            {"multi_class": "multinomial", "solver": "newton-cg", "C": 0.5},
+            LogisticRegression(solver="newton-cg", C=0.5),
+        ),
+        (
+            {"multi_class": "ovr", "intercept_scaling": 3},
+            OneVsRestClassifier(LogisticRegression(solver="liblinear", intercept_scaling=3)),
+        ),
+    ],
+)
+def test_logistic_regression_trains_and_serves_three_classes(workspace, params, expected):
+    result = workspace.run("algo_local_model_2c_l", {"y_col": "y", **params}, workspace.table(COLUMNS))
+    np.testing.assert_allclose(probabilities(result), expected.fit(X, LABELS).predict_proba(X), atol=1e-9)
+    served = Deployment.load(workspace.run("algo_local_model_deploy", {}, result.out()).out()["uri"])
+    assert [answer["predict_result"] for answer in served.predict(X.tolist())] == expected.predict(X).tolist()
+
+
+def test_logistic_regression_records_the_solver_that_replaces_liblinear(workspace):
+    result = workspace.run("algo_local_model_2c_l", {"y_col": "y", "penalty": "l1"}, workspace.table(COLUMNS))
+    assert result.compat["solver"]["to"] == "saga"

@@ -96,8 +96,6 @@ CASES: dict[str, tuple[Columns, str, str, str, dict[str, str]]] = {
         {**ROWS, "y": [3, 7, 40] * 2}, FINE, FINE, FINE,
         {
             "gbdt_early": "splits the 6 rows into 4 and 2 .* each of the 3 labels",
-            "2c_l": "must have exactly 2 distinct values, has 3: 3, 7, 40",
-            "2c_l_lbfgs": "must have exactly 2 distinct values",
         },
     ),
     "labels -1 and 1": ({**ROWS, "y": [-1, 1] * 3}, FINE, FINE, FINE, {}),

@@ -107,7 +107,8 @@ class TestLogisticRegression:
     @pytest.mark.parametrize(
         ("columns", "params", "error", "message"),
         [
-            ({"y": [0, 1, 2] + [0] * 197}, {}, InvalidInput, "must have exactly 2 distinct values, has 3: 0, 1, 2"),
+            ({"y": [0] * 200}, {}, InvalidInput, "has one value only"),
+            ({"y": [0, 1, 2, 3] * 50}, {"multi_class": "ovr", "class_weight": {"1": 2}}, InvalidParams, "no weights"),
             ({"y": [None] * 200}, {}, InvalidInput, 'label column "y" has 200 missing values'),
             ({"a": [None] * 2 + [1.0] * 198}, {}, InvalidInput, 'feature "a" has 2 missing or infinite values'),
             ({"a": [float("inf")] + [1.0] * 199}, {}, InvalidInput, "the first in row 0 (infinite)"),

@@ -52,17 +52,17 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
   await add('Read file', 0.5, 0.5)
   await page.getByRole('combobox', { name: 'Data set' }).selectOption({ label: 'credit (40)' })
   await add('Split data', 0.2, 0.2)
-  await add('Logistic regression (binary)', 0.3, 0.35)
+  await add('Logistic regression', 0.3, 0.35)
   await add('Gradient boosted trees', 0.75, 0.2)
   await add('Predict', 0.2, 0.8)
   await add('Evaluate (binary)', 0.75, 0.8)
   await connect('Read file', 0, 'Split data', 0)
-  await connect('Split data', 0, 'Logistic regression (binary)', 0)
+  await connect('Split data', 0, 'Logistic regression', 0)
   await connect('Split data', 1, 'Gradient boosted trees', 0)
   await connect('Gradient boosted trees', 0, 'Predict', 0)
-  await connect('Logistic regression (binary)', 0, 'Predict', 1)
+  await connect('Logistic regression', 0, 'Predict', 1)
   await connect('Predict', 0, 'Evaluate (binary)', 0)
-  for (const title of ['Logistic regression (binary)', 'Gradient boosted trees', 'Evaluate (binary)']) {
+  for (const title of ['Logistic regression', 'Gradient boosted trees', 'Evaluate (binary)']) {
     await operatorNamed(page, title).click()
     await page
       .getByRole('region', { name: `Operator ${title}` })
@@ -82,7 +82,7 @@ export async function buildWithMouse(scene: Scene): Promise<void> {
   expect(await console.findings()).toEqual([])
 
   // The sample DAG deploys nothing, so it gets one operator more.
-  await operatorNamed(page, 'Logistic regression (binary)').click()
+  await operatorNamed(page, 'Logistic regression').click()
   await palette.getByRole('button', { name: 'Deploy model', exact: true }).dblclick()
   await page.getByRole('textbox', { name: 'Model name' }).fill('credit')
   await publish(page, 2)

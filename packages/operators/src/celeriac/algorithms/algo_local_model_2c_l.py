@@ -1,4 +1,4 @@
-"""Logistic regression for two classes."""
+"""Logistic regression for any number of classes."""
 
 from __future__ import annotations
 
@@ -12,18 +12,18 @@ from ..learning.coefficients import binary_coefficients
 from ..learning.training import (
     advise_on_liblinear,
     class_labels,
-    distinct_labels,
     label_weights,
     model_facts,
     narrow_labels,
     require_finite,
     require_liblinear,
-    require_two_classes,
     training_set,
 )
 from ..learning.watched_fit import watched_fit
 from ..runtime.heap import reuse_freed_memory
 from ..sklearn_compat import map_logistic, parse_version
+from ..sklearn_compat.records import Mapping
+from .algo_local_model_mc_l import train_classes
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 OWN = ("x_cols", "y_col", "pre_value", "weight_col")
@@ -32,9 +32,12 @@ OWN = ("x_cols", "y_col", "pre_value", "weight_col")
 def run(ctx: Context) -> None:
     ctx.progress(0, STAGES, "reading")
     data = training_set(ctx)
-    classes = distinct_labels(data.y)
-    require_two_classes(ctx, classes)
-    _, positive = class_labels(ctx, data)
+    classes, positive = class_labels(ctx, data)
+    if len(classes) > 2:
+        multiclass = map_to_multiclass(ctx)
+        ctx.compat(multiclass.records)
+        train_classes(ctx, data, multiclass)
+        return
     if ctx.params["solver"] == "liblinear":
         require_liblinear(data)
         advise_on_liblinear(data)
@@ -68,3 +71,19 @@ def run(ctx: Context) -> None:
     ctx.progress(2, STAGES, "writing", at_once=True)
     ctx.write_model(0, model, facts)
     ctx.progress(STAGES, STAGES, "trained")
+
+
+def map_to_multiclass(ctx: Context) -> Mapping:
+    """More than two classes get a multinomial model, unless `multi_class` asks for one model per class."""
+    params = ctx.params
+    is_against_rest = params["multi_class"] == "ovr"
+    mapping = Mapping(params | {"multi_class": None, "scheme": "ovr" if is_against_rest else "multinomial"})
+    if is_against_rest and (params["weight_col"] or isinstance(params["class_weight"], dict)):
+        raise ctx.invalid(
+            "multi_class", "ovr takes no weights per label or row for more than two classes; leave it out"
+        )
+    if not is_against_rest and params["solver"] == "liblinear":
+        mapping.rewrite("solver", "saga" if params["penalty"] == "l1" else "lbfgs", "liblinear fits only two classes")
+        mapping.drop("dual", "only liblinear has it", silent=(False,))
+        mapping.drop("intercept_scaling", "only liblinear has it", silent=(1, 1.0))
+    return mapping

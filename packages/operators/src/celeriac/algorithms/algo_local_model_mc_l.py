@@ -26,6 +26,7 @@ from ..learning.training import (
 from ..learning.watched_fit import watched_fit
 from ..runtime.heap import reuse_freed_memory
 from ..sklearn_compat import map_logistic, parse_version
+from ..sklearn_compat.records import Mapping
 
 STAGES = 3  # reading, fitting, writing: the solvers tell nothing while they run
 OWN = ("x_cols", "y_col", "pre_value", "weight_col", "scheme")
@@ -36,10 +37,14 @@ Model = Union[LogisticRegression, OneVsRestClassifier]
 
 def run(ctx: Context) -> None:
     ctx.progress(0, STAGES, "reading")
-    data = training_set(ctx)
+    train_classes(ctx, training_set(ctx), Mapping(ctx.params))
+
+
+def train_classes(ctx: Context, data: TrainingSet, given: Mapping) -> None:
+    """`given` has the parameters in this algorithm's terms."""
     classes, positive = class_labels(ctx, data)
     class_weight, weights = label_weights(ctx, data, classes)
-    model = estimator(ctx, class_weight)
+    model = estimator(given.kwargs, class_weight)
     if solver(model) == "liblinear":
         require_liblinear(data)
         advise_on_liblinear(data)
@@ -60,7 +65,7 @@ def run(ctx: Context) -> None:
         task=class_task(classes),
         classes=classes,
         positive=positive,
-        compat=[],
+        compat=given.records,
         metrics={
             "iterations": iterations,
             **training_measures(model, data),
@@ -73,10 +78,10 @@ def run(ctx: Context) -> None:
     ctx.progress(STAGES, STAGES, "trained")
 
 
-def estimator(ctx: Context, class_weight: Any) -> Model:
+def estimator(params: dict[str, Any], class_weight: Any) -> Model:
     """multinomial: one problem over all classes; ovr: per class, that one against the rest."""
-    given = {name: value for name, value in ctx.params.items() if name not in OWN} | OF_TWO_CLASSES
-    rest = ctx.params["scheme"] == "ovr"
+    given = OF_TWO_CLASSES | {name: value for name, value in params.items() if name not in OWN}
+    rest = params["scheme"] == "ovr"
     given["solver"] = given["solver"] or ("liblinear" if rest else "lbfgs")
     given["class_weight"] = class_weight
     mapping = map_logistic(given, parse_version(sklearn.__version__))
