@@ -19,7 +19,7 @@ test('an output is downloaded for a spreadsheet too', async () => {
 test('an output names the statistics that are estimated', async () => {
   const { id } = aRun()
   const columns = [
-    { name: 'a' },
+    { name: 'a', infinite: 2 },
     { name: 'b', approximate: ['distinct', 'top'] },
     { name: 'c', approximate: ['distinct'] },
   ]
@@ -36,6 +36,7 @@ test('an output names the statistics that are estimated', async () => {
   onTestFinished(() => stub.close())
   const { out } = await stub.run('outputs', 'show', id, 'read')
   expect(out).toContain('statistics estimated from a sample (see --json): distinct, top')
+  expect(out).toMatch(/infinite cells.*: 2 in "a"$/m)
 })
 
 test('a report is shown with its entries', async () => {

@@ -129,7 +129,7 @@ const listTable = (outputs: readonly WrittenOutput[], io: Io): string =>
 
 function outputText({ type, rows, uri, preview, sidecar, is_view: isView }: OutputView, io: Io): string {
   const size = rows === null ? '' : `, ${rows} rows`
-  const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}${estimatesLine(sidecar)}`
+  const headline = `${type}${isView === true ? ' (view)' : ''}${size}: ${uri}${estimatesLine(sidecar)}${describeInfinite(sidecar)}`
   const table = type === 'Report' ? listEntries(sidecar) : (preview ?? listStored(sidecar))
   if (table === null || table.rows.length === 0) return headline
   return `${headline}\n\n${rowTable(table, io)}`
@@ -161,4 +161,14 @@ function estimatesLine({ columns }: OutputView['sidecar']): string {
   return figures.size === 0
     ? ''
     : `\nstatistics estimated from a sample (see --json): ${[...figures].join(', ')}`
+}
+
+function describeInfinite({ columns }: OutputView['sidecar']): string {
+  const described = Array.isArray(columns) ? (columns as readonly { name: string; infinite?: number }[]) : []
+  const counts = described.flatMap(({ name, infinite }) =>
+    infinite ? [`${infinite} in ${JSON.stringify(name)}`] : [],
+  )
+  return counts.length === 0
+    ? ''
+    : `\ninfinite cells, which min, max and mean leave out: ${counts.join(', ')}`
 }
