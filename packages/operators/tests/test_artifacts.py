@@ -49,6 +49,7 @@ class TestTableSidecar:
         assert (columns["b"]["dtype"], columns["b"]["mean"]) == ("boolean", pytest.approx(2 / 3))
         assert columns["s"]["top"][0] == ["x", 2]
         assert columns["d"]["min"] == "2018-01-01T00:00:00"
+        assert (columns["f"]["infinite"], "infinite" in i, sidecar["preview"]["rows"][2][1]) == (1, False, "Infinity")
         assert sidecar["rows"] == 4
         assert sidecar["preview"]["rows"][1] == [1, None, False, "y", None]
 

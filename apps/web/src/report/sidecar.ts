@@ -3,6 +3,8 @@ export interface ColumnProfile {
   readonly name: string
   readonly dtype: string
   readonly nulls?: number
+  /** The number of infinite cells, which the bounds and the mean leave out. */
+  readonly infinite?: number
   readonly distinct?: number
   readonly min?: number | string | null
   readonly max?: number | string | null

@@ -56,7 +56,10 @@ export function ColumnsTable({
           cell: (column) =>
             column.min === undefined
               ? '–'
-              : `${markEstimate(column, 'min')}${shown(column.min)} … ${shown(column.max)}`,
+              : `${markEstimate(column, 'min')}${shown(column.min)} … ${shown(column.max)}` +
+                (column.infinite
+                  ? ` (${markEstimate(column, 'infinite')}${number(column.infinite)} × ±∞)`
+                  : ''),
         },
         {
           title: t('output.mean'),

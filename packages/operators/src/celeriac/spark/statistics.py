@@ -26,6 +26,7 @@ if TYPE_CHECKING:
 COUNTED_UP_TO = 100_000
 _SUMMARY = (
     "count(*) AS present",
+    "count_if(abs(number) = double('inf')) AS infinite",
     "min(finite) AS low",
     "max(finite) AS high",
     "avg(finite) AS mean",
@@ -154,6 +155,8 @@ def _value(row: Row, kind: pa.DataType) -> Any:
 def _numeric(kind: pa.DataType, summary: Row, counts: list[Row]) -> dict[str, Any]:
     low, high = summary.low, summary.high
     out = {"min": low, "max": high, "mean": summary.mean, "std": summary.std}
+    if summary.infinite:
+        out["infinite"] = summary.infinite
     if pa.types.is_integer(kind):
         # `low` and `high` are floats, which round integers beyond 2**53.
         out |= {"min": statistics.cell(summary.earliest), "max": statistics.cell(summary.latest)}

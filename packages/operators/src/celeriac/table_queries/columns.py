@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import math
 from decimal import Decimal
 from typing import Any, NamedTuple
 
@@ -89,6 +88,4 @@ def _keep_exact(value: Any) -> Any:
         return [_keep_exact(each) for each in value]
     if isinstance(value, dict):
         return {key: _keep_exact(each) for key, each in value.items()}
-    if isinstance(value, float) and math.isinf(value):
-        return "Infinity" if value > 0 else "-Infinity"
     return value if isinstance(value, str) else statistics.cell(value)

@@ -28,7 +28,7 @@ class ColumnSummary:
 
     def __init__(self, field: pa.Field) -> None:
         self._name, self._kind, self._dtype = field.name, field.type, logical_type(field.type)
-        self.rows = self.nulls = 0
+        self.rows = self.nulls = self._infinite = 0
         self._is_described = is_numeric(self._kind) or self._dtype in ("datetime", "string")
         self.sample: list[pa.Array] = []
         self._few_values: list[pa.Array] | None = []
@@ -69,7 +69,7 @@ class ColumnSummary:
             return exact
         try:
             counted = self._describe_counts()
-            out = exact | counted | self._describe_pass()
+            out = exact | counted | self._describe_pass() | ({"infinite": self._infinite} if self._infinite else {})
         except statistics.UNDESCRIBABLE as problem:
             self._give_up(problem)
             return exact
@@ -81,6 +81,7 @@ class ColumnSummary:
         factor = (rows - nulls) / max(1, self.rows - self.nulls)
         self.rows, self.nulls, self._counts, self._few_values = rows, nulls, None, None
         self._moments = [(round(count * factor), mean, deviation) for count, mean, deviation in self._moments]
+        self._infinite = round(self._infinite * factor)
         out = self.describe()
         figures = [key for key in out if key not in ("name", "dtype", "nulls", "approximate")]
         return out | {"approximate": figures} if figures and nulls < rows else out
@@ -123,7 +124,9 @@ class ColumnSummary:
         if math.isfinite(low) and math.isfinite(high):
             self._low, self._high = min(self._low, low), max(self._high, high)
             self._moments.append((len(values), *quick_moments(values)))
-        elif len(finite := values[np.isfinite(values)]):
+            return
+        self._infinite += int(np.isinf(values).sum())
+        if len(finite := values[np.isfinite(values)]):
             self._add_fractions(finite)
 
     def _add_text(self, column: pa.ChunkedArray) -> pa.ChunkedArray:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import logging
+import math
 from decimal import Decimal
 from typing import Any
 
@@ -33,6 +34,7 @@ def describe(table: pa.Table) -> list[dict[str, Any]]:
 
     `std` has one degree of freedom less than values (ddof 1). `top` lists value and count, most frequent first. A
     column that cannot be described has its name, dtype and nulls only: the table is right without the rest.
+    `infinite` is present if the bounds, the moments and the histogram leave out that many infinite cells.
     """
     return [_column(field.name, table.column(index)) for index, field in enumerate(table.schema)]
 
@@ -87,6 +89,8 @@ def cell(value: Any) -> Any:
     """A value as JSON. Numbers that JavaScript would round are text: ids must be exact."""
     if type(value) is int and abs(value) > EXACT_UP_TO:
         return str(value)
+    if isinstance(value, float) and math.isinf(value):
+        return "Infinity" if value > 0 else "-Infinity"
     if isinstance(value, Decimal) and value.is_finite() and Decimal(repr(float(value))) != value:
         return f"{value:f}"
     if isinstance(value, str) and len(value) > PREVIEW_TEXT:
@@ -127,6 +131,8 @@ def _numeric(column: pa.ChunkedArray) -> dict[str, Any]:
     values = ordered[np.searchsorted(ordered, -np.inf, "right") : np.searchsorted(ordered, np.inf)]
     distinct = _distinct_numbers(column, ordered[: len(column) - column.null_count])
     out = _counts(column, distinct, always=pa.types.is_boolean(column.type))
+    if len(values) < len(column) - column.null_count and (infinite := int(np.isinf(ordered).sum())):
+        out["infinite"] = infinite
     if len(values) == 0:
         return out | {"min": None, "max": None, "mean": None, "std": None}
     low, high = float(values[0]), float(values[-1])
