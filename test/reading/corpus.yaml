@@ -236,6 +236,9 @@ a cell that does not fit its declared type:
   text: "a,b\n1,x\n2.5,y\n"
   options: { types: { a: int } }
   refused: 3
+the missing value of Excel:
+  text: "age,job\n9,cook\n#N/A,#N/A\n"
+  table: { age: [int, 9, null], job: [string, cook, null] }
 marks for missing values:
   text: &marks "age,job,land\n9,cook,DE\n?,?,NA\n"
   table: { age: [string, '9', '?'], job: [string, cook, '?'], land: [string, DE, null] }

@@ -10,6 +10,7 @@ from celeriac.artifacts.tables import TableArtifact
 from celeriac.serving.deployments import Deployment
 from celeriac.serving.kept_tokens import find_kept_tokens
 from celeriac.storage import storage, uris
+from celeriac.tabular.reading import FILE_NULL_TOKENS
 from test_dataset_reading_unit import read, uploaded
 from test_served_equals_trained import batch, scores_of
 
@@ -81,3 +82,14 @@ def test_a_view_keeps_only_the_words_of_its_own_rows(workspace, monkeypatch, bel
     view = TableArtifact(workspace.run("algo_local_split_data", split, table, view_ports=[0]).out()["uri"])
     assert view.is_view
     assert find_kept_tokens(view, [{"name": "region"}]) == kept
+
+
+def test_stored_data_sets_and_their_models_keep_the_missing_value_of_excel_as_text(workspace):
+    content = regions("#N/A")
+    for data_id in (workspace.dataset("undecided", content), uploaded(workspace, content, "ssi")):
+        table = read(workspace, data_id)
+        assert table.columns()["region"][0] == "#N/A"
+    _, uri, trained = train(workspace, table.out())
+    newer = uploaded(workspace, content, "ssi", null_tokens=list(FILE_NULL_TOKENS))
+    assert read(workspace, newer).columns()["region"][0] is None
+    assert scores_of(batch(workspace, uri, newer)) == trained

@@ -16,6 +16,7 @@ from celeriac.data.files import table_output, text_blocks
 from celeriac.errors import InvalidInput, InvalidParams, OperatorError
 from celeriac.runner.operator_task import execute
 from celeriac.storage import uris
+from celeriac.tabular.reading import FILE_NULL_TOKENS
 
 
 def parquet(**columns):
@@ -125,7 +126,7 @@ def test_json_lines_keep_strings_and_long_integers(read):
         ("n,m\n1,2\n", "n\n1\n", 'b: there is no column "m", which a has'),
         ("n\n1\n", "n,m\n1,2\n", 'a: there is no column "m", which b has'),
         ("price\n1\n", "Price\n1\n", 'b: there is no column "price", which a has; did you mean "Price"?'),
-        ("n\n1\n", "n\n2\n#N/A\n", 'b: column "n" is text ("#N/A"), but int64 in a'),
+        ("n\n1\n", "n\n2\n?\n", 'b: column "n" is text ("?"), but int64 in a'),
         ("n\n9007199254740993\n", "n\n0.5\n", 'a: column "n" does not fit double'),
         ("n,m\n1,2\n", "n,m\n1,2\n3\n", "b: line 3: 1 fields"),
         ("n,m\n1,2\n", 'n,m\n1,"cut', "b: line 2: a quote is never closed"),
@@ -295,7 +296,8 @@ def test_a_folder_on_another_file_system(workspace, monkeypatch):
 def test_reading_in_parts_gives_the_table_of_reading_whole(read, workspace, monkeypatch, block, end):
     rows = ["", "n,text", '1,"a\n""b"",\nc"', '2,12" pipe', "", "3,é名", '4,"NA"', "NA,", '5.5,""""']
     content = end.join(rows)
-    whole = workspace.run("algo_local_read_file", {"data_id": workspace.dataset("d", content)})
+    params = {"data_id": workspace.dataset("d", content), "null_tokens": list(FILE_NULL_TOKENS)}
+    whole = workspace.run("algo_local_read_file", params)
     monkeypatch.setattr(text_blocks, "BLOCK_BYTES", block)
     monkeypatch.setattr(table_output, "HELD_BYTES", 20)
     monkeypatch.delattr("celeriac.context.outputs.OutputContext.write_table")

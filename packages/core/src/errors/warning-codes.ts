@@ -35,7 +35,7 @@ export const warningCodes = {
   'Files and tables': {
     converted_text:
       'Decimal commas, times such as `10:15+00`, or null tokens in JSON were converted. Set `decimal` or `types` to confirm that or keep the text.',
-    numbers_read_as_text: 'A cell such as `#N/A` made a numeric column text. Add it to `null_tokens`.',
+    numbers_read_as_text: 'A cell such as `?` made a numeric column text. Add it to `null_tokens`.',
     empty_file: 'An empty file was skipped. Check the program that wrote it.',
     formula_text: 'A spreadsheet would run some written text as a formula. Set `format: spreadsheet`.',
     text_looks_typed: 'Written text reads back from CSV as another type. Read with `types`, or use Parquet.',

@@ -6,7 +6,9 @@ export type ColumnType = DatasetColumn['type']
 /** A `long` is an integer of 19 digits, which a column of floats would round. A `zoned` time names its offset. */
 export type CellForm = 'integer' | 'long' | 'number' | 'boolean' | 'date' | 'datetime' | 'zoned' | 'text'
 
-export const defaultNullTokens = ['', 'NA', 'N/A', 'NaN', 'nan', 'null', 'NULL', 'None', '\\N'] as const
+/** These apply to a stored data set that has no recorded reading, so the list must not change. */
+export const baseNullTokens = ['', 'NA', 'N/A', 'NaN', 'nan', 'null', 'NULL', 'None', '\\N'] as const
+export const defaultNullTokens = [...baseNullTokens, '#N/A'] as const
 
 // A leading zero makes a code of a number. No pattern has two ways to match the same digits, because a long cell that
 // is no number would then cost the square of its length. `\d{19,}` would overflow the stack on millions of digits.

@@ -4,7 +4,7 @@ import { readChunks, withFile, type FileSource, type OpenFile } from '../decodin
 import { rowsWithin, cutText } from '../tables/cut-text.ts'
 import { describeColumns, type Sample } from './describe-columns.ts'
 import { isFlat, openParquet, readParquetRows } from '../tables/parquet-file.ts'
-import { bare, defaultNullTokens } from '../cells/cell-form.ts'
+import { bare, baseNullTokens } from '../cells/cell-form.ts'
 import { findDialect, headBytes } from '../csv/find-dialect.ts'
 import { readRecords } from '../csv/records.ts'
 import { headOf, type Bytes } from '../formats/spool.ts'
@@ -42,7 +42,7 @@ async function readCsv(opened: OpenFile, { columns, reading }: DatasetRecord): P
     delimiter: reading?.delimiter,
     skip_rows: 0,
   })
-  const tokens = new Set<string>(reading?.nullTokens ?? defaultNullTokens)
+  const tokens = new Set<string>(reading?.nullTokens ?? baseNullTokens)
   const records: (string | null)[][] = []
   let characters = 0
   for await (const batch of readRecords(file.chunks(), dialect))

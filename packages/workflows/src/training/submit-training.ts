@@ -116,7 +116,7 @@ export async function submitDocument(
   }
 }
 
-/** Warns of rows without a label, and of columns that a few stray cells such as `#N/A` have turned into text. */
+/** Warns of rows without a label, and of columns that a few stray cells such as `?` have turned into text. */
 export function findDataWarnings(
   { target, params }: Pick<Training, 'target' | 'params'>,
   { columns, reading }: Pick<DatasetRecord, 'columns' | 'reading'>,

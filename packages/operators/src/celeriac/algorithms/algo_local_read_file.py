@@ -25,7 +25,7 @@ from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidPa
 from ..storage import storage
 from ..tabular.batches import iterate_parquet, open_parquet
 from ..tabular.columns import normalised
-from ..tabular.reading import CsvOptions, read_csv
+from ..tabular.reading import FILE_NULL_TOKENS, NULL_TOKENS, CsvOptions, read_csv
 
 PARQUET_MAGIC = b"PAR1"
 UPLOAD_ONLY = {b"\x1f\x8b": "packed with gzip", b"PK\x03\x04": "a zip archive or an xlsx workbook", b'{"': "JSON"}
@@ -182,6 +182,8 @@ def csv_options(ctx: Context, rename: dict[str, str]) -> CsvOptions:
         rename=rename,
         limit=params["limit"],
     )
+    if given.null_tokens == NULL_TOKENS and (params["data_id"] is None or find_raw_file(ctx)):
+        return given._replace(null_tokens=FILE_NULL_TOKENS)
     return as_uploaded(given, ctx.datasets.get(str(params["data_id"]), {}))
 
 

@@ -19,7 +19,7 @@ from ..data.files.writers import FileFormat, write_folder, write_one_file
 from ..data.permissions import writable
 from ..storage import uris
 from ..tabular.columns import is_text, require
-from ..tabular.reading import NULL_TOKENS
+from ..tabular.reading import FILE_NULL_TOKENS
 
 # Another attempt would meet these again.
 PERMANENT = (errno.EACCES, errno.EPERM, errno.EROFS, errno.ENAMETOOLONG, errno.ENOTDIR, errno.EEXIST, errno.EXDEV)
@@ -79,7 +79,7 @@ def check_kind(ctx: Context, target: str, is_folder: bool) -> None:
 
 def warn_of_misread_text(ctx: Context, schema: pa.Schema) -> None:
     """Exact CSV cannot mark text as text, so say where a spreadsheet or `read_file` would take it for more."""
-    surveys = {field.name: ColumnSurvey(NULL_TOKENS, Notation()) for field in schema if is_text(field.type)}
+    surveys = {field.name: ColumnSurvey(FILE_NULL_TOKENS, Notation()) for field in schema if is_text(field.type)}
     formulas = set(pc.filter(schema.names, pc.match_substring_regex(schema.names, FORMULA)).to_pylist())
     for part in ctx.table(0).batches(list(surveys)) if surveys else ():
         for name, survey in surveys.items():

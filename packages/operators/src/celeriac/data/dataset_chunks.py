@@ -19,6 +19,7 @@ from ..storage import storage
 from ..tabular.columns import is_text, logical_type, normalised
 from ..tabular.reading import (
     ARROW_TYPES,
+    FILE_NULL_TOKENS,
     HEAD_BYTES,
     MAX_RECORD_BYTES,
     NULL_TOKENS,
@@ -53,7 +54,7 @@ class DatasetChunks:
         self._options = as_uploaded(CsvOptions(null_tokens=NULL_TOKENS), pin)
         self.null_tokens = (*self._options.null_tokens, *(trained["null_tokens"] if trained else ()))
         self._kept_tokens: dict[str, list[str]] = {}
-        self.has_own_tokens = self._options.null_tokens != NULL_TOKENS
+        self.has_own_tokens = self._options.null_tokens not in (NULL_TOKENS, FILE_NULL_TOKENS)
         if trained and not self.has_own_tokens:
             self._kept_tokens = kept_tokens or {}
             # The first steps of the model blank the tokens of its other text columns.

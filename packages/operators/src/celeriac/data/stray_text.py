@@ -1,4 +1,4 @@
-"""Finds numeric columns that were read as text because of a placeholder such as `#N/A`."""
+"""Finds numeric columns that were read as text because of a placeholder such as `?`."""
 
 from __future__ import annotations
 

@@ -41,6 +41,9 @@ SNIFF_LINES = 20
 HEAD_BYTES = 1 << 20  # where the header and the delimiter are looked for
 MAX_RECORD_BYTES = 16 << 20  # A block must hold a record, and the upload allows none longer.
 NULL_TOKENS = ("", "NA", "N/A", "NaN", "nan", "null", "NULL", "None", "\\N")  # the default of algo_local_read_file
+# Uploads and reads by path use these. The list above must not change: stored data sets and models rely on it, and
+# workers of every release take it to mean that a step names no tokens.
+FILE_NULL_TOKENS = (*NULL_TOKENS, "#N/A")
 # Files that were put together have byte order marks in the middle.
 OUTER_BLANKS = re.compile(r"^[\s\ufeff]+|[\s\ufeff]+\Z")
 _OTHER_DELIMITER = re.compile(r"[;\t|]|,(?!\d)|(?<!\d),")

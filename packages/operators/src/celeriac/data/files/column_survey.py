@@ -9,7 +9,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ...runtime.compat import zip
-from ...tabular.reading import ARROW_TYPES, NULL_TOKENS
+from ...tabular.reading import ARROW_TYPES, FILE_NULL_TOKENS
 from .cell_forms import ANY_FORM, FORMS, find_type, match_form, match_whole
 from .column_types import Column
 from .notation import Notation
@@ -33,7 +33,7 @@ class ColumnSurvey:
         self.notation, self.declared = notation, declared
         self._tokens = pa.array(null_tokens, pa.string())
         # With a list of tokens that lacks it, NaN is still a float.
-        self._takes_nan = tuple(null_tokens) != NULL_TOKENS
+        self._takes_nan = tuple(null_tokens) != FILE_NULL_TOKENS
         self._is_code = True
         self.tallies: dict[str, Tally] = {}  # By form, in the order of their first cells.
         self.is_respelled = False  # Some cell has a type only in another spelling, such as 1,5 for 1.5.
