@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdir, readdir, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 import { root } from '../support/processes.ts'
@@ -58,4 +58,6 @@ export async function checkWheel(projects: Projects, wheel: string): Promise<voi
     await writeFile(join(PATH, 'node'), `#!/bin/sh\n${program}\n`, { mode: 0o755 })
     expect(celeriac(['demo'], { PATH })).toMatchObject(refusal(found))
   }
+  await symlink(process.execPath, join(venv, 'bin/node'))
+  expect(celeriac(['--version'], { PATH })).toMatchObject({ status: 0 })
 }

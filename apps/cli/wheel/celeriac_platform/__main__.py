@@ -32,18 +32,27 @@ def find_node() -> str:
     oldest = json.loads((ROOT / "package.json").read_bytes())["engines"][
         "node"
     ].removeprefix(">=")
-    node = shutil.which("node")
-    if node is None:
-        refuse(oldest, "there is no node on your PATH")
+    # Conda keeps node beside Python, in a folder that is on the PATH only after activation.
+    beside = shutil.which("node", path=Path(sys.executable).parent)
+    faults = []
+    for node in filter(None, (shutil.which("node"), beside)):
+        fault = find_fault(node, oldest)
+        if fault is None:
+            return node
+        faults.append(fault)
+    refuse(oldest, faults[0] if faults else "there is no node on your PATH")
+
+
+def find_fault(node: str, oldest: str) -> str | None:
     try:
         version = subprocess.check_output(
             [node, "--version"], stdin=subprocess.DEVNULL, text=True
         ).strip()
     except (OSError, subprocess.CalledProcessError):
-        refuse(oldest, f"{node} does not start")
+        return f"{node} does not start"
     if parse_version(version) < parse_version(oldest):
-        refuse(oldest, f"{node} is {version}")
-    return node
+        return f"{node} is {version}"
+    return None
 
 
 def parse_version(text: str) -> list[int]:
