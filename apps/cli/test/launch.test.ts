@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { utimesSync, writeFileSync } from 'node:fs'
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -93,6 +93,8 @@ test('compiled code is cached, unless others can write the cache or it is damage
   chmodSync(findCache(), 0o664)
   expect(await load()).toBe('new')
   expect(statSync(findCache()).mode & 0o022).toBe(0)
+  writeFileSync(findCache(), readFileSync(findCache(), 'latin1').replaceAll('new', 'bad'), 'latin1')
+  expect(await load()).toBe('new')
   writeFileSync(findCache(), 'damaged')
   expect(await load()).toBe('new')
 })

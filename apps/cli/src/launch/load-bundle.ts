@@ -3,12 +3,14 @@ import type * as Module from 'node:module'
 import { createRequire } from 'node:module'
 import type * as Path from 'node:path'
 import type * as Vm from 'node:vm'
+import type * as Zlib from 'node:zlib'
 
 // Importing a built-in module evaluates its lazy exports too, which takes longer than the rest of this file.
 const require = createRequire(import.meta.url)
 const fs = require('node:fs') as typeof Fs
 const path = require('node:path') as typeof Path
 const { Script } = require('node:vm') as typeof Vm
+const { crc32 } = require('node:zlib') as typeof Zlib
 
 /** `bundle.json`, as `scripts/bundle-cli.mjs` writes it. */
 interface Manifest {
@@ -17,6 +19,9 @@ interface Manifest {
   /** The bundle is stale if one of these files is newer than the manifest. An installed package has none of them. */
   readonly inputs: readonly string[]
 }
+
+/** A cache ends with its CRC-32, because V8 verifies none and crashes on damaged code. */
+const checksumBytes = 4
 
 /** A service may never exit by itself, and V8 drops code that has not run for a while. */
 const saveAfterMs = 15_000
@@ -104,7 +109,10 @@ function readCache(file: string, codeFile: string, scratch: Buffer | null): Buff
     descriptor = fs.openSync(file, 'r')
     const { uid, mode } = fs.fstatSync(descriptor)
     const hasTrustedOwner = uid === process.geteuid?.() || uid === fs.statSync(codeFile).uid
-    return hasTrustedOwner && (mode & 0o022) === 0 ? readWhole(descriptor, scratch) : undefined
+    if (!hasTrustedOwner || (mode & 0o022) !== 0) return undefined
+    const stored = readWhole(descriptor, scratch)
+    const code = stored.subarray(0, -checksumBytes)
+    return stored.readUInt32LE(code.length) === crc32(code) ? code : undefined
   } catch {
     return undefined
   } finally {
@@ -125,9 +133,9 @@ function writeCache(file: string, serialize: () => Buffer): void {
     // Open first, so that a read-only installation does not pay for serializing.
     const descriptor = fs.openSync(draft, 'wx', 0o644)
     try {
-      fs.writeFileSync(descriptor, serialize())
-      // V8 does not verify a checksum, so the file must be whole even after a power failure.
-      fs.fsyncSync(descriptor)
+      const [code, checksum] = [serialize(), Buffer.alloc(checksumBytes)]
+      checksum.writeUInt32LE(crc32(code))
+      for (const part of [code, checksum]) fs.writeFileSync(descriptor, part)
       fs.renameSync(draft, file)
     } finally {
       fs.closeSync(descriptor)
