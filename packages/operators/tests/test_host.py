@@ -155,3 +155,13 @@ def test_an_attempt_sees_what_it_was_granted_and_the_next_one_does_not(monkeypat
 
     assert seen({"grant": {"milli_cpu": 500, "gpus": ["1", "3"]}}) == ("1,3", 1, True)
     assert seen({}) == ("", processors, False)
+
+
+@pytest.mark.parametrize(
+    ("gpu", "grant", "codes"),
+    [(1, None, ["gpu_not_reserved"]), (1, {"milli_cpu": 0, "gpus": ["0"]}, []), (0, None, [])],
+)
+def test_an_operator_runs_with_a_warning_if_its_gpu_was_not_reserved(workspace, gpu, grant, codes):
+    table = workspace.table({"a": [1]})
+    result = workspace.run("algo_local_select_columns", {}, table, resources={"gpu": gpu}, grant=grant)
+    assert [warning["code"] for warning in result.raw.get("warnings", [])] == codes

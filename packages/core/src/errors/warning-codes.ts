@@ -77,6 +77,8 @@ export const warningCodes = {
   'Python operators': {
     frame_changed:
       'An input has other types or another index than the code may expect. Set `frames`, or convert the data as the message says.',
+    gpu_not_reserved:
+      'The operator asked for a GPU, but its worker declares no resources. Start a worker with `--gpus`.',
     unpinned_requirements: 'Requirements may resolve to other versions on another host. Pin them with `==`.',
     report_entry_left_out:
       'An input report lacks an entry that is too large or not plain data. Return it as a table, or convert it.',

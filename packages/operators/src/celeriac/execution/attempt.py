@@ -58,6 +58,12 @@ def _execute(
     if manifest.get("executor") == "local" and manifest.get("category") in ("preprocess", "feature"):
         stored = params.omit_defaults(manifest["params"], given) if algorithm.name == PYTHON_STEP else given
         ctx.outputs.task = {"algo_name": algorithm.name, "params": stored, "inputs": task.get("inputs") or {}}
+    if manifest.get("executor") == "local" and (task.get("resources") or {}).get("gpu") and not task.get("grant"):
+        ctx.warn(
+            "gpu_not_reserved",
+            "the operator asks for a GPU, but none was reserved, because its worker declares no resources. "
+            "Start a worker with --gpus, or set CELERIAC_WORKER_GROUPS so that the operator waits for one",
+        )
     for port in manifest["inputs"]:
         if port["required"] and not ctx.has_input(port["index"]):
             _check_absent_input(ctx, port)
