@@ -97,7 +97,10 @@ export class ControlClient {
     return this.revoke(taskIds, { ...options, terminate: true })
   }
 
-  /** `10/s`, `100/m`, `5/h`, or a number per second; 0 or null: no limit. Holds per worker. */
+  /**
+   * Sends Celery's `rate_limit` command, which each worker counts separately. It does not change a task's `rate`.
+   * `limit` is `10/s`, `100/m`, `5/h` or a number per second; 0 or null removes it.
+   */
   rateLimit(
     task: string,
     limit: string | number | null,

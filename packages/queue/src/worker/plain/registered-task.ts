@@ -25,7 +25,7 @@ export interface TaskOptions {
   readonly retryJitter?: boolean
   readonly softTimeLimit?: number | null
   readonly timeLimit?: number | null
-  /** `10/s`, `100/m`, `5/h`, or a number per second; per worker. */
+  /** For compatibility with Celery's `rate_limit`, which each worker counts separately. Use `rate` in new code. */
   readonly rateLimit?: string | number | null
   readonly ignoreResult?: boolean
   /** Store failures even so. @default false */
