@@ -18,7 +18,7 @@ dag:
       algo_name: split
       params: { test: 0.2, stratify: category }
     train:
-      algo_name: multiclass_logistic_regression
+      algo_name: logistic_regression
       params: { target: category, max_iter: 300 }
     predict:
       algo_name: predict
