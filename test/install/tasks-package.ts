@@ -8,6 +8,18 @@ import { expect, onTestFinished } from 'vitest'
 import { root } from '../support/processes.ts'
 import type { Projects } from './project.ts'
 
+/** The process must exit although a delayed call still waits. */
+const alone = `
+import { Celeriac } from 'celeriac'
+import { z } from 'zod'
+const app = new Celeriac({ broker: 'memory://' })
+const task = app.task('task', z.tuple([]), () => 'done', { concurrency: { max: 1 } })
+await app.worker()
+await task.applyAsync({ countdown: 3600 })
+console.log(await (await task.delay()).get())
+await app.stop()
+`
+
 const command = 'node_modules/.bin/celeriac'
 
 const tasks = `
@@ -64,6 +76,11 @@ export async function checkTasksPackage(projects: Projects, project: string): Pr
   const { stdout } = await projects.run(project, 'du', ['-sk', 'node_modules'])
   expect(Number.parseInt(stdout) * 1_024).toBeLessThan(20_000_000)
   await checkCommonJs(projects, project)
+  await writeFile(join(project, 'alone.mjs'), alone)
+  expect(await projects.run(project, process.execPath, ['alone.mjs'])).toMatchObject({
+    stdout: 'done\n',
+    stderr: expect.stringContaining('nothing survives this process'),
+  })
   await expect(projects.run(project, command, ['standalone'])).rejects.toThrow('install the full package')
 
   await mkdir(join(project, 'node_modules', '@types'), { recursive: true })
