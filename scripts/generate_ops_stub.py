@@ -52,9 +52,7 @@ def write_stub() -> str:
 
     methods = []
     for name, manifest in sorted(load_manifests().items()):
-        # A hidden trainer still works, so programs that name it must still type-check.
-        is_internal = manifest.get("hidden") and manifest["category"] != "train"
-        if is_internal or not registry.is_builtin(manifest["algo_name"]):
+        if manifest.get("hidden") or not registry.is_builtin(manifest["algo_name"]):
             continue
         specs, arguments = list_params(manifest), ["self"]
         parameters = list(describe_signature(manifest).parameters.values())

@@ -47,7 +47,7 @@ def describe_package():
         lines += describe(name, pkgutil.resolve_name(name))
     for name, path in RECEIVED.items():
         lines += describe_members(name, pkgutil.resolve_name(path))
-    for name in filter(is_public, [*dir(celeriac.ops), "multiclass_logistic_regression"]):
+    for name in filter(is_public, dir(celeriac.ops)):
         lines += describe_call(f"celeriac.ops.{name}", getattr(celeriac.ops, name))
     return sorted({f"python {line}" for line in lines})
 

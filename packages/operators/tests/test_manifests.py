@@ -52,10 +52,10 @@ def test_released_algorithms_stay_listed() -> None:
     listed = {manifest["algo_name"] for manifest in registry.manifests()}
     both = "read_file split_data model_2c_l model_gbdt model_predict model_2c_eval model_deploy standardize"
     both += " fill_missing select_columns kmeans cluster_eval label_encode one_hot"
-    both += " model_forest regression_eval model_mc_eval model_eval"
+    both += " model_forest model_mc_l regression_eval model_mc_eval model_eval"
     wanted = {
         "local": f"{both} pass_through model_linear model_batch_predict",
-        "dc": f"{both} model_mc_l read_jdbc filter cast join sql describe python",
+        "dc": f"{both} read_jdbc filter cast join sql describe python",
     }
     assert listed >= {f"algo_{executor}_{name}" for executor, names in wanted.items() for name in names.split()}
 

@@ -100,7 +100,8 @@ export function findEntries(
   const needsCluster = (entry: PaletteEntry): number =>
     Number(entry.kind === 'algorithm' && isOnSpark(entry.manifest))
   const all = [...algorithms.values()]
-    .filter(({ hidden, algo_name: name }) => !hidden && !Object.values(flowAlgorithms).includes(name))
+    .filter(({ hidden, palette }) => !hidden && !palette?.hidden)
+    .filter(({ algo_name: name }) => !Object.values(flowAlgorithms).includes(name))
     .map((manifest): PaletteEntry => ({ kind: 'algorithm', manifest }))
   // Who types `reports.tell` means the task of this name.
   const typed = /^[\w-]+(\.[\w-]+)+$/.test(search.trim()) ? search.trim() : null

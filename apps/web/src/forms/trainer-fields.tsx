@@ -31,7 +31,10 @@ export function TrainerSelect({ names, value, onChange }: ValueInputProps) {
   const chosen = catalog.get(textIn(value) ?? '')
   const choices = catalog
     .all()
-    .filter((manifest) => manifest === chosen || (isTrainer(manifest) && !manifest.hidden))
+    .filter(
+      (manifest) =>
+        manifest === chosen || (isTrainer(manifest) && !manifest.hidden && !manifest.palette?.hidden),
+    )
     .map((manifest) => ({
       value: manifest === chosen ? showValue(value) : catalog.plainName(manifest.algo_name),
       label: nameOf(manifest),

@@ -16,6 +16,7 @@ test.each(['behead', '掐头'])('the palette finds it by the word %s, unless it 
   const find = ({ manifest }) =>
     findEntries(new ManifestIndex([...catalog.all(), manifest]), { search }).map(idOfEntry)
   expect([load(), load({ hidden: true })].map(find)).toEqual([['algo_local_trim'], []])
+  expect(find(load({ palette: { words: [search], hidden: true } }))).toEqual([])
 })
 
 test.each([

@@ -85,8 +85,10 @@ export const manifestSchema = z.strictObject({
   hidden: z.boolean().default(false),
   /** What it does to a table. `docs/guide/extending.md` defines each trait. */
   traits: z.array(trait).optional(),
-  /** Its icon in the console, and further words that find it there. */
-  palette: z.strictObject({ icon: text.optional(), words: z.array(text).optional() }).optional(),
+  /** Its icon in the console, and further words that find it there. With `hidden`, only the console leaves it out. */
+  palette: z
+    .strictObject({ icon: text.optional(), words: z.array(text).optional(), hidden: z.boolean().optional() })
+    .optional(),
   inputs: z.array(inputPort).refine(isNumberedFromZero, numbering),
   outputs: z.array(outputPort).refine(isNumberedFromZero, numbering),
   /** JSON Schema (draft 2020-12) of the parameters. */

@@ -14,7 +14,7 @@ export function AlgorithmCard({ choice, change, faults, dataset, manifest }: Col
   const nameOf = useAlgorithmName()
   // The steps around the trainer are local ones. Training on Spark is put together in the editor.
   const trainers = [...algorithms.values()]
-    .filter(({ category, hidden }) => category === 'train' && !hidden)
+    .filter(({ category, hidden, palette }) => category === 'train' && !hidden && !palette?.hidden)
     .filter((each) => !isOnSpark(each))
   const supervised = isSupervised(manifest)
   const features = chosenFeatures(choice, dataset.columns, supervised)
