@@ -4,7 +4,7 @@ import { Problems } from './problems.ts'
 import { checkColumns, type InvocationRows } from './invocation-rows.ts'
 
 /** What pandas reads as a missing value, where it cannot be a value itself. */
-const missing = new Set(['', 'NaN', 'nan', 'NA', 'N/A', 'null', 'NULL', 'None'])
+const missing = new Set(['', 'NaN', 'nan', 'NA', 'N/A', '#N/A', 'null', 'NULL', 'None'])
 const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i
 
 /**

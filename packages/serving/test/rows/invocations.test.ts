@@ -95,7 +95,7 @@ const signature = modelSignatureSchema.parse({
 })
 
 test('cells of CSV get the types of the model; what does not fit stays text', () => {
-  const text = '\ufeffjob,age,is_new,other\r\n"a, b",1.5e1,TRUE,x\r\n"",NaN,,\r\nNaN,x1,maybe,\r\n'
+  const text = '\ufeffjob,age,is_new,other\r\n"a, b",1.5e1,TRUE,x\r\n"",NaN,#N/A,\r\nNaN,x1,maybe,\r\n'
   expect(csvRows(text, signature)).toEqual({
     columns: ['job', 'age', 'is_new', 'other'],
     rows: [
