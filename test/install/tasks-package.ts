@@ -12,7 +12,7 @@ import type { Projects } from './project.ts'
 const alone = `
 import { Celeriac } from 'celeriac'
 import { z } from 'zod'
-const app = new Celeriac({ broker: 'memory://' })
+export const app = new Celeriac({ broker: 'memory://' })
 const task = app.task('task', z.tuple([]), () => 'done', { concurrency: { max: 1 } })
 await app.worker()
 await task.applyAsync({ countdown: 3600 })
@@ -81,6 +81,10 @@ export async function checkTasksPackage(projects: Projects, project: string): Pr
     stdout: 'done\n',
     stderr: expect.stringContaining('nothing survives this process'),
   })
+  await writeFile(join(project, 'running.mjs'), alone.replace('await app.stop()', ''))
+  await expect(projects.run(project, command, ['worker', '--import', './running.mjs'])).rejects.toThrow(
+    'no other process can reach',
+  )
   await expect(projects.run(project, command, ['standalone'])).rejects.toThrow('install the full package')
 
   await mkdir(join(project, 'node_modules', '@types'), { recursive: true })

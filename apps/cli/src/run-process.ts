@@ -1,4 +1,5 @@
 import { processEnv } from './config.ts'
+import { exitCodes } from './exit-codes.ts'
 import { processIo } from './io.ts'
 import { runCommandLine, type BuildProgram, type Interrupt } from './program.ts'
 
@@ -17,5 +18,10 @@ function processInterrupt(): Interrupt {
 }
 
 /** Runs the command line of this process and returns its exit code. */
-export const runProcess = (build?: BuildProgram): Promise<number> =>
-  runCommandLine(process.argv.slice(2), { io: processIo(processEnv()), interrupt: processInterrupt() }, build)
+export async function runProcess(build?: BuildProgram): Promise<number> {
+  const context = { io: processIo(processEnv()), interrupt: processInterrupt() }
+  const code = await runCommandLine(process.argv.slice(2), context, build)
+  // A task module that was refused may have left timers or connections, which would keep the process alive.
+  if (code === exitCodes.config.code) setTimeout(() => process.exit(code), 1_000).unref()
+  return code
+}
