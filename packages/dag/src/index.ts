@@ -54,6 +54,7 @@ export type {
   YamlSequence,
 } from './document/yaml/yaml-tree.ts'
 export { type AlgorithmCatalog, createAlgorithmCatalog, namesLike } from './manifest/algorithm-catalog.ts'
+export { suggestAlgorithm } from './manifest/suggest-algorithm.ts'
 export {
   checkManifest,
   type ManifestCheck,

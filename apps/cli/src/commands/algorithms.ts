@@ -42,9 +42,9 @@ export const algorithmCommands: AddCommands = (program, { io }) => {
         return
       }
       const manifest = catalog.get(name)
-      const { namesLike, nearestName, spellManifest } = await import('@celeriac/dag')
+      const { namesLike, nearestName, spellManifest, suggestAlgorithm } = await import('@celeriac/dag')
       if (manifest === undefined) {
-        const near = nearestName(name, namesLike(name, catalog))
+        const near = suggestAlgorithm(name, catalog) ?? nearestName(name, namesLike(name, catalog))
         throw new CliFault('notFound', `there is no algorithm ${name}`, {
           hint: near === undefined ? 'celeriac algorithms lists them' : `did you mean ${near}?`,
         })

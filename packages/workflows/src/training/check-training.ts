@@ -1,7 +1,7 @@
 /** A training request against what is installed and what the data set has. Pure; finds all problems at once. */
 import { findIndexColumns, type ProblemView, type TrainBody } from '@celeriac/contracts'
 import type { DatasetColumn, JsonObject } from '@celeriac/core'
-import type { AlgorithmCatalog, AlgorithmManifest } from '@celeriac/dag'
+import { suggestAlgorithm, type AlgorithmCatalog, type AlgorithmManifest } from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
 import { isNumeric } from './column-kinds.ts'
 import { checkHoldOutTypes, readHoldOut, type HoldOut } from './hold-out.ts'
@@ -100,7 +100,10 @@ function findTrainer(name: string, algorithms: AlgorithmCatalog, report: Report)
     .map(({ algo_name: trainer }) => trainer)
   const names = name.startsWith('algo_') ? fullNames : fullNames.map((full) => algorithms.plainName(full))
   // `forest` means `algo_local_model_forest`.
-  const near = names[fullNames.indexOf(`algo_local_model_${name}`)] ?? nearestName(name, names)
+  const near =
+    names[fullNames.indexOf(`algo_local_model_${name}`)] ??
+    suggestAlgorithm(name, algorithms, trainers) ??
+    nearestName(name, names)
   const hint = near === undefined ? `trainers are ${names.join(', ')}` : `did you mean ${near}?`
   if (manifest === undefined)
     report('unknown_algorithm', 'algorithm', `there is no algorithm ${JSON.stringify(name)}; ${hint}`, near)

@@ -140,6 +140,9 @@ describe('all problems are told at once', () => {
       ['unknown_column', 'target', 'default'],
       ['unknown_column', 'features.1', 'income'],
     ])
+    expect(problemsOf({ algorithm: 'RandomForestClassifier', target: 'default' })).toEqual([
+      ['unknown_algorithm', 'algorithm', 'random_forest'],
+    ])
     expect(problemsOf({ algorithm: 'algo_local_model_gbtd', target: 'default' })).toEqual([
       ['unknown_algorithm', 'algorithm', 'algo_local_model_gbdt'],
     ])

@@ -2,6 +2,7 @@
 import { isMapping, type JsonObject } from '@celeriac/core'
 import { namesLike } from '../../manifest/algorithm-catalog.ts'
 import type { AlgorithmManifest } from '../../manifest/manifest.ts'
+import { suggestAlgorithm } from '../../manifest/suggest-algorithm.ts'
 import { manifestForOperator, pythonStepAlgorithm } from '../../steps/python-step.ts'
 import { findReferenceFault } from '../../steps/step-connections.ts'
 import { withSchemaDefaults } from '../../steps/step-schema.ts'
@@ -151,6 +152,9 @@ function readAlgoName(details: YamlMapping, path: DocumentPath, problems: Proble
   return null
 }
 
+/** The approximate cost of a search by meaning, in comparisons. */
+const wordsPerAlgorithm = 10
+
 function findAlgorithm(
   algoName: string,
   path: DocumentPath,
@@ -159,7 +163,11 @@ function findAlgorithm(
 ): AlgorithmManifest | null {
   const manifest = context.algorithms.get(algoName)
   if (manifest !== undefined) return manifest
-  const suggestion = problems.nearest(algoName, namesLike(algoName, context.algorithms))
+  const names = namesLike(algoName, context.algorithms)
+  const suggestion =
+    (problems.tryCompare(names.length * wordsPerAlgorithm)
+      ? suggestAlgorithm(algoName, context.algorithms)
+      : undefined) ?? problems.nearest(algoName, names)
   const hint = suggestion === undefined ? '`celeriac algorithms` lists them' : `did you mean ${suggestion}?`
   const message = `there is no algorithm ${show(algoName)}; ${hint}`
   problems.add({ code: 'unknown_algorithm', message, path: [...path, 'algo_name'], suggestion })

@@ -95,8 +95,14 @@ export class ProblemList {
 
   /** The nearest candidate, as long as this document's budget for comparisons lasts. */
   nearest(name: string, candidates: ReadonlySet<string> | readonly string[]): string | undefined {
-    this.#comparisons += 'size' in candidates ? candidates.size : candidates.length
-    return this.#comparisons > comparisonBudget ? undefined : nearestName(name, candidates)
+    const count = 'size' in candidates ? candidates.size : candidates.length
+    return this.tryCompare(count) ? nearestName(name, candidates) : undefined
+  }
+
+  /** Charges comparisons to this document's budget. Returns false once it is used up. */
+  tryCompare(count: number): boolean {
+    this.#comparisons += count
+    return this.#comparisons <= comparisonBudget
   }
 
   /** All problems in the order of the source; errors first where there are too many. */
