@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -54,7 +54,7 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
         }`
       : codeOf(cause) === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX'
         ? `${messageOf(cause)}; compile it, or install tsx and set NODE_OPTIONS="--import tsx"`
-        : messageOf(cause)
+        : (explainMissingModule(name, cause) ?? messageOf(cause))
     // Invalid options of the application are listed only there.
     const problems = isAppError(cause) ? cause.details['problems'] : undefined
     throw new AppError('CONFIG_INVALID', 'the task module cannot be loaded', {
@@ -62,6 +62,18 @@ async function load(name: string): Promise<Readonly<Record<string, unknown>>> {
       cause,
     })
   }
+}
+
+/** Node's own message names a file of Celeriac as the importer. Returns null if one of the module's imports is missing. */
+function explainMissingModule(name: string, cause: unknown): string | null {
+  const isFolder = codeOf(cause) === 'ERR_UNSUPPORTED_DIR_IMPORT'
+  if (!isFolder && codeOf(cause) !== 'ERR_MODULE_NOT_FOUND') return null
+  const subjects = [name, name.split('/')[0], path.resolve(name)]
+  if (existsSync(name) && statSync(name).isFile()) return null
+  if (!subjects.some((subject) => messageOf(cause).includes(`'${subject}'`))) return null
+  const file = ['.mjs', '.js', '.ts', '.mts', '.cjs'].map((extension) => name + extension).find(existsSync)
+  const reason = isFolder ? `${name} is a folder` : `there is no file or package ${name}`
+  return file === undefined ? reason : `${reason}; did you mean ${file}?`
 }
 
 const codeOf = (error: unknown): unknown =>
