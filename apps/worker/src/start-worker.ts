@@ -180,7 +180,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       throw error
     }
   }
-  logger.info({ worker: nodeName, url: server?.url, versions: pool?.versions }, 'worker is ready')
+  const tasks = plain?.app.tasks.names().filter((name) => !name.startsWith('celery.'))
+  logger.info({ worker: nodeName, tasks, url: server?.url, versions: pool?.versions }, 'worker is ready')
   return { nodeName, url: server?.url ?? null, stop: () => end('stop'), abort: () => end('abort') }
 }
 
