@@ -57,3 +57,19 @@ test('queues says that it leaves out those of a task broker', async () => {
   expect(await runWith({ task_broker: 'ok' }, 'queues')).toContain('task broker are not listed')
   expect(await runWith({}, 'queues')).not.toContain('task broker')
 })
+
+test('queues lists those of tasks first, and leaves out empty ones of the engine beside a task broker', async () => {
+  const items = [
+    { queue: 'idle', messages: 0, consumers: 1 },
+    { queue: 'busy', messages: 2, consumers: 1 },
+    { queue: 'mail', messages: 0, consumers: 1, broker: 'tasks', use: 'tasks' },
+  ]
+  const brokers = ['engine', 'tasks'].map((broker) => ({ broker, kind: 'rabbitmq', reachable: true }))
+  const server = await stubServer(() => ({ body: { items, brokers, complete: true } }))
+  onTestFinished(() => server.close())
+  const list = async (...flags: string[]) =>
+    (await server.run('queues', ...flags)).out.match(/idle|busy|mail/g)
+  expect(await list()).toEqual(['mail', 'busy'])
+  expect(await list('--all')).toEqual(['mail', 'idle', 'busy'])
+  expect(await list('--json')).toEqual(['idle', 'busy', 'mail'])
+})

@@ -11,6 +11,9 @@ import { renderTable } from '../output/table.ts'
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
   paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
 
+const isNotable = ({ use, messages, warning }: QueueView): boolean =>
+  use === 'tasks' || messages > 0 || warning !== null
+
 function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView): Iterable<string> {
   for (const { queue, warning } of items) {
     const advice = `start a worker with -Q ${queue}`
@@ -55,10 +58,12 @@ export const fleetCommands: AddCommands = (program, { io }) => {
   defineClientCommand(program, 'queues', { group: 'Fleet', json: 'queueList' })
     .description('show depth and consumers of the queues that workers, DAGs, schedules and calls name')
     .examples('celeriac queues --json')
-    .action(async (flags: RemoteFlags) => {
+    .option('--all', 'list the empty queues of the DAG engine even if tasks have their own broker')
+    .action(async (flags: RemoteFlags & { readonly all?: boolean }) => {
       const client = await connect(flags)
       const list = await client.listQueues()
       const { brokers } = list
+      const shown = brokers.length > 1 && flags.all !== true ? list.items.filter(isNotable) : list.items
       const table = renderTable<QueueView>(
         [
           { title: 'queue', value: (depth) => depth.queue },
@@ -66,11 +71,13 @@ export const fleetCommands: AddCommands = (program, { io }) => {
           { title: 'messages', align: 'right', value: (depth) => String(depth.messages) },
           { title: 'consumers', align: 'right', value: (depth) => String(depth.consumers) },
         ],
-        list.items,
+        shown.toSorted((a, b) => Number(b.use === 'tasks') - Number(a.use === 'tasks')),
         io,
       )
       printResult(io, flags, list, () => table)
       if (flags.json === true) return
+      const omitted = list.items.length - shown.length
+      if (omitted > 0) io.err(`empty queues of the DAG engine: ${omitted}; --all lists them`)
       // An older scheduler lists the engine's queues only, and says nothing about its brokers.
       if (brokers.length > 0) for (const warning of queueWarnings(list)) io.err(legible(warning))
       else if ((await readTaskBrokerState(client)) !== null)
