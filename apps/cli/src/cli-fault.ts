@@ -54,11 +54,29 @@ export function toFault(thrown: unknown): CliFault {
   if (thrown instanceof CliFault) return thrown
   if (thrown instanceof ApiError) return faultOfApiError(thrown)
   if (isAppError(thrown)) return faultOfAppError(thrown)
-  const { code, path } = thrown as { code?: unknown; path?: unknown }
-  if (code === 'ENOENT') return new CliFault('notFound', `no such file: ${String(path)}`, { cause: thrown })
-  if (code === 'EACCES' || code === 'EISDIR')
-    return new CliFault('usage', `cannot read ${String(path)} (${code})`, { cause: thrown })
-  return new CliFault('internal', messageOf(thrown), { cause: thrown })
+  return faultOfFileError(thrown) ?? new CliFault('internal', messageOf(thrown), { cause: thrown })
+}
+
+/** Errors of the file system that the user can fix. */
+const fileErrors: Readonly<Partial<Record<string, readonly [ExitReason, string]>>> = {
+  EACCES: ['usage', 'permission denied'],
+  EPERM: ['usage', 'permission denied'],
+  EISDIR: ['usage', 'it is a folder'],
+  ENOTDIR: ['usage', 'the path has a file where a folder is expected'],
+  EEXIST: ['usage', 'it already exists'],
+  ELOOP: ['usage', 'its symbolic links form a loop'],
+  ENAMETOOLONG: ['usage', 'the name is too long'],
+  EROFS: ['usage', 'the file system is read-only'],
+  ENOSPC: ['runFailed', 'the disk is full'],
+}
+
+function faultOfFileError(cause: unknown): CliFault | null {
+  const { code = '', path = 'a file' } = (cause ?? {}) as NodeJS.ErrnoException
+  if (code === 'ENOENT') return new CliFault('notFound', `no such file: ${path}`, { cause })
+  const known = fileErrors[code]
+  if (known === undefined) return null
+  const [reason, text] = known
+  return new CliFault(reason, `cannot use ${path}: ${text} (${code})`, { cause })
 }
 
 function faultOfApiError({ status, body, code: ownCode, message, cause }: ApiError): CliFault {

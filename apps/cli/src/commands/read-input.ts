@@ -1,11 +1,15 @@
 import { decodeExact, parseExact } from '@celeriac/core'
 import { isUtf8 } from 'node:buffer'
 import { readFile } from 'node:fs/promises'
+import { requireReadableFile } from '../check-paths.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
 
 /** The bytes of a file; `-` is standard input. */
 export async function readInputBytes(file: string): Promise<Buffer> {
-  if (file !== '-') return readFile(file)
+  if (file !== '-') {
+    await requireReadableFile(file)
+    return readFile(file)
+  }
   const chunks: Buffer[] = []
   for await (const chunk of process.stdin as AsyncIterable<Buffer>) chunks.push(chunk)
   return Buffer.concat(chunks)
