@@ -37,7 +37,7 @@ export async function cliPage({
   return `# Command line
 
 ${note}
-\`celeriac <command> --help\` shows the same information. Results go to standard output, and everything else to standard error.
+\`celeriac <command> --help\` shows the common options, and \`--help-all\` all of them. Results go to standard output, and everything else to standard error.
 Use [\`--json\`](json-output.md) in scripts. A flag takes precedence over the environment, then the \`--config\` file, then the
 [default](configuration.md). \`NO_COLOR\` is respected, and live screens appear only on a terminal.
 
@@ -59,12 +59,14 @@ function commandText(name, command, { commandHelp, defaultText, jsonOutputs }) {
     `\`${argument.required ? `<${argument.name()}>` : `[${argument.name()}]`}\``,
     argument.description,
   ])
-  const options = command.options.map((option) => [
-    `\`${option.flags}\``,
-    environmentOf(option),
-    defaultOf(option, defaultText),
-    meaningOf(option),
-  ])
+  const options = command.options
+    .filter(({ long }) => long !== '--help-all')
+    .map((option) => [
+      `\`${option.flags}\``,
+      environmentOf(option),
+      defaultOf(option, defaultText),
+      meaningOf(option),
+    ])
   const shapes = Object.keys(jsonOutputs).filter(
     (key) => key === name || key.startsWith(`${name} -`) || key.startsWith(`${name} <`),
   )

@@ -1,12 +1,13 @@
 import type { ConfigSchema } from '@celeriac/runtime/config'
-import { Command } from 'commander'
+import { Command, type ErrorOptions } from 'commander'
+import { formatHelp, suggestByMeaning, type HelpTraits } from './command-help.ts'
 import { clientConfigSchema } from './config.ts'
 import type { SchemaName } from './json-output.ts'
 import { SettingOption } from './setting-options.ts'
 
 export interface CommandTraits {
-  /** The heading in `celeriac --help`. A subcommand is in the group of its parent. */
-  readonly group?: 'Services' | 'Runs' | 'Data and models' | 'Fleet' | 'Accounts' | 'Tasks'
+  /** The heading in `celeriac --help-all`. A subcommand is in the group of its parent. */
+  readonly group?: 'Services' | 'Runs' | 'Data and models' | 'Fleet' | 'Accounts' | 'Tasks' | 'Maintenance'
   /** The schema of the document that `--json` prints. It is given by name, so that the command does not load it. */
   readonly json?: SchemaName
   /** The schema of each line, if `--json` prints JSON lines. */
@@ -19,6 +20,42 @@ export class CliCommand extends Command {
   exampleLines: readonly string[] = []
   jsonNoteText: string | undefined
   readonly jsonVariants: { trigger: string; schema: SchemaName; note: string | undefined }[] = []
+  readonly helpTraits: HelpTraits = {}
+  showsFullHelp = false
+
+  constructor(name: string) {
+    super(name)
+    this.option('--help-all', 'show the full help').on('option:help-all', () => {
+      this.showsFullHelp = true
+      this.help()
+    })
+  }
+
+  /** Lists the command in `celeriac --help`, which has room for about ten. */
+  firstScreen(position: number, summary: string): this {
+    this.helpTraits.firstScreen = { position, summary }
+    return this
+  }
+
+  /** Limits `--help` to these options, the required ones and those in the examples. `--help-all` has the rest. */
+  commonOptions(...flags: readonly string[]): this {
+    this.helpTraits.commonFlags = flags
+    return this
+  }
+
+  /** Names that other tools use for this command. They are not accepted, but the error suggests this command. */
+  synonyms(...names: readonly string[]): this {
+    this.helpTraits.synonyms = names
+    return this
+  }
+
+  override helpInformation(): string {
+    return formatHelp(this, this.showsFullHelp)
+  }
+
+  override error(message: string, options?: ErrorOptions): never {
+    return super.error(suggestByMeaning(this, message), options)
+  }
 
   /** Command lines that work as they stand, once their ids and files exist. */
   examples(...lines: readonly string[]): this {

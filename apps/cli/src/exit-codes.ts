@@ -44,7 +44,7 @@ const reasonByPrefix: readonly (readonly [prefix: string, reason: ExitReason])[]
 export const exitReasonOf = (code: ErrorCode): ExitReason =>
   reasonByPrefix.find(([prefix]) => code.startsWith(prefix))?.[1] ?? 'internal'
 
-/** The table that ends `celeriac --help`. */
+/** The table that ends `celeriac --help-all`. */
 export const exitCodeHelp = (): string =>
   [
     'Exit codes:',

@@ -1,8 +1,10 @@
 import { ApiError } from '@celeriac/client'
-import { Command, CommanderError } from 'commander'
+import { CommanderError, type Command } from 'commander'
+import { checkPathOptions } from './check-paths.ts'
 import type { AddCommands, Cli } from './cli.ts'
 import { CliFault, toFault } from './cli-fault.ts'
 import { clientCommands, findClientCommands } from './client-commands.ts'
+import { CliCommand } from './define-command.ts'
 import { exitCodeHelp, exitCodes, type ExitReason } from './exit-codes.ts'
 import type { Io } from './io.ts'
 import { legibleIo } from './output/legible.ts'
@@ -82,14 +84,26 @@ const loadGroups = (groups: typeof clientCommands): Promise<AddCommands[]> =>
 export const isThere = ({ commands }: Command, name: string | undefined): boolean =>
   commands.some((command) => command.name() === name)
 
-export function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
-  const program = new Command('celeriac')
+const firstSteps: readonly string[] = [
+  'celeriac train members.csv --target renewed --deploy renew',
+  'celeriac predict renew --file new.csv',
+]
+const moreHelp = 'celeriac <command> --help shows options and examples'
+
+export function assemble(cli: Cli, commands: readonly AddCommands[], example = firstSteps): Command {
+  const program: CliCommand = new CliCommand('celeriac')
     .description('Distributed task queue and DAG engine for machine-learning pipelines')
     .version(cliVersion)
     // Else `predict --version 3` would print the version of the program.
     .enablePositionalOptions()
     .helpCommand(true)
-    .addHelpText('after', `\n${exitCodeHelp()}\n\nceleriac <command> --help shows options and examples`)
+    .examples(...example)
+    .addHelpText('after', () =>
+      program.showsFullHelp
+        ? `\n${exitCodeHelp()}\n\n${moreHelp}`
+        : `\n${moreHelp}\nceleriac --help-all lists all ${program.commands.length} commands and the exit codes`,
+    )
+    .hook('preAction', (_program, command) => checkPathOptions(command))
   for (const add of commands) add(program, cli)
   prepare(program, cli.io)
   return program
@@ -98,7 +112,7 @@ export function assemble(cli: Cli, commands: readonly AddCommands[]): Command {
 /** Commander gives these on to subcommands that exist at the time only, so they are set at the end, on all. */
 function prepare(command: Command, io: Io, path = command.name()): void {
   const what = command.commands.length > 0 ? 'lists the commands' : 'shows options and examples'
-  command.showHelpAfterError(`(${path} --help ${what})`)
+  command.showHelpAfterError(`(${path} ${command.parent === null ? '--help-all' : '--help'} ${what})`)
   command.exitOverride().configureOutput({
     writeOut: (text) => io.out(text.trimEnd()),
     writeErr: (text) => io.err(text.trimEnd()),

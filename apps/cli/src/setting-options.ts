@@ -1,8 +1,9 @@
 import { flagOf, type Setting } from '@celeriac/runtime/config'
 import { Option } from 'commander'
 
-/** Short forms that users of Celery have in their fingers. */
+/** Short forms that users of Celery and of other servers have in their fingers. */
 const shortFlags: Readonly<Record<string, string>> = {
+  httpPort: '--port',
   queues: '-Q',
   concurrency: '-c',
   pool: '-P',

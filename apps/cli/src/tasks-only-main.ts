@@ -3,12 +3,21 @@ import { usageFault } from './cli-fault.ts'
 import { migrateCommand } from './commands/migrate.ts'
 import { taskCommands } from './commands/tasks.ts'
 import { workerCommand } from './commands/worker.ts'
+import { CliCommand } from './define-command.ts'
 import { assemble, isThere, type BuildProgram } from './program.ts'
 import { runProcess } from './run-process.ts'
 import { cliVersion } from './version.ts'
 
 const buildProgram: BuildProgram = async (cli, [name = 'help']) => {
-  const program = assemble(cli, [workerCommand, migrateCommand, taskCommands])
+  const program = assemble(
+    cli,
+    [workerCommand, migrateCommand, taskCommands],
+    ['celeriac worker --import ./tasks.mjs'],
+  )
+  // The few commands fit on the first screen. `partitions` concerns only the DAG engine.
+  for (const [position, command] of program.commands.entries())
+    if (command instanceof CliCommand && command.name() !== 'partitions')
+      command.firstScreen(position, command.helpTraits.firstScreen?.summary ?? command.description())
   if (name === 'help' || name.startsWith('-') || isThere(program, name)) return program
   throw usageFault(
     `the tasks-only package has no command '${name}'; see celeriac --help, ` +

@@ -11,8 +11,9 @@ const completed = (script: string, ...words: string[]): string[] => {
 test('bash completes commands at every depth, their options, and the values of options that have few', async () => {
   const { out } = await runCli('completion', 'bash')
   expect(completed(out, 'da')).toEqual(['dags', 'datasets'])
-  expect(completed(out, 'models', 'alias', '')).toEqual(['set', 'remove', '--help'])
+  expect(completed(out, 'models', 'alias', '')).toEqual(['set', 'remove', '--help-all', '--help'])
   expect(completed(out, 'runs', '--state', 'c')).toEqual(['cancelling', 'cancelled'])
+  expect(completed(out, 'standalone', '--oidc-is')).toEqual(['--oidc-issuer'])
   expect(completed(out, 'runs', '--json', '--li')).toEqual(['--limit'])
 })
 
@@ -20,6 +21,6 @@ test('the other shells get the same words', async () => {
   const { out: zsh } = await runCli('completion', 'zsh')
   expect(zsh).toContain('bashcompinit')
   const { out: fish } = await runCli('completion', 'fish')
-  expect(fish).toMatch(/case 'celeriac models alias'\n +printf '%s\\n' set remove --help/)
+  expect(fish).toMatch(/case 'celeriac models alias'\n +printf '%s\\n' set remove --help-all --help/)
   expect((await runCli('completion', 'tcsh')).code).toBe(2)
 })

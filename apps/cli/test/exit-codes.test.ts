@@ -11,7 +11,7 @@ test('every error code has an exit code, and only internal ones count as defects
 test('exit codes are unique, and all of them are in the help', async () => {
   const codes = Object.values(exitCodes).map(({ code }) => code)
   expect(new Set(codes).size).toBe(codes.length)
-  const { code, out } = await runCli('--help')
+  const { code, out } = await runCli('--help-all')
   expect(code).toBe(0)
   for (const { code: number, meaning } of Object.values(exitCodes))
     expect(out).toMatch(

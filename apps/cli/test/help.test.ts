@@ -68,13 +68,36 @@ test('the name of a schema means only one schema', () => {
   expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([])
 })
 
-test('without a command the help is shown, in groups, within the width of the terminal', async () => {
+test('the first screen has about ten commands and one example, and fits a small terminal', async () => {
   const { code, err } = await runCli()
   expect(code).toBe(2)
+  const lines = err.split('\n')
+  expect(lines.length).toBeLessThanOrEqual(40)
+  for (const line of lines) expect(line.length).toBeLessThanOrEqual(80)
+  expect(err.match(/(?<=^ {2})[a-z]+(?= {2})/gm)?.join(' ')).toBe(
+    'train predict demo init run runs standalone console worker call',
+  )
+  expect(err).toMatch(/celeriac train members\.csv .*\n +celeriac predict renew --file/)
+  for (const word of ['--help', 'help']) expect((await runCli(word)).out).toBe(err)
+})
+
+test('--help-all lists every command, in groups, within the width of the terminal', async () => {
+  const { code, out } = await runCli('--help-all')
+  expect(code).toBe(0)
   for (const text of ['Services:', 'Runs:', 'Data and models:', 'Fleet:', 'Tasks:', 'Exit codes:'])
-    expect(err).toContain(text)
-  for (const line of err.split('\n')) expect(line.length).toBeLessThanOrEqual(100)
-  expect((await runCli('--help')).out).toBe((await runCli('help')).out)
+    expect(out).toContain(text)
+  for (const command of program.commands) expect(out).toMatch(new RegExp(`^  ${command.name()}[ |]`, 'm'))
+  for (const line of out.split('\n')) expect(line.length).toBeLessThanOrEqual(100)
+})
+
+test.each([...all])('%s has few options in --help, and --help-all adds the rest', async (name, command) => {
+  const listOptions = async (flag: string) =>
+    (await runCli(...name.split(' '), flag)).out.match(/(?<=^ {2})-\S+( \S+)*/gm) ?? []
+  const [common, full] = [await listOptions('--help'), await listOptions('--help-all')]
+  expect(common.length, 'declare its commonOptions').toBeLessThanOrEqual(16)
+  expect(full.slice(0, common.length)).toEqual(common)
+  for (const { flags, hidden } of command.options) if (!hidden) expect(full).toContain(flags)
+  for (const flag of command.helpTraits.commonFlags ?? []) expect(common.join(' ').split(' ')).toContain(flag)
 })
 
 test('the help of a command ends with its examples', async () => {
@@ -83,18 +106,36 @@ test('the help of a command ends with its examples', async () => {
   expect(out).toContain('Examples:\n  celeriac run examples/demo.yaml --watch')
 })
 
-test('the help of the demo is short, although it takes every option of standalone', async () => {
-  const { out } = await runCli('demo', '--help')
-  expect(out.match(/^ {2}--[\w-]+/gm)).toHaveLength(4)
+test('the demo takes every option of standalone', () => {
   expect(leaf('demo').options).toHaveLength(leaf('standalone').options.length)
+})
+
+test.each([[['--port', '9000']], [['--port=9001']]])('%j sets the HTTP port', (args) => {
+  leaf('scheduler').parseOptions(args)
+  expect(leaf('scheduler').opts()['httpPort']).toBe(args.join('').slice(-4))
 })
 
 test.each([
   [['stauts'], 'status'],
   [['datasets', 'lst'], 'list'],
   [['runs', '--sate', 'failed'], '--state'],
+  [['standalone', '--oidc-isuer'], '--oidc-issuer'],
+  [['start'], 'standalone'],
+  [['worker', '-A', 'tasks'], '--import'],
+  [['worker', '--app=tasks'], '--import'],
+  [['-A', 'tasks', 'worker'], 'celeriac worker --import'],
 ])('%j suggests %s', async (args, suggestion) => {
   const { code, err } = await runCli(...args)
   expect(code).toBe(2)
   expect(err).toContain(`Did you mean ${suggestion}?`)
+})
+
+test.each([
+  ['read_csv', 'read_file'],
+  ['RandomForestClassifier', 'random_forest'],
+  ['LogisticRegression', 'logistic_regression'],
+  ['merge', 'join'],
+  ['gbtd', 'gbdt'],
+])('the algorithm %s suggests %s', async (name, meant) => {
+  expect((await runCli('algorithms', name)).err).toContain(`did you mean ${meant}?`)
 })

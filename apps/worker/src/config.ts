@@ -116,7 +116,8 @@ export const workerConfigSchema = {
     type: integerSetting({ min: 1, max: 1_000_000 }),
     env: 'CELERIAC_MAX_TASKS_PER_CHILD',
     default: 200,
-    description: 'A Python process is replaced after this many attempts.',
+    description:
+      'A Python process is replaced after this many attempts. For plain tasks, use --max-tasks-per-task-child.',
   }),
   maxMemoryPerChildMib: optionalSetting({
     type: integerSetting({ min: 0, max: 16_777_216 }),

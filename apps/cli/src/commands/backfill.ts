@@ -28,6 +28,7 @@ const timeoutMs = 600_000
 export const backfillCommands: AddCommands = (program, { io }) => {
   defineClientCommand(program, 'backfill', { group: 'Runs', json: 'backfill' })
     .description('run a DAG for past scheduled times that have no run; safe to repeat')
+    .commonOptions('--from', '--to', '--plan', '--max-active', '--param', '--cancel')
     .examples(
       'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --plan',
       'celeriac backfill sales --from 2026-01-01 --to 2026-01-31 --max-active 1 --reprocess failed',

@@ -28,7 +28,7 @@ const revokeAll = 'revoke all API tokens and logins'
 const revokedText = (count: number): string => `API tokens and logins revoked: ${count}`
 
 export const backupCommands: AddCommands = (program, { io }) => {
-  defineCommand(program, 'backup', { group: 'Services', json: 'backup' })
+  defineCommand(program, 'backup', { group: 'Maintenance', json: 'backup' })
     .description('back up the database and files to a folder; with PostgreSQL, runs can continue meanwhile')
     .examples('celeriac backup /backups/monday')
     .settings(settings)
@@ -48,7 +48,7 @@ export const backupCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, backup, () => lines.join('\n'))
     })
 
-  defineCommand(program, 'restore', { group: 'Services', json: 'restore' })
+  defineCommand(program, 'restore', { group: 'Maintenance', json: 'restore' })
     .description('restore a backup into an empty database, along with its files')
     .examples('celeriac restore /backups/monday', 'celeriac restore /backups/monday --revoke-tokens')
     .settings(settings)
@@ -68,7 +68,7 @@ export const backupCommands: AddCommands = (program, { io }) => {
     })
 
   const { databaseUrl, dataDir } = settings
-  defineCommand(program, 'revoke-tokens', { group: 'Services', json: 'revokedTokens' })
+  defineCommand(program, 'revoke-tokens', { group: 'Maintenance', json: 'revokedTokens' })
     .description('revoke all API tokens and logins directly in the database, as after a restore')
     .examples('celeriac revoke-tokens --yes')
     .settings({ databaseUrl, dataDir })
@@ -87,7 +87,7 @@ export const backupCommands: AddCommands = (program, { io }) => {
       printResult(io, flags, { revoked_tokens: revoked }, () => revokedText(revoked))
     })
 
-  const store = defineCommand(program, 'store', { group: 'Services' })
+  const store = defineCommand(program, 'store', { group: 'Maintenance' })
     .description('move the artifact store')
     .examples('celeriac store copy .celeriac/artifacts s3://my-bucket/celeriac')
   defineCommand(store, 'copy', { json: 'storeCopy' })

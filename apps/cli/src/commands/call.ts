@@ -37,6 +37,9 @@ const openResultStore: OpenResultStore = async (options) =>
 export const callCommand: AddCommands = (program, cli) => {
   defineCommand(program, 'call', { group: 'Tasks', json: 'called' })
     .description('call a task by name; --wait prints its result, with exit code 1 if it fails')
+    .firstScreen(10, 'call a task by name')
+    .synonyms('send', 'enqueue', 'delay')
+    .commonOptions('--args', '--kwargs', '--wait', '--queue', '--countdown', '--broker-url')
     .examples(
       "celeriac call tasks.add '[2, 3]' --wait",
       `celeriac call shop.pay --kwargs '{"to": "ann"}' --countdown 60 -Q payments`,

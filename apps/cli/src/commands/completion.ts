@@ -7,7 +7,7 @@ type Shell = (typeof shells)[number]
 
 /** Prints what a shell needs to complete command lines. Everything is in it, so the key answers without a start of Node. */
 export const completionCommand: AddCommands = (program, { io }) => {
-  defineCommand(program, 'completion', { group: 'Services', json: 'completion' })
+  defineCommand(program, 'completion', { group: 'Maintenance', json: 'completion' })
     .description(
       'print a shell completion script; in ~/.bashrc or ~/.zshrc: eval "$(celeriac completion bash)"',
     )

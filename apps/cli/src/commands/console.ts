@@ -4,8 +4,10 @@ import { connect } from '../client/connect.ts'
 import { defineClientCommand } from '../define-command.ts'
 
 export const consoleCommand: AddCommands = (program, { io }) => {
-  defineClientCommand(program, 'console', { group: 'Accounts', json: 'consoleLink' })
+  defineClientCommand(program, 'console', { group: 'Services', json: 'consoleLink' })
     .description('print a sign-in link to the console; it works once and expires in ten minutes')
+    .firstScreen(8, 'print a sign-in link to the web console')
+    .synonyms('ui', 'web', 'dashboard', 'flower')
     .examples('celeriac console')
     .action(async (flags: RemoteFlags) => {
       const link = await consoleLink(await connect(flags))

@@ -154,6 +154,7 @@ export const dagCommands: AddCommands = (program, cli) => {
 
   withSelection(defineClientCommand(dags, 'run', { json: 'submittedRun' }))
     .description('run a published DAG')
+    .commonOptions('--watch', '--param', '--version', '--dry-run', '--no-cache')
     .examples(
       'celeriac dags run credit --watch',
       'celeriac dags run credit --from train --plan',

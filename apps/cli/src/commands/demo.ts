@@ -4,12 +4,11 @@ import { readSettings } from '../config.ts'
 import { defineCommand } from '../define-command.ts'
 import { demoConfigSchema } from '../services/standalone-config.ts'
 
-const shownOptions: ReadonlySet<string> = new Set(['json', 'data-dir', 'python', 'log-level'])
-
 export const demoCommand: AddCommands = (program, cli) => {
-  const demo = defineCommand(program, 'demo', { group: 'Services', json: 'demo' })
+  defineCommand(program, 'demo', { group: 'Services', json: 'demo' })
     .description('train, compare, deploy and query two models on real data, all in one process')
-    .addHelpText('after', '\nThe demo also takes every option of `celeriac standalone`.')
+    .firstScreen(3, 'train, deploy and query two models on sample data')
+    .commonOptions('--data-dir', '--python', '--log-level')
     .examples('celeriac demo')
     .jsonNote('Progress messages go to standard error.')
     .settings(demoConfigSchema)
@@ -19,5 +18,4 @@ export const demoCommand: AddCommands = (program, cli) => {
       const { runDemo } = await import('../demo/run-demo.ts')
       await runDemo(config, cli, { json: flags['json'] === true })
     })
-  for (const option of demo.options) option.hideHelp(!shownOptions.has(option.name()))
 }

@@ -9,7 +9,7 @@ import { migrateConfigSchema } from '../services/migrate-config.ts'
 type Flags = Readonly<Record<string, unknown>>
 
 export const migrateCommand: AddCommands = (program, { io }) => {
-  defineCommand(program, 'migrate', { group: 'Services', json: 'migrated' })
+  defineCommand(program, 'migrate', { group: 'Maintenance', json: 'migrated' })
     .description('migrate the database to this version; safe to run repeatedly or concurrently')
     .examples('celeriac migrate', 'celeriac migrate --status --json')
     .jsonWith('--status', 'migrationStatus')

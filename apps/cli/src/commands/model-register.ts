@@ -31,6 +31,7 @@ interface RegisterFlags extends RemoteFlags {
 export function addRegisterCommand(models: Command, cli: Cli): void {
   defineClientCommand(models, 'register', { json: 'task' })
     .description('upload a model trained elsewhere, and wait until it is registered')
+    .commonOptions('--sample', '--expect', '--input', '--alias', '--description')
     .examples(
       'celeriac models register churn churn.skops --sample rows.csv --expect score',
       'celeriac models register churn mlflow-model/ --alias champion',

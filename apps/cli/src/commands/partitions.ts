@@ -21,7 +21,7 @@ const settings = {
 } as const
 
 export const partitionsCommand: AddCommands = (program, { io }) => {
-  defineCommand(program, 'partitions', { group: 'Services', json: 'partitions' })
+  defineCommand(program, 'partitions', { group: 'Maintenance', json: 'partitions' })
     .description("show the engine's partitions, or change their number without stopping runs")
     .examples('celeriac partitions', 'celeriac partitions --set 16')
     .settings(settings)

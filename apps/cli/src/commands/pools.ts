@@ -43,7 +43,7 @@ const columns: readonly Column<PoolView>[] = [
 ]
 
 export const poolCommands: AddCommands = (program, { io }) => {
-  const pools = defineCommand(program, 'pools', { group: 'Services' })
+  const pools = defineCommand(program, 'pools', { group: 'Fleet' })
     .description('manage the pools through which runs share worker slots')
     .examples('celeriac pools list')
   const table = (items: readonly PoolView[]): string =>

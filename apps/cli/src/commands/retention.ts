@@ -15,7 +15,7 @@ const pollMs = 500
 const previewTimeoutMs = 120_000
 
 export const retentionCommand: AddCommands = (program, { io, signal }) => {
-  defineClientCommand(program, 'retention', { group: 'Services', json: 'retention' })
+  defineClientCommand(program, 'retention', { group: 'Maintenance', json: 'retention' })
     .description(
       'apply the retention policy now to finished runs, logs, artifacts, results and history of plain tasks, the audit log, archived model versions',
     )

@@ -23,6 +23,7 @@ export const runChangeCommands: AddCommands = (program, cli) => {
     .description(
       'cancel a run: stop its running operators and start no new ones; repeat it to end finally operators too',
     )
+    .synonyms('stop', 'kill', 'abort')
     .examples(`celeriac cancel ${exampleId}`)
     .argument(...runArgument)
     .option('--keep-cleanup', 'never end finally operators, so that the command is safe to repeat')

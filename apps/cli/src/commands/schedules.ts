@@ -108,6 +108,7 @@ export const scheduleCommands: AddCommands = (program, cli) => {
 function addCommand(schedules: Command, cli: Cli): void {
   defineClientCommand(schedules, 'add', { json: 'schedule' })
     .description('create a schedule')
+    .commonOptions('--cron', '--every', '--timezone', '--dag', '--param', '--task', '--args')
     .examples(
       "celeriac schedules add nightly --dag credit-default --cron '0 2 * * *' --timezone Europe/Berlin --overlap skip",
       "celeriac schedules add report --task reports.mail --args '[7]' --every 1h --queue reports",

@@ -47,6 +47,7 @@ export const taskChangeCommands: AddCommands = (task, cli) => {
     'all failed and rejected calls that were not retried yet',
   )
     .description('send finished calls again; filters select failed and rejected ones by default')
+    .commonOptions('--name', '--state', '--since', '--all', '--dry-run', '--yes')
     .examples(
       `celeriac task retry ${exampleId} --args '[2, 3]'`,
       'celeriac task retry --error timeout --since 1h',
@@ -76,6 +77,7 @@ export const taskChangeCommands: AddCommands = (task, cli) => {
     'all unfinished calls in the history',
   )
     .description('keep calls from running, also on workers that start later')
+    .commonOptions('--name', '--state', '--since', '--all', '--dry-run', '--yes')
     .examples(`celeriac task revoke ${exampleId} --terminate`, 'celeriac task revoke --queue mail --yes')
     .option('--terminate', 'also stop the calls that are running')
     .action(async (ids: readonly string[], flags: ChangeFlags & { readonly terminate?: boolean }) => {

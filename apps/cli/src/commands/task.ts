@@ -24,7 +24,7 @@ interface LogFlags extends RemoteFlags {
 
 export const taskCommand: AddCommands = (program, cli) => {
   const { io } = cli
-  const task = defineCommand(program, 'task', { group: 'Runs' })
+  const task = defineCommand(program, 'task', { group: 'Tasks' })
     .description('search, retry and revoke plain tasks; follow and cancel training tasks and other runs')
     .examples('celeriac task list --state failed', `celeriac task show ${exampleId}`)
 

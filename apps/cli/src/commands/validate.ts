@@ -44,6 +44,7 @@ async function loadRules(flags: Flags, io: Io): Promise<ParseDagOptions> {
 export const validateCommand: AddCommands = (program, { io, end }) => {
   defineCommand(program, 'validate', { group: 'Runs', json: 'validatedFile' })
     .description('check a DAG document or a folder and list every problem (offline, unless --data is given)')
+    .synonyms('check', 'lint')
     .examples(
       'celeriac validate examples/demo.yaml',
       'celeriac validate dags --strict',

@@ -22,7 +22,18 @@ export const workerCommand: AddCommands = (program, cli) => {
     .description(
       'run a worker for operators on RabbitMQ, or plain tasks on RabbitMQ or Redis; you can run several, on any machine',
     )
-    .examples('celeriac worker -c 8', 'celeriac worker --executor gpu=./gpu-executor.js -Q gpu')
+    .firstScreen(9, 'start a worker for your tasks')
+    .commonOptions(
+      '--import',
+      '--broker-url',
+      '--amqp-url',
+      '--queues',
+      '--concurrency',
+      '--pool',
+      '--watch',
+      '--log-level',
+    )
+    .examples('celeriac worker --import ./tasks.mjs', 'celeriac worker -c 8 -Q local')
     .jsonNote(readyNote)
     .settings(workerConfigSchema)
     .option('--watch', 'restart when a file that the worker has loaded changes; for development')

@@ -38,7 +38,7 @@ export function chooseBundle(
   if (!isClient && mayLoadUserModules) return { bundle: 'exported' }
   if (moduleOptions.test(options)) return null
   const [command = ''] = args
-  const isHelp = command.startsWith('-') || args.includes('--help') || args.includes('-h')
+  const isHelp = command.startsWith('-') || args.some((arg) => ['--help', '--help-all', '-h'].includes(arg))
   if (isClient) return { bundle: 'client', cache: isHelp ? 'help' : command }
   if (urlSyntax.test(installedIn)) return null
   const cache = command === 'standalone' && !isHelp ? command : 'other'
