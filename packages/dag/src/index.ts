@@ -36,6 +36,7 @@ export {
   type ProblemSeverity,
   unreadableText,
 } from './document/problems/problem.ts'
+export { editionDefaults, latestEdition, readEdition } from './document/settings/editions.ts'
 export { type DagMetadata, formerSourceOf, metadataOf } from './document/settings/read-metadata.ts'
 export { deadlineRule, parseDeadlineMs } from './document/settings/read-notify.ts'
 export { usualSchedule } from './document/settings/usual-schedule.ts'

@@ -55,6 +55,8 @@ export type DagParseResult =
       readonly metadata: DagMetadata
       /** Release 0.3 ignored `operator_defaults`, and made another plan of the same source. */
       readonly hasOperatorDefaults?: true
+      /** Release 0.4 ignored `edition` in the same way. */
+      readonly edition?: number
       /** When the DAG runs by itself; null: only when asked to. */
       readonly schedule: DocumentSchedule | null
       /** Runs of the DAG that may be active at a time; null: no limit. */
@@ -150,6 +152,7 @@ function checkParts(
     name: shape.name,
     metadata: shape.metadata,
     ...(shape.operatorDefaults !== null && { hasOperatorDefaults: true }),
+    ...(shape.edition !== null && { edition: shape.edition }),
     schedule: shape.schedule,
     maxActiveRuns: shape.maxActiveRuns,
     ...(bundleUses.length > 0 && { bundleUses }),

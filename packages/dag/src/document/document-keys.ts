@@ -14,6 +14,7 @@ export const dependencyKeys = ['depends_on', 'dependsOn', 'dependencies', 'needs
 export const documentKeys: KnownKeys = {
   used: [
     'dag',
+    'edition',
     'name',
     'params',
     ...metadataKeys,
@@ -38,6 +39,7 @@ export const dagKeys: KnownKeys = {
     'operator_list',
     'operator_rels',
     'operator_details',
+    'edition',
     'params',
     'name',
     ...metadataKeys,

@@ -14,10 +14,13 @@ import { readPools, type PoolChoices } from './settings/read-pools.ts'
 import { readSchedule } from './settings/read-schedule.ts'
 import type { YamlEntry, YamlMapping, YamlNode } from './yaml/yaml-tree.ts'
 import { type Frames, readFrames } from './settings/read-frames.ts'
+import { type EditionDefaults, editionDefaults, readEdition } from './settings/editions.ts'
 import { checkCallers } from './settings/check-callers.ts'
 
 /** The parts of a document, each with a sound outer type. */
 export interface DagShape {
+  readonly edition: number | null
+  readonly defaults: EditionDefaults
   readonly name: string | null
   readonly metadata: DagMetadata
   readonly operatorDefaults: OperatorDefaults | null
@@ -73,7 +76,11 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
   const setting = (key: string) => findSetting(key, document, dag, problems)
   const writtenSchedule = setting('schedule')
   const parameters = document.entries.get('parameters')?.node
+  const edition = readEdition(setting('edition'), problems)
+  const defaults = editionDefaults(edition)
   return {
+    edition,
+    defaults,
     name: readName(setting('name'), problems),
     metadata: metadataOf(document.value, problems),
     operatorDefaults: readOperatorDefaults(listSettings('operator_defaults', document, dag), problems),
@@ -82,7 +89,7 @@ export function readShape(root: YamlNode, limits: DagLimits, problems: ProblemLi
     timeouts: listSettings('timeout', document, dag),
     timezone: ['timezone', 'tz'].flatMap((key) => listSettings(key, document))[0],
     schedule: readSchedule(writtenSchedule, document, problems),
-    frames: readFrames(setting('frames'), problems),
+    frames: readFrames(setting('frames'), problems) ?? defaults.frames,
     maxActiveRuns: readMaxActiveRuns(setting('max_active_runs'), problems),
     listed: list ?? describedOperators(details ?? nothing),
     details: details ?? nothing,

@@ -78,6 +78,8 @@ export function checkDocument(
   const hasForms = dependsOnForms(parsed.plan, rules.algorithms) || hasEncodings(parsed.plan)
   function hashContent(text: string): string {
     const plain = contentHashOf(text, parsed.plan)
+    // Release 0.4 may have stored this source with a plan that ignores its edition.
+    if (parsed.edition !== undefined) return saltHash(plain, 'edition')
     const hash = hasForms ? saltHash(plain, 'forms') : plain
     return parsed.hasOperatorDefaults ? saltHash(hash, 'operator_defaults') : hash
   }

@@ -24,3 +24,12 @@ test.each([
   // Retention recognises a nameless DAG by these digits.
   expect(name).toBe(`dag-${contentHash.slice(0, 12)}`)
 })
+
+test.each([
+  ['edition: 2027', false],
+  ['frames: pandas\nparameters: {}', true],
+])('a document with %j may take the plan that release 0.4 stored: %s', (top, isSame) => {
+  const source = `${top}\ndag: { operator_details: { a: { task: t } } }`
+  const { contentHash } = checkDocument(sentText(source), undefined, { algorithms, executors: ['local'] })
+  expect(contentHash === hashOf(source)).toBe(isSame)
+})

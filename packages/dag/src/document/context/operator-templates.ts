@@ -92,7 +92,7 @@ function readText(
   if (!scope.hasTemplates) {
     if (earlyBraces.test(text))
       warn(
-        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (parameters: {} is enough for the times of the run)',
+        '${{ … }} is left as written, because it refers to nothing that the document declares; to substitute it, declare it under the top-level parameters key (edition: 2027 is enough for the times of the run)',
       )
     else if (language !== 'code' && lateBraces.test(text)) warn(leftAsWritten(text))
     return null

@@ -9,10 +9,15 @@ import { holdsReference, leadingId } from './references.ts'
 const workflowKinds = ['wait', 'run', 'command', 'http']
 
 /**
- * Whether the document waits, fans out, passes values or says how it ends. Such a document has all references on, and
- * its faults are errors. Any other may have been registered with `${{ item }}` as plain text, which must stay so.
+ * Whether the document has an edition, waits, fans out, passes values or says how it ends. Such a document has all
+ * references on, and its faults are errors. Any other may have been registered with `${{ item }}` as plain text, which
+ * must stay so.
  */
-export function usesWorkflowSyntax({ details, timeouts, parameters }: DagShape, text: string): boolean {
+export function usesWorkflowSyntax(
+  { defaults, details, timeouts, parameters }: DagShape,
+  text: string,
+): boolean {
+  if (defaults.isWorkflow) return true
   if (timeouts.some(({ node }) => parseTimeoutMs(node.value) !== null)) return true
   const declared = parameters?.node.kind === 'mapping' ? parameters.node.entries : null
   const isNew = ({ scope, name, part }: Reference, isEscaped: boolean): boolean => {

@@ -1,0 +1,39 @@
+/**
+ * An edition changes defaults that released documents rely on. To add one, give it a field here, read that from
+ * `DagShape.defaults`, and add a row to the table in docs/reference/document-format.md. If it matters to `Dag.test`, also
+ * add it to `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
+ */
+import { show } from '../../values/show-value.ts'
+import type { ProblemList } from '../problems/problem-list.ts'
+import type { DagSetting } from './dag-setting.ts'
+import type { Frames } from './read-frames.ts'
+
+export interface EditionDefaults {
+  readonly frames: Frames | null
+  /** Whether the document is read as one that `usesWorkflowSyntax`, whatever it holds. */
+  readonly isWorkflow: boolean
+}
+
+const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false }
+
+const editions: ReadonlyMap<number, EditionDefaults> = new Map([
+  [2027, { frames: 'pandas', isWorkflow: true }],
+])
+
+/** New documents get this edition. */
+export const latestEdition = Math.max(...editions.keys())
+
+/** Any other value than an edition gives the defaults of a document without one. */
+export const editionDefaults = (edition: unknown): EditionDefaults =>
+  (typeof edition === 'number' ? editions.get(edition) : undefined) ?? withoutEdition
+
+export function readEdition(setting: DagSetting | undefined, problems: ProblemList): number | null {
+  if (setting?.node.value == null) return null
+  const { value } = setting.node
+  if (typeof value === 'number' && editions.has(value)) return value
+  const advice =
+    typeof value === 'number' && value > latestEdition ? '; a later edition needs a newer Celeriac' : ''
+  const message = `edition must be ${[...editions.keys()].join(' or ')}, got ${show(value)}${advice}`
+  problems.add({ code: 'invalid_value', message, path: setting.path })
+  return null
+}

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest'
+import { documentWith, parsed } from '../documents.ts'
+import { compile, faults } from '../workflow-documents.ts'
+
+const edition = 2027
+const python = (more = {}) => ({
+  algo_name: 'python',
+  params: { code: 'def run(): pass', inputs: [], outputs: [], ...more },
+})
+const operators = {
+  usual: python(),
+  own: python({ frames: 'plain' }),
+  dated: { task: 't', args: ['${{ run.due_date }}', '$${{ run.id }}'] },
+}
+const planOf = (top: object) => parsed(documentWith(operators, top)).plan
+
+test.each([{}, { frames: 'plain' }, { parameters: { day: { type: 'date' } } }])(
+  'the edition gives the plan of its options spelled out, and %j takes precedence',
+  (own) => {
+    expect(planOf({ edition, ...own })).toEqual(planOf({ frames: 'pandas', parameters: {}, ...own }))
+  },
+)
+
+test("an operator's own option takes precedence over the edition", () => {
+  const { usual, own } = compile(operators, { edition })
+  expect([usual.params.frames, own.params.frames]).toEqual(['pandas', 'plain'])
+})
+
+test('the edition can stand under dag', () => {
+  expect(planOf({ dag: { edition, operator_details: operators } })).toEqual(planOf({ edition }))
+})
+
+test.each([{}, { edition: null }])('with %j, frames are converted and references stay text', (top) => {
+  expect(JSON.stringify(planOf(top))).not.toMatch(/pandas|templates|parameters/)
+})
+
+test.each([
+  [{ args: ['${{ parameters.dya }}'] }, { parameters: { day: 1 } }, 'dya'],
+  [{ args: ['${{ operators.absent.auc }}'] }, {}, 'absent'],
+  [{ args: ['${{ item }}'] }, {}, 'for_each'],
+  [{ allow_failure: 'maybe' }, {}, 'allow_failure must'],
+  [{}, { timeout: 'soon' }, 'timeout must'],
+])('%j with %j is a warning without the edition, and an error with it', (own, top, message) => {
+  const details = { a: { task: 't', ...own } }
+  expect(parsed(documentWith(details, top)).warnings).toHaveLength(1)
+  expect(faults(details, { edition, ...top })).toContain(message)
+})
+
+test.each([2026, 2028, 'latest', true, {}])('the edition %j is refused', (unknown) => {
+  expect(faults({ a: { task: 't' } }, { edition: unknown })).toMatch(/^edition: edition must be 2027, got /)
+})
