@@ -1,7 +1,7 @@
 /** Writes a target's values into a document. It edits parsed values, so no variable can change the structure of the YAML. */
 import { isMapping, stringifyExact, type Exact, type JsonValue } from '@celeriac/core'
 import { defaultDagLimits, nodeAt, ProblemList, readYaml, sqlTokens, usualSchedule } from '@celeriac/dag'
-import type { YamlNode, YamlScalar } from '@celeriac/dag'
+import type { YamlMapping, YamlNode, YamlScalar } from '@celeriac/dag'
 import type { PackedDocument } from '../steps/pack-document.ts'
 import { applyEdits, moveProblems, type TextEdit } from '../steps/written-steps.ts'
 import type { Target } from './project-file.ts'
@@ -31,7 +31,30 @@ export function fillTarget(packed: PackedDocument, target: Target): PackedDocume
     }
   }
   const filled = edit(packed, (root, text, problems) => new Filler(text, target, problems).visit(root, []))
-  return target.startsPaused ? edit(filled, pauseSchedule) : filled
+  const paused = target.startsPaused ? edit(filled, pauseSchedule) : filled
+  const { edition } = target
+  return edition === null ? paused : edit(paused, (root, text) => writeEdition(root, text, edition))
+}
+
+/** The quotes in a flow mapping keep a JSON document valid. */
+const writePair = ({ isFlow }: YamlMapping, key: string, value: number | boolean): string =>
+  `${isFlow ? `"${key}"` : key}: ${value}`
+
+function prependPair(mapping: YamlMapping, text: string, pair: string): TextEdit {
+  const start = mapping.start + Number(mapping.isFlow)
+  const indent = ' '.repeat(start - text.lastIndexOf('\n', start - 1) - 1)
+  return { start, end: start, text: mapping.isFlow ? ` ${pair},` : `${pair}\n${indent}` }
+}
+
+/** The edition goes into the text, so that a stored version means the same without its project. */
+function writeEdition(root: YamlNode, text: string, edition: number): TextEdit[] {
+  const own = nodeAt(root, 'edition')?.value ?? nodeAt(root, 'dag', 'edition')?.value
+  if (root.kind !== 'mapping' || own != null) return []
+  const pair = writePair(root, 'edition', edition)
+  const unset = root.written.get('edition')
+  if (unset === undefined) return [prependPair(root, text, pair)]
+  const colon = /^\s*:/.exec(text.slice(unset.keyEnd))?.[0] ?? ''
+  return [{ start: unset.keyStart, end: Math.max(unset.node.end, unset.keyEnd + colon.length), text: pair }]
 }
 
 const isBlock = ({ form }: YamlScalar): boolean => form === 'literal' || form === 'folded'
@@ -40,13 +63,8 @@ const isBlock = ({ form }: YamlScalar): boolean => form === 'literal' || form ==
 function pauseSchedule(root: YamlNode, text: string): TextEdit[] {
   const node = [nodeAt(root, 'schedule'), nodeAt(root, 'dag', 'schedule')].find((each) => each?.value != null)
   if (node === undefined || nodeAt(node, 'start_paused') !== undefined) return []
-  if (node.kind === 'mapping' && !node.isAlias) {
-    const start = node.start + Number(node.isFlow)
-    const indent = ' '.repeat(start - text.lastIndexOf('\n', start - 1) - 1)
-    return [
-      { start, end: start, text: node.isFlow ? ' "start_paused": true,' : `start_paused: true\n${indent}` },
-    ]
-  }
+  if (node.kind === 'mapping' && !node.isAlias)
+    return [prependPair(node, text, writePair(node, 'start_paused', true))]
   const usual = usualSchedule(node.value, null)
   if (typeof usual !== 'string' && !isMapping(usual)) return []
   const paused = JSON.stringify({
