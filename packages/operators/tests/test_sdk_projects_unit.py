@@ -60,6 +60,27 @@ def test_the_target_chooses_values_pauses_schedules_and_guards_its_server(tmp_pa
     assert "start_paused" not in module["flow"].to_yaml()
 
 
+def test_the_edition_of_a_project_gives_the_document_that_names_it(tmp_path):
+    (tmp_path / "flow.py").write_text(
+        "from celeriac import current_run, send_task\ndef flow(): send_task('t', [current_run.due_date])\n"
+    )
+    flow = runpy.run_path(str(tmp_path / "flow.py"))["flow"]
+    without, named = dag(flow).to_yaml(), dag(edition=2027)(flow).to_yaml()
+    assert without.startswith("name: flow\nparameters: {}\ndag:")
+    assert named == without.replace("parameters: {}", "edition: 2027")
+    (tmp_path / "celeriac.project.yaml").write_text("name: p\nedition: 2027")
+    assert dag(flow).to_yaml() == named
+    (tmp_path / "celeriac.project.yaml").write_text("name: p\nedition: 2030")
+    with pytest.raises(DagError, match=r"celeriac\.project\.yaml must be 2027, got 2030; a later edition"):
+        dag(flow).compile()
+
+
+@pytest.mark.parametrize("edition", [2026, "2027", [2027], False])
+def test_an_unknown_edition_is_refused(edition):
+    with pytest.raises(DagError, match="edition must be 2027, got"):
+        dag(edition=edition)(lambda: None)
+
+
 @pytest.mark.parametrize(
     ("text", "is_imported"),
     [

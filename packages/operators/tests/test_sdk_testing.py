@@ -353,6 +353,29 @@ def test_a_series_that_arrives_as_a_frame_gives_one_warning(frames, capsys):
     assert capsys.readouterr().err.count("a Series is now a DataFrame") == (frames != "plain")
 
 
+@pytest.mark.parametrize(
+    ("settings", "columns"), [({}, 2), ({"edition": 2027}, 1), ({"edition": 2027, "frames": "plain"}, 2)]
+)
+def test_the_edition_keeps_a_named_index_also_inside_another_dag(settings, columns):
+    @operator
+    def make() -> pd.DataFrame:
+        return pd.DataFrame({"shop": ["a"], "amount": [1]}).set_index("shop")
+
+    @operator
+    def measure(rows: pd.DataFrame) -> dict:
+        return {"width": len(rows.columns)}
+
+    @dag(**settings)
+    def inner():
+        measure(make())
+
+    @dag
+    def outer():
+        inner()
+
+    assert [each.test().metrics["measure"]["width"] for each in (inner, outer)] == [columns] * 2
+
+
 def test_none_is_accepted_only_where_it_is_the_default():
     @operator
     def limit(most: int = None, least: int = 0) -> dict:  # noqa: RUF013

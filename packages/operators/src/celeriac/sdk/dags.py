@@ -16,12 +16,13 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
+from .editions import apply_edition, check_edition
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
 from .frames import Dataset
 from .graph import Duration, Graph, Node, building
-from .projects import Project, find_project
+from .projects import PROJECT_FILE, Project, find_project
 
 if TYPE_CHECKING:
     from .differences.report import Difference
@@ -51,6 +52,7 @@ class DagSettings(TypedDict, total=False):
     """The top-level keys in docs/reference/document-format.md. `after` and `start_paused` are those of `schedule`."""
 
     name: str
+    edition: Literal[2027]
     description: str | None
     owner: str
     tags: Sequence[str]
@@ -109,6 +111,7 @@ class Dag(Displayed, Testable):
             raise DagError('@dag takes a function; pass its options by name, as in @dag(name="churn")')
         for key in settings.keys() - DagSettings.__annotations__.keys():
             raise DagError(f"@dag has no option {key}; it has {', '.join(DagSettings.__annotations__)}")
+        check_edition(settings.get("edition"))
         if settings.get("frames") not in (None, "pandas", "plain"):
             raise DagError(f'frames must be "pandas" or "plain", got {settings["frames"]!r}')
         for key in settings.get("operator_defaults", {}).keys() - OperatorDefaults.__annotations__.keys():
@@ -125,8 +128,9 @@ class Dag(Displayed, Testable):
         if (graph := building.get()) is not None:
             known = len(graph.nodes)
             result = self.function(*args, **keywords)
+            frames = apply_edition(self._settings).get("frames")
             for node in list(graph.nodes.values())[known:]:
-                if (frames := self._settings.get("frames")) and node.details.get("algo_name") == "python":
+                if frames and node.details.get("algo_name") == "python":
                     node.details.setdefault("params", {}).setdefault("frames", frames)
                 self._pass_defaults(node)
             return result
@@ -183,7 +187,7 @@ class Dag(Displayed, Testable):
             building.reset(token)
         details = {node.id: node.details for node in graph.nodes.values()}
         content = omit_none(settings)
-        if parameters or _needs_parameters_key(content, details):
+        if parameters or ("edition" not in content and _needs_parameters_key(content, details)):
             content["parameters"] = parameters
         content["dag"] = {"operator_rels": _write_edges(graph), "operator_details": details}
         units = Namespace({}, code.co_filename).units
@@ -198,7 +202,10 @@ class Dag(Displayed, Testable):
         return document, [*warnings, *differences]
 
     def _write_settings(self, project: Project | None) -> Json:
-        settings: Json = {"name": self.name, **self._settings}
+        settings: Json = {"name": self.name, "edition": None, **self._settings}
+        if settings["edition"] is None and project is not None:
+            settings["edition"] = project.content.get("edition")
+            check_edition(settings["edition"], f"edition in {PROJECT_FILE}")
         if (after := settings.pop("after", None)) is not None:
             schedule = settings.get("schedule") or {}
             if isinstance(schedule, str):

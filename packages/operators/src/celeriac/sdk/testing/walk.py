@@ -18,6 +18,7 @@ from ...manifests import registry
 from ...storage import uris
 from ...values.forms import decode, encode
 from ..documents import Document
+from ..editions import apply_edition
 from ..errors import CeleriacError, Json
 from ..graph import Node
 from .attempts import Attempts, find_manifest
@@ -45,7 +46,7 @@ class Walk:
         connections: Mapping[str, Definition],
     ) -> None:
         registry.forget_user_algorithms()
-        content = yaml.safe_load(document.source)
+        content = apply_edition(yaml.safe_load(document.source))
         self._document, self._name, self._nodes = document, content["name"], document.nodes
         supplied = Inputs(self._nodes, content.get("parameters", {}), parameters, inputs)
         self._fixed = RunValues(content, supplied.parameters, interval)

@@ -1,0 +1,24 @@
+"""The defaults of each edition that the SDK applies itself. The server's are in `editions.ts` of packages/dag."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from .errors import DagError, Json
+from .expressions import omit_none
+
+_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas"}}
+
+
+def check_edition(edition: object, subject: str = "edition") -> None:
+    if edition is not None and not (isinstance(edition, int) and edition in _DEFAULTS):
+        is_later = isinstance(edition, int) and edition > max(_DEFAULTS)
+        advice = "; a later edition needs a newer Celeriac" if is_later else ""
+        raise DagError(f"{subject} must be {' or '.join(map(str, _DEFAULTS))}, got {edition!r}{advice}")
+
+
+def apply_edition(settings: Mapping[str, Any]) -> Json:
+    """The settings of a DAG, with its edition's defaults for those that it leaves out."""
+    own = omit_none(settings)
+    return _DEFAULTS[own["edition"]] | own if "edition" in own else own
