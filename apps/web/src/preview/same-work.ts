@@ -1,5 +1,6 @@
 /** Tells the changes that a preview depends on from those of the layout, the titles and the comments. */
 import type { JsonObject } from '@celeriac/core'
+import { hasSameDefaults } from '../document/commands/set-document.ts'
 import type { DagDocument, Edge } from '../document/document.ts'
 import { isEqual, withKey } from '../document/json.ts'
 import type { Previewed, OperatorPreview } from './preview-state.ts'
@@ -14,7 +15,7 @@ const describeEdges = (edges: readonly Edge[]): string[] =>
 /** Whether these operators, and all before them, do the same in both documents. */
 export function isSameWork(one: DagDocument, other: DagDocument, ids: Iterable<string>): boolean {
   if (one === other) return true
-  if (!isEqual(one.data['parameters'], other.data['parameters'])) return false
+  if (!hasSameDefaults(one, other) || !isEqual(one.data['parameters'], other.data['parameters'])) return false
   const reached = new Set(ids)
   for (const id of reached) {
     const [ours, theirs] = [one, other].map(({ operators }) => withoutLooks(operators.get(id)?.details))

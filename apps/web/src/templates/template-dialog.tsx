@@ -1,3 +1,4 @@
+import { latestEdition } from '@celeriac/dag'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { requests } from '../api/client.ts'
@@ -49,7 +50,11 @@ export function TemplateDialog({ template, onClose }: TemplateDialogProps) {
     const hasEmptyLabels = columns?.find(({ name }) => name === label)?.nulls !== 0
     const dag = buildTemplate(template, { dataset, label, hasEmptyLabels, features, model })
     editor.change((now) =>
-      withData(now, { ...now.data, dag: { ...withoutList(objectIn(now.data['dag'])), ...dag } }),
+      withData(now, {
+        edition: latestEdition,
+        ...now.data,
+        dag: { ...withoutList(objectIn(now.data['dag'])), ...dag },
+      }),
     )
     fitAll(editor)
     onClose()

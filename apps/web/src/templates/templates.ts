@@ -126,5 +126,5 @@ export function buildTemplate(id: TemplateId, choice: TemplateChoice): JsonObjec
       ...(params && { params }),
     }
   }
-  return { ...(id === 'python' && { frames: 'pandas' }), operator_rels: relations, operator_details: details }
+  return { operator_rels: relations, operator_details: details }
 }

@@ -1,5 +1,6 @@
 import type { DatasetView, OperatorTaskView, RunView } from '@celeriac/contracts/http'
 import type { JsonObject } from '@celeriac/core'
+import { hasSameDefaults } from '../document/commands/set-document.ts'
 import type { DagDocument, Operator } from '../document/document.ts'
 import { isEqual, objectIn, textIn } from '../document/json.ts'
 
@@ -66,6 +67,7 @@ function findChanges(
     const old = then.operators.get(id)
     const isSame =
       old !== undefined &&
+      hasSameDefaults(then, now) &&
       isEqual(definitionOf(old), definitionOf(operator)) &&
       isEqual(oldInputs.get(id)?.toSorted(), newInputs.get(id)?.toSorted()) &&
       !(hasOtherParameters && mayReadParameters(operator))

@@ -1,12 +1,14 @@
 import type { JsonObject, JsonValue } from '@celeriac/core'
-import { usualSchedule } from '@celeriac/dag'
+import { editionDefaults, usualSchedule } from '@celeriac/dag'
 import type { DagDocument, Point } from '../document.ts'
-import { isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
+import { isEqual, isObject, listIn, numberIn, objectIn, withKey } from '../json.ts'
 import { withData } from './change-dag.ts'
 
 /** These may stand at the top or below `dag`: they are changed where they are, and new ones come to the top. */
 type DocumentKey =
   | 'name'
+  | 'edition'
+  | 'frames'
   | 'description'
   | 'owner'
   | 'tags'
@@ -20,6 +22,10 @@ type DocumentKey =
 
 export const readKey = ({ data }: DagDocument, key: DocumentKey): JsonValue | undefined =>
   data[key] ?? objectIn(data['dag'])[key] ?? undefined
+
+/** The edition and `frames` change what an operator does while its own text stays the same. */
+export const hasSameDefaults = (one: DagDocument, other: DagDocument): boolean =>
+  (['edition', 'frames'] as const).every((key) => isEqual(readKey(one, key), readKey(other, key)))
 
 export function setKey(document: DagDocument, key: DocumentKey, value: JsonValue | undefined): DagDocument {
   const { data } = document
@@ -50,11 +56,11 @@ const countRunReferences = ({ data }: DagDocument): number =>
   JSON.stringify(data['dag'] ?? null).match(/\$\{\{\s*run\./g)?.length ?? 0
 
 /**
- * The server fills in `${{ run.… }}` only if the document has the key `parameters`. This adds an empty one after a change
- * that has brought such a reference, or has removed the key from under one.
+ * Without an edition, the server fills in `${{ run.… }}` only if the document has the key `parameters`. This adds an
+ * empty one after a change that has brought such a reference, or has removed the key from under one.
  */
 export function keepRunReferences(before: DagDocument, after: DagDocument): DagDocument {
-  if (after.data['parameters'] != null) return after
+  if (after.data['parameters'] != null || editionDefaults(readKey(after, 'edition')).isWorkflow) return after
   const known = before.data['parameters'] == null ? countRunReferences(before) : 0
   return countRunReferences(after) > known ? setSection(after, 'parameters', {}) : after
 }

@@ -4,9 +4,12 @@ import { api } from '../../api/client.ts'
 import { useMay } from '../../api/session.ts'
 import { documentBodyOf, type Editor } from '../../canvas/editor-state.ts'
 import { createPreviewer } from '../../preview/previewer.ts'
+import { nothingSaved } from './saved.ts'
 
 /** After the last change. */
 const pauseMs = 400
+
+const isBlank = (text: string): boolean => ['', nothingSaved.text.trim()].includes(text.trim())
 
 /**
  * Says what is wrong with the document: at once what the page finds by itself, soon after the last change what the server
@@ -29,7 +32,7 @@ export function useValidation(editor: Editor): void {
       if (isOver || typedText !== text) return
       shown = { text, problems }
       // Nothing has been done yet: that is no error.
-      const isEmpty = text.trim() === ''
+      const isEmpty = isBlank(text)
       editor.set({ problems: isEmpty ? [] : [...problems, ...previewer.problemsOf({ text, document })] })
     }
     const check = (text: string): void => {
@@ -39,7 +42,7 @@ export function useValidation(editor: Editor): void {
     const ask = async (): Promise<void> => {
       const { text } = editor.store.getState()
       if (isAsking || text === null) return
-      if (text.trim() === '') return previewer.decline({ kind: 'empty' })
+      if (isBlank(text)) return previewer.decline({ kind: 'empty' })
       isAsking = true
       // Without the server what the page found by itself stays.
       const answer = await api.validateDag(documentBodyOf(editor, text)).catch(() => null)
