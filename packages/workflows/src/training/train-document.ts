@@ -22,10 +22,20 @@ export function trainDocument(training: Training, algorithms: Pick<AlgorithmCata
 }
 
 /** The same DAG as a text to keep and change. */
-export const trainSource = (training: Training, algorithms: AlgorithmCatalog): string =>
-  dumpCompactDagDocument(
-    plainDocument(trainDocument(training, algorithms), algorithms, { hasCoordinates: false }),
+export function trainSource(training: Training, algorithms: AlgorithmCatalog): string {
+  const document = documentOf(
+    `train-${training.name}`,
+    stepsOf(training).map(omitDefaultSplitType),
+    algorithms,
   )
+  return dumpCompactDagDocument(plainDocument(document, algorithms, { hasCoordinates: false }))
+}
+
+/** The registered document keeps the key, because idempotency keys know a request by that document's hash. */
+function omitDefaultSplitType(step: Step): Step {
+  const { split_type: type, ...params } = step.params
+  return step.id === 'split' && type === 1 ? { ...step, params } : step
+}
 
 function stepsOf({
   trainer,

@@ -37,7 +37,7 @@ test('a request in plain names makes the document of one in full names, and is s
   const document = dumpDagDocument(trainDocument(full.training!, algorithms))
   expect(dumpDagDocument(trainDocument(plain.training!, algorithms))).toBe(document)
   const source = trainSource(full.training!, algorithms)
-  expect(source).not.toMatch(/algo_local|operator_list|_col|ext1|data_id|pre_value/)
+  expect(source).not.toMatch(/algo_local|operator_list|_col|ext1|data_id|pre_value|split_type/)
   const [saved, made] = [source, document].map((text) => parseDagDocument(text, { algorithms }))
   expect(saved).toMatchObject({ ok: true, plan: (made as { plan: object }).plan })
 })
