@@ -1,4 +1,5 @@
 name: own-executor
+edition: 2027
 dag:
   operator_rels:
     read: [split]

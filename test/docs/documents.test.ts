@@ -18,6 +18,15 @@ const documents = ['README.md', ...pages].flatMap((page) =>
     .filter(({ source }) => /^dag:\n {2}operator_/m.test(source)),
 )
 
+test('the documents in the guides have an edition, and none of the options that it replaces', () => {
+  const outdated = documents.filter(
+    ({ page, source }) =>
+      /^docs\/(?:guide|getting-started)/.test(page) &&
+      (!/^edition: /m.test(source) || /^(?:frames: pandas|parameters: \{\})/m.test(source)),
+  )
+  expect(outdated).toEqual([])
+})
+
 test('the complete DAG documents in the manual are valid', () => {
   expect(documents.map(({ page }) => page)).toContain('docs/guide/airflow.md')
   const problems = documents.flatMap(({ page, source }) => {

@@ -3,7 +3,6 @@ description: Lists the orders of the last days. Replace the query with read_sql 
 owner: data-team
 tags: [sales, daily]
 schedule: '0 2 * * *'
-parameters: {}
 operator_defaults: { retries: 2, timeout: 10m }
 dag:
   operator_details:
