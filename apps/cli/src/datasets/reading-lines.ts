@@ -9,15 +9,27 @@ type Screen = Pick<Io, 'columns' | 'paint'>
 const flagsOf = (options: DatasetReadingView['options']): string =>
   options.map(({ name, value }) => `${flagOf(name)} ${shellWord(legible(value))}`).join(' ')
 
-/** How the file of a data set was read, what is in doubt, and the flags that settle it. */
-export function readingLines({ id, reading }: Pick<DatasetView, 'id' | 'reading'>, screen: Screen): string[] {
+/** The options and renamed columns of an upload, as flags. */
+export const describeOptions = ({ reading, rename }: Pick<DatasetView, 'reading' | 'rename'>): string =>
+  flagsOf([
+    ...(reading?.options ?? []),
+    ...Object.entries(rename).map((pair) => ({ name: 'rename', value: pair.join(':') })),
+  ])
+
+/** How the file of a data set was read, what is in doubt, and the flags that settle it. Without `name`, they use the id. */
+export function readingLines(
+  { id, reading }: Pick<DatasetView, 'id' | 'reading'>,
+  screen: Screen,
+  name?: string,
+): string[] {
   if (!reading) return []
   const lines = [
     ...wrapped(`read as ${summary(reading)}`, screen),
     ...reading.doubts.flatMap((doubt) => doubtLines(doubt, screen)),
   ]
   if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
-  const again = `  celeriac datasets add FILE --id ${id} --replace ${flagsOf(reading.options)}`
+  const target = name === undefined ? `--id ${id}` : `--name ${shellWord(legible(name))}`
+  const again = `  celeriac datasets add FILE ${target} --replace ${flagsOf(reading.options)}`
   return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
 
@@ -38,7 +50,9 @@ function summary(reading: DatasetReadingView): string {
     ...Object.entries(facts).flatMap(([name, value]) => (value === null ? [] : `${name} "${value}"`)),
     reading.header ? [] : 'no header',
     reading.skip_rows > 0 ? `from line ${reading.skip_rows + 1}` : [],
-    `missing: ${reading.null_tokens.map((token) => token || 'empty').join(' ')}`,
+    reading.options.some(({ name }) => name === 'null_tokens')
+      ? `missing: ${reading.null_tokens.map((token) => token || 'empty').join(' ')}`
+      : [],
   ]
     .flat()
     .join(', ')

@@ -1,7 +1,9 @@
 import type { Client, QueryOf } from '@celeriac/client'
 import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
 import { openAsBlob } from 'node:fs'
+import { access, constants, stat } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { usageFault } from '../cli-fault.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
 import { readingQuery } from './reading-flags.ts'
@@ -13,6 +15,13 @@ export interface UploadFlags {
   readonly format?: string
   readonly replace?: boolean
   readonly keepColumns?: boolean
+  readonly optionsFrom?: string | number
+}
+
+/** `openAsBlob` names neither the file nor the cause when it fails. */
+export async function requireReadable(file: string): Promise<void> {
+  await access(file, constants.R_OK)
+  if ((await stat(file)).isDirectory()) throw usageFault(`${file} is a folder; name a file in it`)
 }
 
 /** Streams a file to the server, with its progress on a terminal; nothing of it is held in memory. */
@@ -22,6 +31,7 @@ export async function uploadDataset(
   flags: UploadFlags,
   io: Io,
 ): Promise<DatasetView> {
+  await requireReadable(file)
   const blob = await openAsBlob(file)
   const format = flags.format ?? formatOfName(file)
   const name = flags.name ?? (datasetNameOf(file) || undefined)
@@ -34,6 +44,7 @@ export async function uploadDataset(
     ...readingQuery(flags),
     replace: replace || undefined,
     keep_columns: flags.keepColumns,
+    options_from: flags.optionsFrom,
   }
   const progress = await uploadProgress({ name: basename(file), bytes: blob.size }, io)
   return client

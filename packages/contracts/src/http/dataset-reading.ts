@@ -35,6 +35,7 @@ export const datasetReadingSchema = z.object({
   is_converted: z
     .boolean()
     .describe('True: `uri`, `bytes` and `sha256` are those of a plain CSV copy of the table.'),
+  source_sha256: z.string().optional().describe('The hash of the uploaded file, if the stored one differs.'),
   options: optionsSchema.describe('The options that the upload was given.'),
   doubts: z.array(doubtSchema).describe('Ambiguities: places where the file may have been misread.'),
 })

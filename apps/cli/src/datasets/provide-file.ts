@@ -1,0 +1,89 @@
+import type { Client } from '@celeriac/client'
+import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import type { RemoteFlags } from '../cli.ts'
+import { aboutFile, toFault } from '../cli-fault.ts'
+import { loadTeam } from '../client/connect.ts'
+import { shellWord } from '../commands/new-file.ts'
+import type { Io } from '../io.ts'
+import { oneLine } from '../output/legible.ts'
+import { describeOptions, readingLines } from './reading-lines.ts'
+import { requireReadable, uploadDataset } from './upload-dataset.ts'
+
+/** Looks up a name or an id. The server refuses an ambiguous name, and lists the candidates. */
+export const resolveDataset = (client: Client, nameOrId: string | number): Promise<DatasetView> =>
+  client.getDataset(nameOrId)
+
+/**
+ * Returns a data set with the content of a local file, and uploads the file unless there is one. It never replaces a
+ * data set, because others may read that. If the name is taken, the upload gets the start of its hash as a suffix.
+ */
+export async function provideFile(
+  client: Client,
+  file: string,
+  flags: RemoteFlags,
+  io: Io,
+): Promise<DatasetView> {
+  const { stem, sha256, namesakes, same } = await findUploads(client, file, flags)
+  if (same !== undefined) return same
+  const isTaken = namesakes.some((each) => datasetNameOf(each.name) === stem)
+  const name = isTaken ? `${stem}-${sha256.slice(0, 8)}` : stem
+  const earlier = namesakes.find((each) => describeOptions(each) !== '')
+  const dataset = await aboutFile(file, uploadLike(earlier, { client, file, name }, io))
+  if (flags.json === true) return dataset
+  io.err(oneLine(`uploaded ${file} as the data set ${name}`))
+  if (isTaken)
+    io.err(oneLine(`${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --replace`))
+  if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io, name)) io.err(line)
+  return dataset
+}
+
+/** Finds the uploads of files with this name, newest first, and the one that has the same content. */
+export async function findUploads(
+  client: Client,
+  file: string,
+  flags: RemoteFlags,
+): Promise<{ stem: string; sha256: string; namesakes: DatasetView[]; same: DatasetView | undefined }> {
+  await requireReadable(file)
+  const hash = createHash('sha256')
+  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer)
+  const sha256 = hash.digest('hex')
+  const stem = datasetNameOf(file).slice(0, 190) || 'dataset'
+  const isNamesake = ({ name }: DatasetView): boolean =>
+    datasetNameOf(name) === stem || name.replace(/-[0-9a-f]{8}$/, '') === stem
+  const team = await loadTeam(flags)
+  const namesakes: DatasetView[] = []
+  let cursor: string | undefined
+  do {
+    const page = await client.listDatasets({ team, limit: 200, cursor })
+    namesakes.push(...page.items.filter(isNamesake))
+    cursor = page.next_cursor ?? undefined
+  } while (cursor !== undefined)
+  const same = namesakes.find((each) => (each.reading?.source_sha256 ?? each.sha256) === sha256)
+  return { stem, sha256, namesakes, same }
+}
+
+/** Reads the file with the options of an earlier upload, unless its columns show that it is another table. */
+async function uploadLike(
+  earlier: DatasetView | undefined,
+  { client, file, name }: { readonly client: Client; readonly file: string; readonly name: string },
+  io: Io,
+): Promise<DatasetView> {
+  if (earlier === undefined) return uploadDataset(client, file, { name }, io)
+  const options = oneLine(`the options of the data set ${earlier.name}: ${describeOptions(earlier)}`)
+  const dataset = await uploadDataset(client, file, { name, optionsFrom: earlier.id }, io).catch((thrown) => {
+    const fault = toFault(thrown)
+    if (fault.reason !== 'invalid') throw fault
+    const command = `celeriac datasets add ${shellWord(file)} --name ${shellWord(name)}`
+    throw Object.assign(fault, { hint: `it was read with ${options}. To choose others, first run: ${command}` })
+  })
+  const known = new Set(earlier.columns.map((column) => column.name))
+  const shared = dataset.columns.filter((column) => known.has(column.name)).length
+  if (2 * shared >= Math.min(known.size, dataset.columns.length)) {
+    io.err(`${oneLine(file)} is read with ${options}`)
+    return dataset
+  }
+  io.err(`${oneLine(file)} has other columns, so it is read without ${options}`)
+  return uploadDataset(client, file, { id: dataset.id, name, replace: true, optionsFrom: 'none' }, io)
+}
