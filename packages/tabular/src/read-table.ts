@@ -22,7 +22,14 @@ import type { Staging } from './formats/staging.ts'
 import { isWorkbook } from './formats/workbook.ts'
 import { fileDoubt, fileMalformed } from './problems/line-problem.ts'
 import { ParquetCheck } from './parquet/parquet-check.ts'
-import { checkOptionsFor, declaredTypes, givenOptions, optionFault } from './reading-options.ts'
+import {
+  checkOptions,
+  checkOptionsFor,
+  declaredTypes,
+  givenOptions,
+  omitMeaningless,
+  optionFault,
+} from './reading-options.ts'
 import { applyRename, type Rename } from './columns/rename.ts'
 import { shownName, shownNames } from './problems/shown-name.ts'
 
@@ -67,22 +74,33 @@ const parquetReading = {
   isConverted: false,
 } as const
 
-/** Throws VALIDATION_*, STORE_FULL, STORE_UNAVAILABLE. */
+/** `inherited` options apply only if they suit the format. Throws VALIDATION_*, STORE_FULL, STORE_UNAVAILABLE. */
 export async function readTable(
   chunks: AsyncIterable<Buffer>,
   staging: Staging,
   rename: Rename,
-  options: TableOptions,
+  given: TableOptions,
+  inherited: ReadingOptions = {},
 ): Promise<ReadTable> {
   const upload = await staging.spool(chunks)
-  const { file, kind, zip, packing } = await unpack(upload, staging, options, {
-    compression: null,
-    member: null,
-  })
-  if (options.member !== undefined && packing.member === null)
+  const { file, kind, zip, packing } = await unpack(
+    upload,
+    staging,
+    { ...inherited, ...given },
+    {
+      compression: null,
+      member: null,
+    },
+  )
+  if (given.member !== undefined && packing.member === null)
     throw optionFault('member', 'the file is not a zip archive')
-  if (kind === 'parquet' || (kind === 'text' && options.format === 'parquet'))
-    return readParquet(file, rename, options, packing)
+  const isParquet = kind === 'parquet' || (kind === 'text' && given.format === 'parquet')
+  const options = {
+    ...omitMeaningless(isParquet ? 'parquet' : zip === null ? 'csv' : 'xlsx', inherited),
+    ...given,
+  }
+  checkOptions(options)
+  if (isParquet) return readParquet(file, rename, options, packing)
   const text =
     zip === null ? await fromText(file, staging, rename, options) : await fromWorkbook(file, staging, options)
   const { rows, columns, dialect, notation, doubts, plainCopy } = await checkCsv(

@@ -53,6 +53,11 @@ const meaningless: Readonly<Record<DatasetReading['format'], readonly (keyof Rea
   parquet: optionNames.filter((name) => name !== 'member'),
 }
 
+export const omitMeaningless = (format: DatasetReading['format'], options: ReadingOptions): ReadingOptions =>
+  Object.fromEntries(
+    Object.entries(options).filter(([name]) => !meaningless[format].some((each) => each === name)),
+  )
+
 /** An option that would do nothing is refused, because its sender expects something of it. */
 export function checkOptionsFor(format: DatasetReading['format'], options: ReadingOptions): void {
   const name = meaningless[format].find((option) => options[option] !== undefined)
