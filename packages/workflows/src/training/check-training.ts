@@ -40,7 +40,7 @@ export function checkTraining(
     report(
       'dataset_missing',
       'dataset',
-      `data set ${body.dataset} does not exist; upload it with POST /api/v1/datasets?id=${body.dataset}`,
+      `data set ${body.dataset} does not exist; upload it with celeriac datasets add FILE --id ${body.dataset}`,
     )
   const holdOut = readHoldOut(body, trainer, { report, warn })
   const { split } = holdOut
