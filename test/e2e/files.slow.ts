@@ -51,7 +51,12 @@ test('a written data set is like an upload, and outlives its run and a restore',
   const written = await call('GET', 'datasets/7')
   const content = await readFile(fileURLToPath(written.uri))
   const uploaded = await call('POST', 'datasets?id=8&name=orders', content, 'application/octet-stream')
-  expect(written).toEqual({ ...uploaded, id: 7, created_at: written.created_at })
+  expect(written).toEqual({
+    ...uploaded,
+    id: 7,
+    created_at: written.created_at,
+    written_by: expect.any(String),
+  })
   await call('DELETE', 'datasets/8')
   expect((await inProcessCli(platform, 'datasets', 'list')).stdout).toMatch(/7 +orders +parquet +2 +5/)
 

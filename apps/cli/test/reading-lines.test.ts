@@ -41,9 +41,9 @@ test('a doubt comes with flags that are safe to paste into a shell', () => {
       },
     ],
   }
-  expect(readingLines({ id: 7, reading }, { columns: 66, paint: (_style, text) => text })).toEqual([
+  expect(readingLines({ id: 7, reading }, { columns: 64, paint: (_style, text) => text })).toEqual([
     'read as csv in gzip, encoding "gbk", delimiter "\\t", decimal',
-    '  ".", missing: empty NA',
+    '  "."',
     'doubt: column "age", line 3: is odd',
     "  try --null-tokens '$(x)'",
     'to read the file differently, add these flags to',

@@ -140,7 +140,7 @@ export const operations = {
   listFirings: ['GET /schedules/{name}/firings', 'firingPage', { query: 'pageQuery' }],
   backfillDag: ['POST /dags/{id}/backfill', 'backfill', { body: 'backfillBody' }],
   uploadDataset: ['POST /datasets', 'dataset', { body: 'file', query: 'uploadQuery' }],
-  listDatasets: ['GET /datasets', 'datasetPage', { query: 'teamPageQuery' }],
+  listDatasets: ['GET /datasets', 'datasetPage', { query: 'datasetPageQuery' }],
   getDatasetReaders: ['GET /datasets/{id}/readers', 'datasetReaders'],
   getDataset: ['GET /datasets/{id}', 'dataset'],
   previewDataset: ['GET /datasets/{id}/preview', 'datasetPreview', { query: 'datasetPreviewQuery' }],

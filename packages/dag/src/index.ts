@@ -19,7 +19,7 @@ export { braces, leadingId, parseReference, renameInReferences } from './documen
 export { sqlTokens } from './document/context/sql-tokens.ts'
 export { nearestName } from './names/nearest-name.ts'
 export { dagNameFault, operatorIdFault } from './names/name-faults.ts'
-export { type DatasetUse, datasetUsesOf } from './document/dataset-ids.ts'
+export { type DatasetUse, datasetUsesOf, findRelativePath } from './document/dataset-ids.ts'
 export { dependencyKeys } from './document/document-keys.ts'
 export { hideDocumentSecrets } from './document/hide-document-secrets.ts'
 export { storedSecretAdvice } from './document/stored-secrets.ts'

@@ -39,3 +39,19 @@ def test_a_model_version_is_named_by_a_keyword_or_in_the_reference():
     assert client.model("price", version=3).version == client.model("price/3").version == 3
     with pytest.raises(CeleriacError, match="already names a version"):
         client.model("price@champion", version=3)
+
+
+def test_a_replacement_warns_of_lost_columns_and_names_their_readers(monkeypatch, capsys, tmp_path):
+    changes = {
+        "removed": ["age"],
+        "retyped": [{"name": "fee", "from": "integer", "to": "string"}],
+        "readers": {"dags": ["renew"], "schedules": []},
+    }
+    view = {"id": 1, "name": "members", "rows": 1, "columns": [], "column_changes": changes}
+    monkeypatch.setattr(Transport, "send", lambda *_, **__: view)
+    (tmp_path / "members.csv").write_text("fee\nlow\n")
+    Client("http://127.0.0.1:1", token="t").upload(tmp_path / "members.csv", replace=True)
+    assert capsys.readouterr().err == (
+        "warning: the column age disappears; the column fee changes from integer to string; "
+        "DAGs that read the data set: renew\n"
+    )

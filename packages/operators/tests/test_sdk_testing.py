@@ -92,14 +92,15 @@ def test_a_data_set_is_a_frame_or_a_file_under_any_of_its_names(key, tmp_path):
         pd.testing.assert_frame_equal(doubled.test(inputs={key: data}).output("double").to_pandas(), double(ORDERS))
 
 
-def test_a_file_that_stands_for_a_data_set_is_read_as_its_upload_would_be(tmp_path):
+@pytest.mark.parametrize("dataset", [7, "march"])
+def test_a_file_that_stands_for_a_data_set_is_read_as_its_upload_would_be(tmp_path, dataset):
     (tmp_path / "stock.csv").write_text("Stock in March\n\nitem;price\nnails;1,5\n")
 
     @dag
     def stock():
-        ops.read_file(dataset=7)
+        ops.read_file(dataset=dataset)
 
-    table = stock.test(inputs={7: tmp_path / "stock.csv"}).output("read_file").to_pandas()
+    table = stock.test(inputs={dataset: tmp_path / "stock.csv"}).output("read_file").to_pandas()
     assert table.to_dict("list") == {"item": ["nails"], "price": [1.5]}
 
 

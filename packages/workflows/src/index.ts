@@ -21,7 +21,15 @@ export type { SentDocument } from './dags/sent-document.ts'
 export { hideBundleSecrets } from './dags/bundle-secrets.ts'
 export { checkBundles, type CodeGate } from './dags/step-code.ts'
 export { dagHeadView, dagSummaryView, dagView, listedDagView } from './dags/views.ts'
+export {
+  allotDatasetId,
+  findDataset,
+  findReplacedId,
+  resolveDatasetId,
+  scopeOfCaller,
+} from './inputs/dataset-names.ts'
 export { idOf } from './inputs/dataset-pins.ts'
+export { bindDatasets } from './dags/bind-datasets.ts'
 export { submitBatchPredict } from './models/batch-predict.ts'
 export { importModel, refuseImportRerun } from './models/import-model.ts'
 export { discardUpload, requireWithinLimit } from './models/model-upload.ts'

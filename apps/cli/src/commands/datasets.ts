@@ -1,3 +1,4 @@
+import type { Client } from '@celeriac/client'
 import { describeColumnChanges, type DatasetView } from '@celeriac/contracts/http'
 import { datasetSourceFormats } from '@celeriac/core'
 import { Option } from 'commander'
@@ -6,12 +7,12 @@ import { once } from 'node:events'
 import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { printJson, printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
-import { aboutFile, usageFault } from '../cli-fault.ts'
+import { aboutFile, toFault, usageFault } from '../cli-fault.ts'
 import { connect, loadTeam } from '../client/connect.ts'
 import { creditDefaultCsv } from '../datasets/credit-default.ts'
 import { provideCreditDefault } from '../datasets/provide-credit-default.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
-import { readingLines } from '../datasets/reading-lines.ts'
+import { inheritanceLines, readingLines } from '../datasets/reading-lines.ts'
 import { uploadDataset, type UploadFlags } from '../datasets/upload-dataset.ts'
 import { defineClientCommand, defineCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
@@ -38,15 +39,22 @@ export const datasetCommands: AddCommands = (program, { io }) => {
   const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
     .alias('upload')
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
-    .examples('celeriac datasets add credit.csv --id 40 --rename default.payment.next.month:next_month')
+    .examples('celeriac datasets add credit.csv --rename default.payment.next.month:next_month')
     .argument('<file>')
-    .option('--id <number>', 'id that documents use as dataset (default: the next free one)', wholeNumber)
-    .option('--name <name>', 'default: the file name, also with --replace')
+    .option('--id <number>', 'a fixed id (default: the next free one)', wholeNumber)
+    .option(
+      '--name <name>',
+      'name that documents and commands use (default: the file name, also with --replace)',
+    )
     .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
     .addOption(
       new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),
     )
-    .option('--replace', 'replace the data set with this id; earlier runs keep the old data')
+    .option('--replace', 'replace the data set with this id or name; earlier runs keep the old data')
+    .option(
+      '--options-from <dataset>',
+      'inherit the reading options of this data set, or none (default: the replaced one)',
+    )
     .option('--keep-columns', 'refuse a replacement that removes a column or changes its type')
     .action(async (file: string, flags: UploadFlags & RemoteFlags) => {
       const client = await connect(flags)
@@ -58,7 +66,10 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       if (flags.json === true) printJson(io, dataset)
       else {
         io.out(datasetTable([dataset], io))
-        for (const line of readingLines(dataset, io)) io.err(line)
+        const clash = flags.id === undefined ? await findNameClash(client, dataset) : null
+        const name = flags.id === undefined && clash === null ? dataset.name : undefined
+        for (const line of [...inheritanceLines(dataset), ...readingLines(dataset, io, name)]) io.err(line)
+        if (clash !== null) io.err(`warning: ${oneLine(clash)}. To update a data set, pass --replace`)
         if (earlier !== null && earlier.name !== dataset.name)
           io.err(`warning: the data set was named "${oneLine(earlier.name)}"; pass --name to keep a name`)
         if (dataset.column_changes)
@@ -84,13 +95,16 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   defineClientCommand(datasets, 'show', { json: 'dataset' })
     .description('show a data set and its columns')
-    .examples('celeriac datasets show 40')
-    .argument('<id>', 'id of the data set', wholeNumber)
-    .action(async (id: number, flags: RemoteFlags) => {
+    .examples('celeriac datasets show credit')
+    .argument('<dataset>', 'name or id of the data set')
+    .action(async (id: string, flags: RemoteFlags) => {
       const client = await connect(flags)
       const dataset = await client.getDataset(id)
       printResult(io, flags, dataset, () => {
-        const reading = readingLines(dataset, io).join('\n')
+        const reading = [
+          ...(dataset.written_by === undefined ? [] : [`written by run ${dataset.written_by}`]),
+          ...readingLines(dataset, io, id === dataset.name ? id : undefined),
+        ].join('\n')
         return [datasetTable([dataset], io), columnTable(dataset, io), reading].join('\n\n').trimEnd()
       })
     })
@@ -99,9 +113,9 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   defineClientCommand(datasets, 'readers', { json: 'datasetReaders' })
     .description('list the DAGs and schedules that read a data set')
-    .examples('celeriac datasets readers 40')
-    .argument('<id>', 'id of the data set', wholeNumber)
-    .action(async (id: number, flags: RemoteFlags) => {
+    .examples('celeriac datasets readers credit')
+    .argument('<dataset>', 'name or id of the data set')
+    .action(async (id: string, flags: RemoteFlags) => {
       const readers = await (await connect(flags)).getDatasetReaders(id)
       const lines = [
         ...readers.dags.map((name) => `DAG ${oneLine(name)}`),
@@ -112,14 +126,14 @@ export const datasetCommands: AddCommands = (program, { io }) => {
 
   defineClientCommand(datasets, 'remove', { json: 'removedDataset' })
     .description('remove a data set; its file is kept while another data set or a run uses it')
-    .examples('celeriac datasets remove 40')
+    .examples('celeriac datasets remove credit')
     .jsonNote('The removed data set.')
-    .argument('<id>', 'id of the data set', wholeNumber)
-    .action(async (id: number, flags: RemoteFlags) => {
+    .argument('<dataset>', 'name or id of the data set')
+    .action(async (id: string, flags: RemoteFlags) => {
       const dataset = await (await connect(flags)).deleteDataset(id)
       for (const name of flags.json === true ? [] : (dataset.failing_schedules ?? []))
         io.err(
-          `warning: schedule ${name} reads this data set, and will fail until you add it again with --id ${id}`,
+          `warning: schedule ${name} reads this data set, and will fail until you add it again with --id ${dataset.id}`,
         )
       printResult(io, flags, dataset, () => `removed data set ${dataset.id}, ${dataset.name}`)
     })
@@ -152,6 +166,12 @@ export const datasetCommands: AddCommands = (program, { io }) => {
         throw usageFault('--json needs --out, because the table is written to standard output otherwise')
       await generate(flags, io)
     })
+}
+
+/** The upload has succeeded, so no other fault of this look-up may fail the command. */
+async function findNameClash(client: Client, { name }: DatasetView): Promise<string | null> {
+  const fault = await client.getDataset(name).then(() => null, toFault)
+  return fault?.code === 'VALIDATION_DATASET_AMBIGUOUS' ? fault.message : null
 }
 
 function requireKind(kind: string): void {

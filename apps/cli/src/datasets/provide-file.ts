@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import type { RemoteFlags } from '../cli.ts'
 import { aboutFile, toFault } from '../cli-fault.ts'
-import { loadTeam } from '../client/connect.ts'
 import { shellWord } from '../commands/new-file.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
@@ -25,26 +24,26 @@ export async function provideFile(
   flags: RemoteFlags,
   io: Io,
 ): Promise<DatasetView> {
-  const { stem, sha256, namesakes, same } = await findUploads(client, file, flags)
+  const { name, namesakes, same } = await findUploads(client, file)
   if (same !== undefined) return same
-  const isTaken = namesakes.some((each) => datasetNameOf(each.name) === stem)
-  const name = isTaken ? `${stem}-${sha256.slice(0, 8)}` : stem
   const earlier = namesakes.find((each) => describeOptions(each) !== '')
   const dataset = await aboutFile(file, uploadLike(earlier, { client, file, name }, io))
   if (flags.json === true) return dataset
   io.err(oneLine(`uploaded ${file} as the data set ${name}`))
-  if (isTaken)
-    io.err(oneLine(`${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --replace`))
+  const stem = datasetNameOf(file)
+  if (namesakes.some((each) => each.name === stem))
+    io.err(
+      oneLine(`${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --replace`),
+    )
   if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io, name)) io.err(line)
   return dataset
 }
 
-/** Finds the uploads of files with this name, newest first, and the one that has the same content. */
+/** Finds the team's uploads of files with this name, newest first, the one with the same content, and a free name. */
 export async function findUploads(
   client: Client,
   file: string,
-  flags: RemoteFlags,
-): Promise<{ stem: string; sha256: string; namesakes: DatasetView[]; same: DatasetView | undefined }> {
+): Promise<{ name: string; namesakes: DatasetView[]; same: DatasetView | undefined }> {
   await requireReadable(file)
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer)
@@ -52,16 +51,21 @@ export async function findUploads(
   const stem = datasetNameOf(file).slice(0, 190) || 'dataset'
   const isNamesake = ({ name }: DatasetView): boolean =>
     datasetNameOf(name) === stem || name.replace(/-[0-9a-f]{8}$/, '') === stem
-  const team = await loadTeam(flags)
   const namesakes: DatasetView[] = []
   let cursor: string | undefined
   do {
-    const page = await client.listDatasets({ team, limit: 200, cursor })
+    const page = await client.listDatasets({ own: true, limit: 200, cursor })
     namesakes.push(...page.items.filter(isNamesake))
     cursor = page.next_cursor ?? undefined
   } while (cursor !== undefined)
-  const same = namesakes.find((each) => (each.reading?.source_sha256 ?? each.sha256) === sha256)
-  return { stem, sha256, namesakes, same }
+  // A compressed Parquet file leaves no hash of its own on the server, so its name always carries one.
+  const isPacked = /\.(parquet|pq)\.(gz|zip)$/i.test(file)
+  const hashedName = `${stem}-${sha256.slice(0, 8)}`
+  const same = namesakes.find((each) =>
+    isPacked ? each.name === hashedName : (each.reading?.source_sha256 ?? each.sha256) === sha256,
+  )
+  const isTaken = namesakes.some((each) => datasetNameOf(each.name) === stem)
+  return { name: isTaken || isPacked ? hashedName : stem, namesakes, same }
 }
 
 /** Reads the file with the options of an earlier upload, unless its columns show that it is another table. */
@@ -76,7 +80,9 @@ async function uploadLike(
     const fault = toFault(thrown)
     if (fault.reason !== 'invalid') throw fault
     const command = `celeriac datasets add ${shellWord(file)} --name ${shellWord(name)}`
-    throw Object.assign(fault, { hint: `it was read with ${options}. To choose others, first run: ${command}` })
+    throw Object.assign(fault, {
+      hint: `it was read with ${options}. To choose others, first run: ${command}`,
+    })
   })
   const known = new Set(earlier.columns.map((column) => column.name))
   const shared = dataset.columns.filter((column) => known.has(column.name)).length

@@ -33,6 +33,14 @@ export function readingLines(
   return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
 
+export function inheritanceLines({ inherited_options: inherited }: DatasetView): string[] {
+  const { kept = [], dropped = [] } = inherited ?? {}
+  return [
+    ...(kept.length > 0 ? [`kept ${flagsOf(kept)}; to drop them, pass --options-from none`] : []),
+    ...(dropped.length > 0 ? [`warning: dropped ${flagsOf(dropped)}, which this format does not have`] : []),
+  ]
+}
+
 function summary(reading: DatasetReadingView): string {
   const { format, compression } = reading
   if (format === 'parquet') return compression === null ? format : `${format} in ${compression}`

@@ -52,9 +52,11 @@ const effectWords: Readonly<Record<PlannedEffectView['kind'], string>> = {
 }
 
 function describeEffect(effect: PlannedEffectView): string {
-  const { operator_id: id, kind, target, appends, deployment } = effect
+  const { operator_id: id, kind, target, appends, deployment, replaces } = effect
   const line = `${id} ${effectWords[kind]}${target === '' ? '' : `: ${target}`}`
   if (effect.is_skipped) return `${line} (skipped in this dry run)`
+  if (replaces !== undefined)
+    return `${line} (replaces ${replaces.is_upload ? 'the upload ' : ''}${replaces.name})`
   if (appends === 'once') return `${line} (unless it has already appended)`
   if (deployment === undefined) return line
   if (deployment.held !== undefined) return `${line} (held: ${deployment.held.replaceAll('_', ' ')})`

@@ -45,7 +45,7 @@ export interface Submission {
 
 const mostListed = 8
 
-/** Reads a document, uploads the files of its steps, and sends it. Problems refer to the lines of the user's file. */
+/** Reads a document, uploads its data files and the files of its steps, and sends it. Problems refer to the lines of the user's file. */
 export async function submitDocument<Answer extends object>(
   file: string,
   { client, io, flags }: Submission,
@@ -57,7 +57,11 @@ export async function submitDocument<Answer extends object>(
   if (isFolder(file))
     throw usageFault(`${file} is a folder; publish its DAGs with: celeriac apply ${shellWord(file)}`)
   const target = await findTarget(file, flags)
-  const dag = await loadFile(file, target, io)
+  const loaded = await loadFile(file, target, io)
+  const mayNameData = loaded.text.includes('read_file') && /\b(path|uri)\b/.test(loaded.text)
+  const dag = mayNameData
+    ? await (await import('./data-files.ts')).uploadDataFiles(loaded, client, flags, io)
+    : loaded
   const { text, bundles, relocate } = dag
   const problems = [...dag.problems]
   if (flags.syntaxCheck === true && mayHoldCode(dag))

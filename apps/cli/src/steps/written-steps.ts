@@ -38,7 +38,7 @@ export const findSteps = (text: string): WrittenStep[] =>
   )
 
 /** A text that is not YAML has no operators. The validation says what is wrong with it. */
-export function findOperators(text: string): WrittenStep[] {
+export function findOperators(text: string, fileKey = 'file'): WrittenStep[] {
   const problems = new ProblemList(text, defaultDagLimits.problems)
   const root = readYaml(text, defaultDagLimits, problems)
   const details = below(below(root, 'dag'), 'operator_details')
@@ -46,10 +46,10 @@ export function findOperators(text: string): WrittenStep[] {
   problems.locateIn(root)
   return [...details.entries].flatMap(([id, { node }]) => {
     const params = below(node, 'params')
-    const [algoName, file] = [textOf(below(node, 'algo_name')), textOf(below(params, 'file'))]
+    const [algoName, file] = [textOf(below(node, 'algo_name')), textOf(below(params, fileKey))]
     if ((file === null && !isPythonStep(algoName) && !isSparkPython(algoName)) || params?.kind !== 'mapping')
       return []
-    const fileAt = problems.locate(['dag', 'operator_details', id, 'params', 'file'])
+    const fileAt = problems.locate(['dag', 'operator_details', id, 'params', fileKey])
     return [{ id, algoName, params, file, bundle: textOf(below(params, 'bundle')), fileAt }]
   })
 }

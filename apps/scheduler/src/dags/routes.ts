@@ -14,7 +14,7 @@ import {
   type OperatorColumnsView,
   registerDagQuerySchema,
 } from '@celeriac/contracts'
-import type { DagVersionRecord, JsonObject, Store } from '@celeriac/core'
+import { isAppError, type DagVersionRecord, type JsonObject, type Store } from '@celeriac/core'
 import { columnsAfter, type OperatorTrails } from '@celeriac/dag'
 import {
   previewDocument,
@@ -28,7 +28,8 @@ import {
   dagHeadView,
   findDagHead,
   publicationView,
-  idOf,
+  findDataset,
+  type GuardDeps,
 } from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import type { Caller } from '../http/caller.ts'
@@ -118,6 +119,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     summary: 'Checks a DAG document and lists every problem; stores nothing.',
     access: 'viewer',
     ownership: 'unowned',
+    needsTeam: true,
     audit: 'no_change',
     body: uncheckedDocumentBody,
     answers: {
@@ -220,6 +222,7 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     description: 'The document may be unfinished: missing parameters and edges are allowed.',
     access: 'viewer',
     ownership: 'unowned',
+    needsTeam: true,
     audit: 'no_change',
     query: operatorColumnsQuerySchema,
     body: uncheckedDocumentBody,
@@ -243,8 +246,8 @@ export const dagRoutes: readonly Route<DagDeps>[] = [
     },
     async handle({ query: { operator }, body }, deps) {
       const trails = await deps.documents.do('trace', body, operator)
-      const inputs = await columnsOf(trails.inputs, deps.store)
-      const outputs = await columnsOf(trails.outputs, deps.store)
+      const inputs = await columnsOf(trails.inputs, deps)
+      const outputs = await columnsOf(trails.outputs, deps)
       return { status: 200, body: { operator_id: operator, inputs, outputs } }
     },
   }),
@@ -255,12 +258,20 @@ const showDag = async (dag: DagVersionRecord, caller: Caller | null, store: Stor
   ...dagHeadView(await findDagHead(dag.dagId, store)),
 })
 
-const columnsOf = (ports: OperatorTrails['inputs'], store: Store): Promise<OperatorColumnsView['inputs']> =>
+const columnsOf = (
+  ports: OperatorTrails['inputs'],
+  deps: GuardDeps,
+): Promise<OperatorColumnsView['inputs']> =>
   Promise.all(
     ports.map(async ({ port, trail }) => {
-      const id = trail === null ? null : idOf(trail.datasetId)
-      const [dataset] = id === null ? [] : await store.findDatasets([id])
-      if (trail === null || dataset === undefined) return { port, columns: null, is_exact: false }
+      // The validation reports a data set that is missing or ambiguous.
+      const dataset =
+        trail &&
+        (await findDataset(trail.datasetId, deps).catch((error: unknown) => {
+          if (isAppError(error) && error.status < 500) return null
+          throw error
+        }))
+      if (trail === null || dataset === null) return { port, columns: null, is_exact: false }
       const { columns, isExact } = columnsAfter(trail, dataset.columns)
       return {
         port,

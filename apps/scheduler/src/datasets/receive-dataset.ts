@@ -5,13 +5,29 @@
  * which retention finds by the note. A row never names a file that is not whole.
  */
 import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
-import { datasetNameOf, describeColumnChanges, type ColumnChangesView } from '@celeriac/contracts'
+import {
+  datasetNameOf,
+  describeColumnChanges,
+  type ColumnChangesView,
+  type DatasetView,
+} from '@celeriac/contracts'
 import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { AlgorithmCatalog } from '@celeriac/dag'
 import { type HttpTimes, arrivingChunks, inTime } from '@celeriac/runtime/http'
 import { Staging, readTable, type TableOptions, checkOptions, parseRename } from '@celeriac/tabular'
-import { claimObject, findDatasetReaders, type Intake, type GuardDeps } from '@celeriac/workflows'
+import {
+  allotDatasetId,
+  claimObject,
+  findDataset,
+  findReplacedId,
+  scopeOfCaller,
+  findDatasetReaders,
+  type Intake,
+  type GuardDeps,
+} from '@celeriac/workflows'
+import { createHash, type Hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
+import { describeInheritance, inheritOptions, mentionInheritance } from './inherit-options.ts'
 import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
@@ -19,6 +35,7 @@ export interface UploadQuery extends TableOptions {
   readonly id?: number | undefined
   readonly name?: string | undefined
   readonly rename?: readonly string[] | undefined
+  readonly options_from?: number | string | undefined
   readonly replace: boolean
   readonly keep_columns?: boolean
 }
@@ -34,13 +51,18 @@ export interface ReceiveDeps extends GuardDeps {
   readonly times: HttpTimes
 }
 
+interface ReceivedDataset extends DatasetRecord {
+  readonly columnChanges: ColumnChangesView | undefined
+  readonly inheritedOptions: DatasetView['inherited_options']
+}
+
 /** Throws VALIDATION_*, CONFLICT_DATASET_*, STORE_FULL, STORE_UNAVAILABLE; then nothing is left behind. */
 export async function receiveDataset(
   request: IncomingMessage,
   query: UploadQuery,
   deps: ReceiveDeps,
-): Promise<DatasetRecord & { readonly columnChanges: ColumnChangesView | undefined }> {
-  const rename = parseRename(query.rename ?? [])
+): Promise<ReceivedDataset> {
+  const givenRename = parseRename(query.rename ?? [])
   checkOptions(query)
   const team = await claimObject(
     query.id === undefined ? null : { kind: 'dataset', name: String(query.id) },
@@ -50,20 +72,36 @@ export async function receiveDataset(
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times
   const upload = await inTime(openUpload(request), stallMs)
+  const name = query.name ?? datasetNameOf(upload.fileName ?? '')
+  const id = query.id ?? (await deps.intake.watch(chooseId(name, query, deps)))
+  const [old] =
+    id !== undefined && query.replace ? await deps.intake.watch(deps.store.findDatasets([id])) : []
+  const { options_from: from } = query
+  const earlier = from === undefined ? old : from === 'none' ? undefined : await findDataset(from, deps)
+  const inherited = inheritOptions(earlier, query)
+  const rename = inherited.rename === undefined ? givenRename : parseRename(inherited.rename)
   const staging = new Staging(() => receiveFile(deps.artifacts, deps.newId()), deps.maxDatasetBytes)
   try {
-    const chunks = arrivingChunks(upload.stream, { stallMs })
+    const hash = createHash('sha256')
+    const chunks = hashChunks(arrivingChunks(upload.stream, { stallMs }), hash)
     const options = { ...query, format: query.format ?? claimedFormat(upload) }
-    const { file, format, rows, columns, reading } = await readTable(chunks, staging, rename, options)
-    const columnChanges = await checkColumns(query, columns, deps)
+    const { file, format, rows, columns, reading } = await readTable(
+      chunks,
+      staging,
+      rename,
+      options,
+      inherited.options,
+    )
+    const sourceSha256 = hash.digest('hex')
+    const columnChanges = await checkColumns(old, query, columns, deps)
     const { bytes } = file
     const { uri, sha256 } = await file.commit(format, async (loose) => {
       await requireNoRemoval(loose.key)
       await deps.intake.watch(deps.store.noteLooseFile(loose))
     })
     const created = deps.store.createDataset({
-      ...(query.id === undefined ? {} : { id: query.id }),
-      name: query.name ?? (datasetNameOf(upload.fileName ?? '') || `dataset-${sha256.slice(0, 12)}`),
+      ...(id === undefined ? {} : { id }),
+      name: name || `dataset-${sha256.slice(0, 12)}`,
       format,
       uri,
       bytes,
@@ -71,28 +109,52 @@ export async function receiveDataset(
       sha256,
       rename: rename.names,
       columns,
-      reading,
+      reading: reading && { ...reading, ...(sourceSha256 !== sha256 && { sourceSha256 }) },
       replace: query.replace,
       team,
     })
     const dataset = await deps.intake.watch(created)
     await requireFileOf(dataset, deps)
-    return { ...dataset, columnChanges }
+    return { ...dataset, columnChanges, inheritedOptions: describeInheritance(inherited, dataset) }
+  } catch (error) {
+    throw mentionInheritance(error, inherited)
   } finally {
     await staging.discard()
   }
 }
 
+/** Undefined stands for the next free id. */
+async function chooseId(
+  name: string,
+  { replace }: UploadQuery,
+  deps: ReceiveDeps,
+): Promise<number | undefined> {
+  const scope = scopeOfCaller(deps)
+  if (!replace || name === '') return undefined
+  const replaced = await findReplacedId(name, scope)
+  if (replaced !== undefined) return replaced
+  // The upload may be the first data under a name that a DAG is going to write.
+  const allotted = await allotDatasetId(name, scope)
+  return (await deps.store.isDatasetWritten(allotted)) ? allotted : undefined
+}
+
+async function* hashChunks<Chunk extends Uint8Array>(
+  chunks: AsyncIterable<Chunk>,
+  hash: Hash,
+): AsyncGenerator<Chunk> {
+  for await (const chunk of chunks) {
+    hash.update(chunk)
+    yield chunk
+  }
+}
+
 /** Compares a replacement with the present file. New columns break no reader, so they are not reported. */
 async function checkColumns(
+  old: DatasetRecord | undefined,
   query: UploadQuery,
   columns: DatasetRecord['columns'],
   deps: ReceiveDeps,
 ): Promise<ColumnChangesView | undefined> {
-  const [old] =
-    query.id === undefined || !query.replace
-      ? []
-      : await deps.intake.watch(deps.store.findDatasets([query.id]))
   if (old === undefined) return undefined
   const types = new Map(columns.map(({ name, type }) => [name, type]))
   const removed = old.columns.flatMap(({ name }) => (types.has(name) ? [] : name))

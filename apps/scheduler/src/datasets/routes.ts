@@ -4,13 +4,19 @@ import {
   datasetPreviewSchema,
   datasetReadersSchema,
   datasetSchema,
-  teamPageQuerySchema,
+  datasetPageQuerySchema,
   removedDatasetSchema,
   uploadQuerySchema,
 } from '@celeriac/contracts'
-import { AppError, type DatasetRecord, type Store } from '@celeriac/core'
 import type { BodyReader } from '@celeriac/runtime/http'
-import { datasetPreviews, findDatasetReaders, findSchedulesReading, type Intake } from '@celeriac/workflows'
+import {
+  datasetPreviews,
+  findDataset,
+  requireOwner,
+  findDatasetReaders,
+  findSchedulesReading,
+  type Intake,
+} from '@celeriac/workflows'
 import { given, pageView } from '../http/page-view.ts'
 import { receiveDataset, type ReceiveDeps } from './receive-dataset.ts'
 import { removeDataset } from './remove-dataset.ts'
@@ -49,6 +55,8 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     answers: { 201: { description: 'The data set', schema: datasetSchema, location: 'The data set' } },
     errors: [
       'VALIDATION_DATASET_MALFORMED',
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'CONFLICT_DATASET_EXISTS',
       'CONFLICT_DATASET_COLUMNS',
       'STORE_FULL',
@@ -62,7 +70,11 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
       return {
         status: 201,
         headers: { location: `/api/v1/datasets/${dataset.id}` },
-        body: { ...datasetView(dataset), column_changes: dataset.columnChanges },
+        body: {
+          ...datasetView(dataset),
+          column_changes: dataset.columnChanges,
+          inherited_options: dataset.inheritedOptions,
+        },
       }
     },
   }),
@@ -70,34 +82,41 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     operationId: 'listDatasets',
     summary: 'Lists data sets, newest first.',
     access: 'viewer',
+    needsTeam: true,
     showsOwner: ({ id }) => ['dataset', id],
-    query: teamPageQuerySchema,
+    query: datasetPageQuerySchema,
     answers: { 200: { description: 'A page of data sets', schema: datasetPageSchema } },
-    async handle({ query }, { store }) {
-      return { status: 200, body: pageView(await store.listDatasets(given(query)), datasetView) }
+    async handle({ query: { own, ...query } }, { store, teamGuard }) {
+      const team = own ? teamGuard?.chooseTeam() : query.team
+      return { status: 200, body: pageView(await store.listDatasets(given({ ...query, team })), datasetView) }
     },
   }),
   defineRoute('GET /api/v1/datasets/{id}', {
     operationId: 'getDataset',
     summary: 'A data set: where it is, its size and its columns.',
     access: 'viewer',
+    needsTeam: true,
     showsOwner: ({ id }) => ['dataset', id],
     params: datasetParams,
     answers: { 200: { description: 'The data set', schema: datasetSchema } },
-    errors: ['NOT_FOUND_DATASET'],
-    async handle({ params }, { store }) {
-      return { status: 200, body: datasetView(await findDataset(params.id, store)) }
+    errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
+    async handle({ params }, deps) {
+      const dataset = await findDataset(params.id, deps)
+      const writer = await deps.store.findDatasetWriter(dataset.id)
+      return { status: 200, body: { ...datasetView(dataset), written_by: writer ?? undefined } }
     },
   }),
   defineRoute('GET /api/v1/datasets/{id}/preview', {
     operationId: 'previewDataset',
     summary: 'The first rows of a data set, and what its columns hold: frequent values, histograms.',
     access: 'viewer',
+    needsTeam: true,
     params: datasetParams,
     query: datasetPreviewQuerySchema,
     answers: { 200: { description: 'The preview', schema: datasetPreviewSchema } },
     errors: [
       'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'LIMIT_DOCUMENTS',
       'VALIDATION_DATASET_MALFORMED',
       'VALIDATION_DECODING_LIMIT',
@@ -129,8 +148,8 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
         rows: [['24'], ['26']],
       },
     },
-    async handle({ params, query }, { store }) {
-      const dataset = await findDataset(params.id, store)
+    async handle({ params, query }, deps) {
+      const dataset = await findDataset(params.id, deps)
       const preview = await datasetPreviews.of(dataset)
       return { status: 200, body: { ...preview, rows: preview.rows.slice(0, query.rows) } }
     },
@@ -139,12 +158,13 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     operationId: 'getDatasetReaders',
     summary: 'The DAGs and schedules that read a data set.',
     access: 'viewer',
+    needsTeam: true,
     params: datasetParams,
     answers: { 200: { description: 'Their names', schema: datasetReadersSchema } },
-    errors: ['NOT_FOUND_DATASET'],
+    errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
     examples: { DatasetReaders: { dags: ['credit'], schedules: ['nightly'] } },
     async handle({ params }, deps) {
-      const { id } = await findDataset(params.id, deps.store)
+      const { id } = await findDataset(params.id, deps)
       return { status: 200, body: await findDatasetReaders(id, deps) }
     },
   }),
@@ -152,21 +172,17 @@ export const datasetRoutes: readonly Route<DatasetDeps>[] = [
     operationId: 'deleteDataset',
     summary: 'Removes a data set. Its file is kept while another data set or a run uses it.',
     access: 'editor',
-    ownership: 'dataset',
-    audit: { action: 'dataset.delete', text: 'a data set was removed', target: ({ id }) => id },
+    ownership: 'in_handler',
+    audit: { action: 'dataset.delete', text: 'a data set was removed', target: (_params, { id }) => id },
     params: datasetParams,
     answers: { 200: { description: 'The removed data set', schema: removedDatasetSchema } },
-    errors: ['NOT_FOUND_DATASET'],
+    errors: ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS'],
     async handle({ params }, deps) {
-      const failing = await findSchedulesReading(params.id, deps)
-      const removed = datasetView(await removeDataset(params.id, deps))
+      const { id } = await findDataset(params.id, deps)
+      await requireOwner([{ kind: 'dataset', name: String(id) }], deps)
+      const failing = await findSchedulesReading(id, deps)
+      const removed = datasetView(await removeDataset(id, deps))
       return { status: 200, body: { ...removed, ...(failing.length > 0 && { failing_schedules: failing }) } }
     },
   }),
 ]
-
-export async function findDataset(id: number, store: Store): Promise<DatasetRecord> {
-  const [dataset] = await store.findDatasets([id])
-  if (dataset !== undefined) return dataset
-  throw new AppError('NOT_FOUND_DATASET', 'there is no such data set', { details: { id } })
-}

@@ -1,4 +1,5 @@
 import {
+  stripTableExtension,
   tableChartQuerySchema,
   tableChartSchema,
   tableExportQuerySchema,
@@ -7,7 +8,13 @@ import {
   tableRowsSchema,
 } from '@celeriac/contracts'
 import type { Store } from '@celeriac/core'
-import { exportTable, openDatasetTable, queryTable, type MaterializeDeps } from '@celeriac/workflows'
+import {
+  exportTable,
+  findDataset,
+  openDatasetTable,
+  queryTable,
+  type MaterializeDeps,
+} from '@celeriac/workflows'
 import { datasetParams } from '../http/path-params.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import {
@@ -17,12 +24,11 @@ import {
   sendExport,
   tableQueryErrors,
 } from '../http/table-answers.ts'
-import { findDataset } from './routes.ts'
 
 type Deps = MaterializeDeps & { readonly store: Store }
 
-const shared = { tag: 'datasets', access: 'viewer', params: datasetParams } as const
-const errors = ['NOT_FOUND_DATASET', ...tableQueryErrors] as const
+const shared = { tag: 'datasets', access: 'viewer', params: datasetParams, needsTeam: true } as const
+const errors = ['NOT_FOUND_DATASET', 'VALIDATION_DATASET_AMBIGUOUS', ...tableQueryErrors] as const
 
 export const datasetTableRoutes: readonly Route<Deps>[] = [
   defineRoute('GET /api/v1/datasets/{id}/rows', {
@@ -105,8 +111,8 @@ export const datasetTableRoutes: readonly Route<Deps>[] = [
   }),
 ]
 
-async function openDataset(id: number, { store, artifacts }: Deps) {
-  const dataset = await findDataset(id, store)
-  const name = dataset.name.replace(/(\.(csv|tsv|xlsx|jsonl?|parquet|gz|zip))+$/i, '')
-  return { table: openDatasetTable(dataset, artifacts), name }
+async function openDataset(id: number | string, deps: Deps) {
+  const dataset = await findDataset(id, deps)
+  const name = stripTableExtension(dataset.name)
+  return { table: openDatasetTable(dataset, deps.artifacts), name }
 }

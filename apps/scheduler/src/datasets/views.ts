@@ -33,6 +33,7 @@ const readingView = (reading: DatasetReading): DatasetReadingView => ({
   null_tokens: [...reading.nullTokens],
   declared: [...reading.declared],
   is_converted: reading.isConverted,
+  ...(reading.sourceSha256 !== undefined && { source_sha256: reading.sourceSha256 }),
   options: [...reading.options],
   doubts: reading.doubts.map((doubt) => ({ ...doubt, choices: doubt.choices.map((choice) => [...choice]) })),
 })

@@ -1,4 +1,10 @@
-import { countSchema, newAliasSchema, scheduleNameSchema, textSchema } from '@celeriac/contracts'
+import {
+  countSchema,
+  datasetReferenceSchema,
+  newAliasSchema,
+  scheduleNameSchema,
+  textSchema,
+} from '@celeriac/contracts'
 import { z } from 'zod'
 
 /** Parameters of paths. Longest text: 300 characters; ids and names are shorter. */
@@ -20,7 +26,7 @@ export const operatorParams = runParams.extend({
 export const outputParams = operatorParams.extend({
   port: countSchema(0, 1_000).describe('Number of the output port.'),
 })
-export const datasetParams = z.object({ id: countSchema(1).describe('Id of the data set.') })
+export const datasetParams = z.object({ id: datasetReferenceSchema })
 export const modelParams = z.object({ name: textSchema(longest).describe('Name of the model.') })
 export const modelVersionParams = modelParams.extend({ version: countSchema(1).describe('Version number.') })
 export const modelAliasParams = modelParams.extend({

@@ -23,7 +23,6 @@ export type OwnershipRule =
   | 'rerun'
   | 'schedule'
   | 'schedule_trigger'
-  | 'dataset'
   | 'model'
   | 'task_queue'
   | 'task_retry'
@@ -104,7 +103,7 @@ export const routeTags = {
   tasks: 'Training and batch predictions, and every run as a task: state, progress, result.',
   history: 'Recorded calls of plain tasks: search, figures, retry and revoke.',
   schedules: 'DAGs and plain tasks that are started at set times, and their history.',
-  datasets: 'Files that DAGs read, by number (`dataset`).',
+  datasets: 'Files that DAGs read, by name or id (`dataset`).',
   algorithms: 'Available algorithms: manifests with ports and parameters.',
   models: 'Deployed model versions, and synchronous predictions.',
   inference: 'The same predictions through the Open Inference Protocol V2 and MLflow’s scoring protocol.',
@@ -140,6 +139,8 @@ export interface RouteSpec<P, Q, B, D> {
   readonly access: Access
   /** The route changes nothing but returns rows of data, so a token needs the scope `read` besides that of `access`. */
   readonly needsRead?: true
+  /** The route changes nothing, but gets a `teamGuard` to find the data sets of the caller's team. */
+  readonly needsTeam?: true
   /**
    * Opens the route to prediction tokens, which are refused everywhere else. A function returns the name of the model that
    * the request is about, from the URL as it was given. `any` is for routes that reveal nothing about models.

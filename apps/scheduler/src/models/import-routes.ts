@@ -47,6 +47,7 @@ export const modelImportRoutes: readonly Route<ModelImportDeps>[] = [
     answers: { 202: submittedTask },
     errors: [
       'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'VALIDATION_DAG_INVALID',
       'VALIDATION_DATASET_MISSING',
       'CONFLICT_DAG_SETTINGS',

@@ -17,6 +17,7 @@ import {
   planSelection,
   runPlanView,
   selectionOf,
+  bindDatasets,
   chooseDagName,
   type SelectedRun,
   type SubmissionDeps,
@@ -63,10 +64,11 @@ export const runPlanRoutes: readonly Route<RunPlanDeps>[] = [
     },
     async handle({ query, body }, deps) {
       const checked = await deps.documents.do('check', body, query.name)
-      const { planJson, schedule } = checked
       const name = chooseDagName(checked, deps)
+      const read = { ...checked, name, plan: JSON.parse(checked.planJson) as DagPlan }
+      const { plan, schedule } = await bindDatasets(read, deps)
       const known = await deps.store.findDagHead(name)
-      const dag = { dagId: known?.dagId ?? null, name, plan: JSON.parse(planJson) as DagPlan }
+      const dag = { dagId: known?.dagId ?? null, name, plan }
       return planned({ dag, parameters: query.parameters, documentSchedule: schedule }, query, deps)
     },
   }),

@@ -92,7 +92,13 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
     audit: { action: 'schedule.create', text: 'a schedule was created', target: (_params, { name }) => name },
     body: jsonBody(createScheduleBodySchema, exactArguments),
     answers: { 201: created },
-    errors: ['CONFLICT_SCHEDULE_EXISTS', 'VALIDATION_PARAMETERS_INVALID', 'VALIDATION_SCHEDULE_INVALID'],
+    errors: [
+      'CONFLICT_SCHEDULE_EXISTS',
+      'VALIDATION_PARAMETERS_INVALID',
+      'VALIDATION_SCHEDULE_INVALID',
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
+    ],
     examples: {
       CreateScheduleBody: {
         name: 'add-hourly',
@@ -147,6 +153,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'CONFLICT_SCHEDULE_OWNED',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'STORE_CONFLICT',
     ],
     async handle({ params: { name }, body }, deps) {
@@ -175,6 +183,8 @@ export const scheduleRoutes: readonly Route<ScheduleDeps>[] = [
       'CONFLICT_SCHEDULE_OWNED',
       'VALIDATION_PARAMETERS_INVALID',
       'VALIDATION_SCHEDULE_INVALID',
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'STORE_CONFLICT',
     ],
     examples: { PatchScheduleBody: { enabled: false } },

@@ -19,7 +19,10 @@ export function withExactArguments<Body extends GivenArguments>(body: Body, text
 }
 
 /** As in a document, the parameters of a trainer take no long integers. */
-export function withTrainingForm(body: TrainBody, text: string): TrainBody & { readonly form: ValueForm } {
+export function withTrainingForm<Body extends Omit<TrainBody, 'dataset'>>(
+  body: Body,
+  text: string,
+): Body & { readonly form: ValueForm } {
   const rounded = findRoundedNumber(text)
   if (rounded === undefined) return { ...body, form: parseExact(text).form ?? null }
   const message = `${rounded.slice(0, 80)} is too large to be represented exactly; use a smaller number, or write it in quotes`

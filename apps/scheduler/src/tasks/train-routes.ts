@@ -5,7 +5,13 @@ import {
   batchPredictBodySchema,
 } from '@celeriac/contracts'
 import { jsonBody } from '@celeriac/runtime/http'
-import { submitTraining, submitBatchPredict, type SubmissionDeps } from '@celeriac/workflows'
+import {
+  submitTraining,
+  resolveDatasetId,
+  scopeOfCaller,
+  submitBatchPredict,
+  type SubmissionDeps,
+} from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { idempotencyHeader, idempotencyKeyOf } from '../http/idempotency-key.ts'
@@ -36,6 +42,8 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     body: jsonBody(trainBodySchema, { revise: withTrainingForm }),
     answers: { 202: submittedTask },
     errors: [
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'VALIDATION_TRAINING_INVALID',
       'VALIDATION_DATASET_MISSING',
       'CONFLICT_DAG_SETTINGS',
@@ -57,7 +65,13 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     },
     async handle({ body, headers, caller }, deps) {
       const idempotencyKey = idempotencyKeyOf(headers)
-      return accepted(await submitTraining({ body, idempotencyKey, submittedBy: nameOf(caller) }, deps))
+      const dataset = await resolveDatasetId(body.dataset, scopeOfCaller(deps))
+      return accepted(
+        await submitTraining(
+          { body: { ...body, dataset }, idempotencyKey, submittedBy: nameOf(caller) },
+          deps,
+        ),
+      )
     },
   }),
   defineRoute('POST /api/v1/models/{name}/batch-predict', {
@@ -76,6 +90,8 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     body: jsonBody(batchPredictBodySchema),
     answers: { 202: submittedTask },
     errors: [
+      'NOT_FOUND_DATASET',
+      'VALIDATION_DATASET_AMBIGUOUS',
       'NOT_FOUND_MODEL',
       'CONFLICT_MODEL_ARCHIVED',
       'CONFLICT_MODEL_HELD',
@@ -89,7 +105,10 @@ export const trainRoutes: readonly Route<SubmissionDeps>[] = [
     examples: { BatchPredictBody: { dataset: 8, alias: 'champion', keep: ['customer'], format: 'csv' } },
     async handle({ params, body, headers, caller }, deps) {
       const requester = { idempotencyKey: idempotencyKeyOf(headers), submittedBy: nameOf(caller) }
-      return accepted(await submitBatchPredict({ modelName: params.name, body, ...requester }, deps))
+      const dataset = await resolveDatasetId(body.dataset, scopeOfCaller(deps))
+      return accepted(
+        await submitBatchPredict({ modelName: params.name, body: { ...body, dataset }, ...requester }, deps),
+      )
     },
   }),
 ]

@@ -100,7 +100,6 @@ export const ownershipChecks: Readonly<Record<OwnershipRule, Check | null>> = {
   rerun: (input, deps) => requireRunOwner(nameIn(input), deps, { runsAgain: true }),
   schedule: checkSchedule,
   schedule_trigger: checkTrigger,
-  dataset: ownerOf('dataset'),
   model: ownerOf('model'),
   task_queue: ({ body }, deps) => requireOwner([taskQueueOf(body?.queue, deps)], deps),
   task_retry: checkRetry,

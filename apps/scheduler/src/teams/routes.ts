@@ -10,7 +10,7 @@ import {
 } from '@celeriac/contracts'
 import { AppError, defaultTeam, mayUse, type Role } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
-import { moveObjects, notFoundCodes, type UseDeps } from '@celeriac/workflows'
+import { moveObjects, resolveDatasetId, notFoundCodes, type UseDeps } from '@celeriac/workflows'
 import { z } from 'zod'
 import type { Accounts } from '../accounts/accounts.ts'
 import { userParams } from '../http/path-params.ts'
@@ -116,14 +116,19 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
     params: teamParams,
     body: jsonBody(teamMoveBodySchema),
     answers: { 200: { description: 'What was moved', schema: teamMoveSchema } },
-    errors: ['NOT_FOUND_TEAM', ...Object.values(notFoundCodes)],
+    errors: ['NOT_FOUND_TEAM', 'VALIDATION_DATASET_AMBIGUOUS', ...Object.values(notFoundCodes)],
     examples: {
       TeamMoveBody: { objects: [exampleDag] },
       TeamMove: { team: 'risk', moved: [{ ...exampleDag, from: 'default' }], warnings: [] },
     },
     async handle({ params: { team }, body }, deps) {
       await deps.accounts.teams.require(team)
-      return { status: 200, body: await moveObjects(team, body.objects, deps) }
+      // No team takes precedence, so a name must be unique in the installation.
+      const scope = { store: deps.store, teams: [] }
+      const objects = []
+      for (const { kind, name } of body.objects)
+        objects.push({ kind, name: kind === 'dataset' ? String(await resolveDatasetId(name, scope)) : name })
+      return { status: 200, body: await moveObjects(team, objects, deps) }
     },
   }),
   defineRoute('DELETE /api/v1/teams/{team}', {

@@ -9,12 +9,18 @@ export interface OwnershipDeps extends Omit<RuleDeps, 'teamGuard'> {
 }
 
 /** Puts a route under its ownership rule, or has it show owners. Other routes, such as predictions, stay as they are. */
-export function withTeams(route: BoundRoute, deps: OwnershipDeps): BoundRoute {
+export function withTeams(given: BoundRoute, deps: OwnershipDeps): BoundRoute {
+  const route = given.needsTeam ? { ...given, handle: addGuard(given, deps) } : given
   const { method, operationId, ownership, audit } = route
   if (method === 'get') return { ...route, handle: showOwners(route, deps) }
   if (ownership === undefined || !(ownership in ownershipChecks) || audit === undefined)
     throw new TypeError(`the writing route ${operationId} must declare a known ownership rule and its audit`)
   return { ...route, handle: enforceRule(ownership, route, deps) }
+}
+
+function addGuard({ handle }: BoundRoute, { accounts }: OwnershipDeps): BoundRoute['handle'] {
+  return async (input, deps) =>
+    handle(input, { ...deps, teamGuard: await accounts.teams.openGuard(known(input.caller), input.headers) })
 }
 
 function enforceRule(

@@ -149,6 +149,7 @@ test('headers and query parameters are described', () => {
     'types',
     'sheet',
     'member',
+    'options_from',
     'replace',
     'keep_columns',
   ])

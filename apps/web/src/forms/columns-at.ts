@@ -5,6 +5,7 @@ import type { Algorithms } from '../api/algorithms.ts'
 import { manifestOf, type DagDocument } from '../document/document.ts'
 import type { Previewed } from '../preview/preview-state.ts'
 import { currentPreview } from '../preview/same-work.ts'
+import { pickDataset } from '../learn/pick-dataset.ts'
 
 export type ColumnChoice = PortColumn
 
@@ -50,7 +51,7 @@ export function findInputColumns(known: ColumnSources, operator: string, port: n
   }
   const source = graph.sourceOf({ operator, port })
   const whole = trailTo(graph, source)
-  const dataset = datasets.find(({ id }) => id === Number(whole?.datasetId))
+  const dataset = pickDataset(datasets, whole?.datasetId)
   const traced = whole && dataset && columnsAfter(whole, dataset.columns)
   const trail = trailBack(graph, source, (output) => observe(known, output))
   if (trail === null) return traced ? { columns: traced.columns, isGuess: !traced.isExact } : null

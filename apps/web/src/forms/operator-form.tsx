@@ -24,6 +24,7 @@ import { referenceChoices, ReferenceChoicesContext } from './reference-choices.t
 import { TaskForm } from './task-form.tsx'
 import type { FaultsByField } from './use-faults.ts'
 import { useTrialColumns } from './use-trial-columns.ts'
+import { pickDataset } from '../learn/pick-dataset.ts'
 
 export interface OperatorFormProps {
   readonly dag: string | null
@@ -109,9 +110,7 @@ function useScope(
         isGuess: found?.isGuess === true,
       }
     })
-    const own = datasets.find(
-      (dataset) => String(dataset.id) === showValue(params['dataset'] ?? params['data_id']),
-    )
+    const own = pickDataset(datasets, params['dataset'] ?? params['data_id'])
     return { inputs, columns: own?.columns ?? inputs[0]?.columns ?? null, params, algorithms, isOff }
   }, [id, params, manifest, document, algorithms, datasets, previewed, tried, titles, isOff])
 }

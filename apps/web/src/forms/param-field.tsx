@@ -20,6 +20,7 @@ import { TypedInput } from './typed-input.tsx'
 import { ValueInput } from './value-input.tsx'
 import type { ValueInputProps } from './value-props.ts'
 import { canShow, titleIn } from './value-shape.ts'
+import { pickDataset } from '../learn/pick-dataset.ts'
 
 export interface ParamFieldProps {
   readonly name: string
@@ -133,7 +134,11 @@ function Control({
   if (kind === 'trainer') return <TrainerSelect {...input} />
   if (kind === 'trainerParams') return <TrainerParams {...input} onChangeOther={onChangeOther} />
   if (kind === 'dataset') {
-    const choices = datasets.map(({ id, name }) => ({ value: id, label: `${name ?? id} (${id})` }))
+    const chosen = pickDataset(datasets, value)
+    const choices = datasets.map(({ id, name }) => ({
+      value: id === chosen?.id ? (value ?? id) : id,
+      label: `${name ?? id} (${id})`,
+    }))
     return <ChoiceSelect {...{ names, value, choices, onChange }} standard={spec['default']} />
   }
   if (kind === 'columns')

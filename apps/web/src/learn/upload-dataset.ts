@@ -34,7 +34,13 @@ export const uploadDataset = (
       ...queryOf(options),
       // As one object: names may hold a colon.
       ...(Object.keys(rename).length > 0 && { rename }),
-      ...(replaces !== undefined && { id: replaces, replace: true, keep_columns: keepsColumns }),
+      // The dialog shows the earlier options, so one that was cleared there must not come back.
+      ...(replaces !== undefined && {
+        id: replaces,
+        replace: true,
+        keep_columns: keepsColumns,
+        options_from: 'none',
+      }),
       ...(/\.parquet$/i.test(file.name) && { format: 'parquet' }),
     },
     { signal, onProgress: ({ sent, total = 0 }) => onProgress(total && sent / total) },

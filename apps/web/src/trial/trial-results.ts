@@ -3,6 +3,7 @@ import type { JsonObject } from '@celeriac/core'
 import { hasSameDefaults } from '../document/commands/set-document.ts'
 import type { DagDocument, Operator } from '../document/document.ts'
 import { isEqual, objectIn, textIn } from '../document/json.ts'
+import { readDatasetReference } from '../learn/pick-dataset.ts'
 
 /** A run, with the document that it ran. */
 export interface Trial {
@@ -25,25 +26,30 @@ export function definitionOf({ details }: Operator): JsonObject {
   return rest
 }
 
-/** The ids of the data sets that an operator reads. A reference to a value of the run is left out. */
-export function listDatasetIds({ algoName, params }: Operator, { manifests }: DagDocument): number[] {
+/** The names or ids of the data sets that an operator reads. A reference to a value of the run is left out. */
+export function listDatasetIds({ algoName, params }: Operator, { manifests }: DagDocument): string[] {
   return Object.entries(manifests.get(algoName ?? '')?.params.properties ?? {})
     .filter(([, { format }]) => format === 'dataset-id')
-    .map(([name, spec]) => Number(params[name] ?? params[textIn(spec['x-plain-name']) ?? name]))
-    .filter((id) => Number.isInteger(id) && id > 0)
+    .flatMap(([name, spec]) =>
+      readDatasetReference(params[name] ?? params[textIn(spec['x-plain-name']) ?? name]),
+    )
 }
 
 /** The newest result of each operator. A partial trial leaves the results of the operators that it did not run. */
 export function collectResults(
   trials: readonly Trial[],
   now: DagDocument,
-  datasets: readonly Pick<DatasetView, 'id' | 'created_at'>[] = [],
+  datasets: readonly Pick<DatasetView, 'id' | 'name' | 'created_at'>[] = [],
 ): ReadonlyMap<string, TrialResult> {
   const results = new Map<string, TrialResult>()
   for (const { run, document } of trials.toReversed()) {
     // A run pins its data sets when it is created, and replacing a data set renews its `created_at`.
     const replaced = datasets.filter(({ created_at: at }) => Date.parse(at) > Date.parse(run.created_at))
-    const changes = findChanges(document, now, new Set(replaced.map(({ id }) => id)))
+    const changes = findChanges(
+      document,
+      now,
+      new Set(replaced.flatMap(({ id, name }) => [String(id), name])),
+    )
     for (const task of run.operators) {
       const { id, reuse } = task
       if (!now.operators.has(id) || reuse?.kind === 'left_out') continue
@@ -58,7 +64,7 @@ export function collectResults(
 function findChanges(
   then: DagDocument,
   now: DagDocument,
-  replaced: ReadonlySet<number>,
+  replaced: ReadonlySet<string>,
 ): ReadonlyMap<string, Change> {
   const [oldInputs, newInputs] = [inputsOf(then), inputsOf(now)]
   const hasOtherParameters = !isEqual(parametersOf(then), parametersOf(now))

@@ -2,7 +2,7 @@ import { datasetSourceFormats, readingDoubtCodes } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, textSchema } from './common.ts'
 
-const optionsSchema = z.array(z.object({ name: z.string(), value: z.string() }))
+export const optionsSchema = z.array(z.object({ name: z.string(), value: z.string() }))
 
 const doubtSchema = z.object({
   code: z.enum(readingDoubtCodes),

@@ -2,11 +2,25 @@ import { datasetSourceFormats } from '@celeriac/core'
 import { z } from 'zod'
 import { countSchema, flagSchema, instantSchema, pageSchema, textSchema } from './common.ts'
 import { datasetColumnTypes } from '../column-types.ts'
-import { datasetReadingSchema, readingOptionsSchema } from './dataset-reading.ts'
+import { datasetReadingSchema, optionsSchema, readingOptionsSchema } from './dataset-reading.ts'
 import { named } from './schema-registry.ts'
-import { ownerField } from './teams.ts'
+import { ownerField, teamPageQuerySchema } from './teams.ts'
 
 export { datasetColumnTypes }
+
+/** Digits always mean an id. */
+export const datasetReferenceSchema = z
+  .preprocess(
+    (value) => (typeof value === 'string' && /^\d+$/.test(value) ? Number(value) : value),
+    z.union([z.int().min(1).max(2_147_483_647), textSchema(200)], {
+      error: 'expected the name or id of a data set',
+    }),
+  )
+  .describe('Name or id of the data set.')
+
+export const datasetPageQuerySchema = teamPageQuerySchema.extend({
+  own: flagSchema.optional().describe('True: only those of the team that would own your uploads.'),
+})
 
 export const datasetReadersSchema = named(
   'DatasetReaders',
@@ -59,6 +73,13 @@ export const datasetSchema = named(
         'How the uploaded file was read. Null for Parquet without doubts, and for data sets of version 0.1.',
       ),
     created_at: instantSchema,
+    written_by: z.string().optional().describe('The run that wrote the present data. Lists leave it out.'),
+    inherited_options: z
+      .object({ kept: optionsSchema, dropped: optionsSchema })
+      .optional()
+      .describe(
+        'Only in the response to an upload that inherits options. It drops those that its format lacks.',
+      ),
     column_changes: columnChangesSchema
       .optional()
       .describe('Only in the response to a replacement that has removed columns or changed their types.'),
@@ -127,9 +148,16 @@ export const uploadQuerySchema = z.strictObject({
     .optional()
     .describe('Used only if the format cannot be detected from the first bytes.'),
   ...readingOptionsSchema.shape,
+  options_from: datasetReferenceSchema
+    .optional()
+    .describe(
+      'The data set whose reading options and renames apply unless they are given, or `none`. Default: the one that is replaced.',
+    ),
   replace: flagSchema
     .default(false)
-    .describe('True: replace the data set with this id. Existing runs keep the old data.'),
+    .describe(
+      'True: replace the data set with this id, or else with this name. Existing runs keep the old data.',
+    ),
   keep_columns: flagSchema
     .default(false)
     .describe(
@@ -143,6 +171,19 @@ export const datasetNameOf = (fileName: string): string =>
     .replace(/(\.(csv|tsv|xlsx|jsonl|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
     .replaceAll(/\p{Cc}/gu, '')
     .slice(0, 200)
+
+export const stripTableExtension = (name: string): string =>
+  name.replace(/(\.(csv|tsv|txt|xlsx|jsonl?|ndjson|parquet|pq))?(\.(gz|zip))?$/i, '')
+
+/** The data sets that a name may mean. The exact name takes precedence over one that differs by a file extension. */
+export function matchDatasetName<T extends { readonly name: string }>(
+  datasets: readonly T[],
+  name: string,
+): T[] {
+  const exact = datasets.filter((each) => each.name === name)
+  const stem = stripTableExtension(name)
+  return exact.length > 0 ? exact : datasets.filter((each) => stripTableExtension(each.name) === stem)
+}
 
 export const removedDatasetSchema = named(
   'RemovedDataset',

@@ -14,6 +14,7 @@ import {
 } from './common.ts'
 import { named } from './schema-registry.ts'
 import { ownerField, teamFilter } from './teams.ts'
+import { datasetReferenceSchema } from './datasets.ts'
 
 const findingSchema = z.object({
   operator_id: z.string().nullable().describe('Null if no single operator is the cause.'),
@@ -218,7 +219,9 @@ export const importModelQuerySchema = z
       .optional()
       .describe('Alias to move to the new version. Default: `candidate`.'),
     description: proseSchema(2_000).optional().describe('Free text stored with the version.'),
-    sample: countSchema(1).optional().describe('Id of a data set with rows to try the model on.'),
+    sample: datasetReferenceSchema
+      .optional()
+      .describe('Name or id of a data set with rows to try the model on.'),
     expect: columnNameSchema
       .optional()
       .describe('Column of the sample with the labels, values or probabilities that the model must give.'),

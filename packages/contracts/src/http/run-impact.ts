@@ -11,6 +11,10 @@ const plannedDatasetSchema = z.object({
 
 const plannedEffectSchema = z.object({
   operator_id: z.string(),
+  replaces: z
+    .object({ name: z.string(), is_upload: z.boolean() })
+    .optional()
+    .describe('The existing data set that would be replaced.'),
   kind: z.enum([...effectKinds, 'task', 'undeclared', 'dag']),
   target: z.string().describe('The table, path, model or connection, for people. It may be empty.'),
   is_skipped: z.boolean().describe('The run is dry, and skips the operator.'),

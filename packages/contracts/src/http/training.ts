@@ -11,6 +11,7 @@ import {
 import { named } from './schema-registry.ts'
 import { tableSelectionFields } from './table-queries.ts'
 import { taskStates } from './tasks.ts'
+import { datasetReferenceSchema } from './datasets.ts'
 
 /** Formats in which tables can be had. */
 export const outputFormats = ['parquet', 'csv'] as const
@@ -40,7 +41,6 @@ export const trainTransforms = [
 export type TrainTransform = (typeof trainTransforms)[number]
 
 const nameSchema = textSchema(150)
-const datasetIdSchema = z.int().min(1).max(2_147_483_647).describe('Id of the data set.')
 const seedSchema = z.int().min(0).max(4_294_967_295)
 
 const shareSchema = z.number().gt(0).lt(1)
@@ -68,7 +68,7 @@ export const trainBodySchema = named(
   'TrainBody',
   z.strictObject({
     algorithm: textSchema(200).describe('Name of a trainer, see `GET /algorithms`.'),
-    dataset: datasetIdSchema,
+    dataset: datasetReferenceSchema,
     params: jsonObjectSchema.default({}).describe('Parameters of the trainer.'),
     target: columnNameSchema.optional().describe('The column to predict, for supervised trainers.'),
     features: z
@@ -119,13 +119,14 @@ export const trainBodySchema = named(
       .describe('The DAG is called `train-<name>`. Default: the name of the model, else the algorithm.'),
   }),
 )
-export type TrainBody = z.output<typeof trainBodySchema>
+/** The request once the name of its data set has been resolved. */
+export type TrainBody = z.output<typeof trainBodySchema> & { dataset: number }
 
 export const batchPredictBodySchema = named(
   'BatchPredictBody',
   z
     .strictObject({
-      dataset: datasetIdSchema,
+      dataset: datasetReferenceSchema,
       version: z.int().min(1).optional().describe('Version of the model.'),
       alias: textSchema(100)
         .optional()
@@ -148,7 +149,7 @@ export const batchPredictBodySchema = named(
       message: 'give a version or an alias, not both',
     }),
 )
-export type BatchPredictBody = z.output<typeof batchPredictBodySchema>
+export type BatchPredictBody = z.output<typeof batchPredictBodySchema> & { dataset: number }
 
 /** Answer to what is done by a run. The id of the task is the id of the run. */
 export const submittedTaskSchema = named(

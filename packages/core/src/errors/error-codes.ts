@@ -43,6 +43,7 @@ export const errorCodes = {
     false,
     'The table is too large for Excel; download it as CSV or Parquet.',
   ),
+  VALIDATION_DATASET_AMBIGUOUS: code(422, false, 'Several data sets have this name; use one of their ids.'),
   VALIDATION_DATASET_MISSING: code(422, false, 'The DAG names a data set that does not exist.'),
   VALIDATION_PARAMETERS_INVALID: code(422, false, "The values are not valid for the DAG's parameters."),
   VALIDATION_TRAINING_INVALID: code(

@@ -44,6 +44,8 @@ export interface DatasetReading {
   readonly declared: readonly string[]
   /** True when the stored file is a plain copy of the table rather than the uploaded bytes. */
   readonly isConverted: boolean
+  /** The hash of the uploaded bytes, if the stored ones differ. */
+  readonly sourceSha256?: string
   /** What the user gave, as against what was found. */
   readonly options: readonly UploadOption[]
   readonly doubts: readonly ReadingDoubt[]

@@ -22,3 +22,5 @@ export interface DatasetRecord {
   readonly reading?: DatasetReading | null
   readonly createdAt: Instant
 }
+
+export type NamedDataset = Pick<DatasetRecord, 'id' | 'name' | 'createdAt'> & { readonly team: string }

@@ -1,5 +1,5 @@
 import type { TraceContext } from '../runs/trace-context.ts'
-import type { DatasetRecord } from './dataset-record.ts'
+import type { DatasetRecord, NamedDataset } from './dataset-record.ts'
 import type { EndedAttempt } from '../state-machine/engine-event.ts'
 import type { Instant, JsonObject, JsonValue } from '../encoding/json.ts'
 import type { DagPlan, PlanOperator, PoolChoice } from '../plans/plan.ts'
@@ -378,11 +378,13 @@ export interface Store
     },
   ): Promise<DatasetRecord>
   findDatasets(ids: readonly number[]): Promise<readonly DatasetRecord[]>
+  /** The data sets with this name, with or without a file extension, newest first. */
+  findNamedDatasets(name: string): Promise<readonly NamedDataset[]>
   listDatasets(page: TeamPageQuery): Promise<Page<DatasetRecord>>
   /** The data set as it was; null when there was none. Its file stays. */
   deleteDataset(id: number): Promise<DatasetRecord | null>
   /** Whether a data set has this file, or a run was pinned to it when it was made. */
   isDatasetFileUsed(uri: string): Promise<boolean>
-  /** Whether a run has written the current version, as opposed to an upload. */
-  hasWrittenVersion(id: number): Promise<boolean>
+  /** The id of the topmost run that wrote the current version. Null for an upload. */
+  findDatasetWriter(id: number): Promise<string | null>
 }

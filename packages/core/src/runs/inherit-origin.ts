@@ -83,7 +83,7 @@ export function inheritOrigin(descent: Descent): RunOrigin {
 /** The times that a run hands on, or undefined if it stands only for the moment of its submission. */
 export function inheritTimes({ context }: Pick<OriginSource, 'context'>): RunTimes | undefined {
   if (context === undefined) return undefined
-  const { parameters: _values, form: _form, ...times } = context
+  const { parameters: _values, form: _form, dataset_ids: _ids, ...times } = context
   return times
 }
 

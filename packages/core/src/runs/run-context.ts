@@ -42,7 +42,12 @@ export type RunContext = RunTimes & {
   readonly parameters: JsonObject
   /** The form of `parameters`. */
   readonly form?: ValueForm
+  /** The ids of the data sets that the values of `parameters` name. */
+  readonly dataset_ids?: readonly DatasetBinding[]
 }
+
+/** The id that a parameter of an operator gets in place of a data set's name. */
+export type DatasetBinding = { readonly operator: string; readonly param: string; readonly id: number }
 
 /** `parameters.NAME`, `run.NAME`, `operators.ID.KEY`, `item` or `item.NAME` in a document. */
 export interface Reference {

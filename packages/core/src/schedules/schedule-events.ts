@@ -49,7 +49,7 @@ export interface PendingEvent extends ScheduleEvent {
 /** A longer chain of runs that start each other is taken for a cycle that registration could not see. */
 export const maxEventDepth = 50
 
-export const sourceKey = (source: EventSource): string =>
+export const sourceKey = (source: EventSource | { readonly dataset: number | string }): string =>
   'dag' in source
     ? `dag:${source.dag}`
     : 'dataset' in source

@@ -1,5 +1,5 @@
 import { AppError } from '../errors/app-error.ts'
-import { executedOperator } from '../runs/items.ts'
+import { executedOperator, parseItemId } from '../runs/items.ts'
 import type { JsonObject, JsonValue } from '../encoding/json.ts'
 import type { DagPlan, PlanCondition, PlanOperator } from '../plans/plan.ts'
 import {
@@ -7,6 +7,7 @@ import {
   referenceName,
   referredForm,
   referredValue,
+  type DatasetBinding,
   type Reference,
 } from '../runs/run-context.ts'
 import type { OperatorTask, RunHead, TaskItem } from '../runs/run.ts'
@@ -47,10 +48,13 @@ export function resolvedOperator(run: RunSoFar, ordinal: number): PlanOperator {
 export const withRunValues = (operator: PlanOperator, source: ValueSource): PlanOperator =>
   operator.templates === undefined
     ? operator
-    : withTemplates(
-        operator,
-        operator.templates,
-        exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)),
+    : withDatasetIds(
+        withTemplates(
+          operator,
+          operator.templates,
+          exactValuesIn(source, source.task(operator.ordinal)?.item, gapRuleOf(operator)),
+        ),
+        source.head.context?.dataset_ids,
       )
 
 export const exactValuesIn =
@@ -69,7 +73,23 @@ export const valuesIn =
 export function filledOperator(operator: PlanOperator, head: Head): PlanOperator {
   const known = operator.templates?.filter((template) => !isLateTemplate(template))
   if (known === undefined) return operator
-  return withTemplates(operator, known, (reference) => requiredValue(reference, head))
+  const filled = withTemplates(operator, known, (reference) => requiredValue(reference, head))
+  return withDatasetIds(filled, head.context?.dataset_ids)
+}
+
+/** Gives the operator the ids of the data sets that it names. An item has those of its `for_each` operator. */
+export function withDatasetIds(
+  operator: PlanOperator,
+  bindings: readonly DatasetBinding[] = [],
+): PlanOperator {
+  if (bindings.length === 0) return operator
+  const written = operator.itemOf === undefined ? operator.id : parseItemId(operator.id)?.operatorId
+  const own = bindings.filter((each) => each.operator === written)
+  if (own.length === 0) return operator
+  return {
+    ...operator,
+    params: { ...operator.params, ...Object.fromEntries(own.map(({ param, id }) => [param, id])) },
+  }
 }
 
 function withTemplates(

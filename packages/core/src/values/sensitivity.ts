@@ -130,7 +130,7 @@ export function shownContext({
   parent,
 }: Pick<RunHead, 'context' | 'parent'>): RunContext | undefined {
   if (context === undefined || parent?.isSensitive !== true) return context
-  const { parameters, form: _form, ...times } = context
+  const { parameters, form: _form, dataset_ids: _ids, ...times } = context
   return {
     ...times,
     parameters: Object.fromEntries(Object.keys(parameters).map((name) => [name, maskedValue])),

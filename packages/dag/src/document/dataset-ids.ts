@@ -1,4 +1,4 @@
-import type { DagPlan, JsonValue } from '@celeriac/core'
+import type { DagPlan, JsonObject, JsonValue } from '@celeriac/core'
 import type { AlgorithmCatalog } from '../manifest/algorithm-catalog.ts'
 
 /** A data set that a plan reads. */
@@ -24,3 +24,10 @@ export const datasetUsesOf = (plan: DagPlan, algorithms: AlgorithmCatalog): read
         : []
     }),
   )
+
+/** The relative path that a `read_file` operator names, if any. No worker can read it, so the file must be uploaded. */
+export function findRelativePath(algoName: string, params: JsonObject): string | null {
+  const path = params['uri'] ?? params['path']
+  if (!/^(algo_local_)?read_file$/.test(algoName) || typeof path !== 'string') return null
+  return params['connection'] != null || /^\/|:|\$\{\{/.test(path) ? null : path
+}

@@ -74,7 +74,7 @@ export function bindParameters(
   if (JSON.stringify(parameters).length > maxValueCharacters)
     faults.push(tooLarge(`the values have more than ${maxValueCharacters} characters`))
   // The times may be the whole context of another run.
-  const { form: _other, ...own }: RunContext = { ...times, parameters }
+  const { form: _other, dataset_ids: _ids, ...own }: RunContext = { ...times, parameters }
   return { context: Object.keys(form).length === 0 ? own : { ...own, form }, faults }
 }
 

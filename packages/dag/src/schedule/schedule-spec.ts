@@ -78,7 +78,11 @@ const backfills = z.boolean().optional().describe('True: runs of backfills count
 const sourceSchemas = {
   dag: z.strictObject({ dag: sourceName(500).describe('Name of a DAG whose run succeeds.'), backfills }),
   dataset: z.strictObject({
-    dataset: z.number().int().min(1).max(2_147_483_647).describe('Id of a data set that is replaced.'),
+    dataset: z
+      .union([z.number().int().min(1).max(2_147_483_647), sourceName(200)], {
+        error: 'expected the name or id of a data set',
+      })
+      .describe('Name or id of a data set that is replaced.'),
     backfills,
   }),
   drift: z.strictObject({ drift: sourceName(200).describe('Name of a model that begins to drift.') }),
@@ -86,7 +90,7 @@ const sourceSchemas = {
 
 const sourceSchema = z.union([sourceSchemas.dag, sourceSchemas.dataset, sourceSchemas.drift], {
   error: ({ input }) =>
-    meantProblem(sourceSchemas, input) ?? 'expected { dag: NAME }, { dataset: ID } or { drift: MODEL }',
+    meantProblem(sourceSchemas, input) ?? 'expected { dag: NAME }, { dataset: NAME } or { drift: MODEL }',
 })
 
 export const eventWhenSchema = z.strictObject(

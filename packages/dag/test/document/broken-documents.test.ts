@@ -65,6 +65,8 @@ const coveredElsewhere: readonly ProblemCode[] = [
   'unknown_connection',
   'failing_schedule',
   'recreated_schedule',
+  'relative_path',
+  'replaces_upload',
   'broken_dependent',
   'managed_dag',
   'restored_dag',

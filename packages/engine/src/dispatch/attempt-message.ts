@@ -12,6 +12,7 @@ import {
   resolvedOperator,
   stageOf,
   withRoomForForm,
+  type RunContext,
 } from '@celeriac/core'
 import type { ArtifactRef, JsonObject, OutgoingMessage, PlanOperator, Run } from '@celeriac/core'
 import { activeTracer, startPublishSpan } from '@celeriac/runtime'
@@ -105,7 +106,7 @@ function encodeAttempt(run: Run, ordinal: number, deps: EngineDeps): OutgoingMes
       outputPrefix: artifacts.attemptPrefix(key),
       artifactRoot: artifacts.root,
       datasets: pinsFor(run, operator),
-      context,
+      context: context && omitDatasetIds(context),
       ...limits,
       ...(operator.cache && {
         cache: { dag: run.head.dagId, refresh: mustCompute(run, attempt) },
@@ -165,3 +166,6 @@ function inputsOf(run: Run, operator: PlanOperator): Record<string, JsonObject[]
   }
   return inputs
 }
+
+/** The operator's parameters already hold these ids. */
+const omitDatasetIds = ({ dataset_ids: _ids, ...context }: RunContext): RunContext => context

@@ -82,16 +82,31 @@ export const findDatasets: Operation<'findDatasets'> = async (database, ids) => 
   )
 }
 
-export const hasWrittenVersion: Operation<'hasWrittenVersion'> = async (database, id) => {
+/** Names have no index, so this reads the table. */
+export const findNamedDatasets: Operation<'findNamedDatasets'> = (database, name) =>
+  database.query((db) =>
+    db
+      .select({
+        id: datasets.id,
+        name: datasets.name,
+        team: datasets.team,
+        createdAt: datasetColumns.createdAt,
+      })
+      .from(datasets)
+      .where(sql`starts_with(${datasets.name} || '.', ${storable(`${name}.`)})`)
+      .orderBy(desc(datasets.createdAt), desc(datasets.id)),
+  )
+
+export const findDatasetWriter: Operation<'findDatasetWriter'> = async (database, id) => {
   const isCurrent = and(eq(datasetWriters.datasetId, datasets.id), eq(datasetWriters.sha256, datasets.sha256))
   const found = await database.query((db) =>
     db
-      .select({ id: datasets.id })
+      .select({ runId: datasetWriters.rootId })
       .from(datasets)
       .innerJoin(datasetWriters, isCurrent)
       .where(eq(datasets.id, id)),
   )
-  return found.length > 0
+  return found[0]?.runId ?? null
 }
 
 /** Data sets, newest first; a replaced one counts as new. Index: `datasets_list`. */

@@ -29,7 +29,8 @@ export {
   deleteDataset,
   findDatasets,
   isDatasetFileUsed,
-  hasWrittenVersion,
+  findDatasetWriter,
+  findNamedDatasets,
   listDatasets,
 } from './datasets.ts'
 export { deleteDag, findDagHead, listDagCallers, listProjectDags, setDagArchive } from './dag-heads.ts'

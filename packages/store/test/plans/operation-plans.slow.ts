@@ -269,7 +269,7 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
     { what: 'in the place of another', run: (store) => store.createDataset({ ...newDataset, id: 5 }) },
   ],
   deleteDataset: [{ what: 'one', run: (store) => store.deleteDataset(7) }],
-  hasWrittenVersion: [{ what: 'one', run: (store) => store.hasWrittenVersion(5) }],
+  findDatasetWriter: [{ what: 'one', run: (store) => store.findDatasetWriter(5) }],
   isDatasetFileUsed: 'a removal by hand reads every run',
   findDatasets: [
     { what: 'three', run: (store) => store.findDatasets([5, 6, 99_999]), sorts: 'the rows asked for' },

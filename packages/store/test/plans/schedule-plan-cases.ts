@@ -277,6 +277,7 @@ export const scheduleCases: Record<keyof ScheduleStore, string | readonly Case[]
   recordDrift: 'one row by its key, and the look-up of listeners that the success of a run makes too',
   deleteOldEvents: 'reads the events that wait, once an hour',
   listEventSchedules: 'reads all that it gives, when a document with sources or writes is registered',
+  findNamedDatasets: 'reads the list of data sets, only for a request that uses a name',
   isDatasetWritten: 'reads the newest plans, only for a source that does not exist',
   claimScheduledTasks: [
     {

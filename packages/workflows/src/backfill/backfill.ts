@@ -88,7 +88,7 @@ async function plan(
   const first = steps.find(({ action }) => action === 'run')
   if (first === undefined) return planned
   const id = nextRunId(dag.dagId, first)
-  const inputs = await inputsOfPlan(dag.plan, deps)(id, given, first.context)
+  const inputs = await inputsOfPlan(dag, deps)(id, given, first.context)
   if (!request.dry_run) return planned
   const origin = {
     ...(await repeatWork(first, deps)),

@@ -47,7 +47,7 @@ export const childCreator =
     const called = new Map<string, CalledDag | null>()
     for (const name of new Set(requests.map(({ dag }) => dag))) {
       const dag = await loadCalledDag(parent, name, requests, store)
-      called.set(name, dag && { dag, inputsOf: inputsOfPlan(dag.plan, deps) })
+      called.set(name, dag && { dag, inputsOf: inputsOfPlan({ plan: dag.plan, name: dag.dagId }, deps) })
     }
     // A parent that needed no times of its own stands for the moment of its submission.
     const times = inheritTimes(parent) ?? runTimes(parent.createdAt)

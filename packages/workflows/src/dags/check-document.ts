@@ -13,6 +13,7 @@ import {
 import {
   dagNameFault,
   datasetUsesOf,
+  findRelativePath,
   formerSourceOf,
   parseDagDocument,
   readTrails,
@@ -26,6 +27,7 @@ import {
 import { fieldProblem } from '@celeriac/runtime/http'
 import { createHash } from 'node:crypto'
 import type { CallingDocument } from '../children/check-calls.ts'
+import { listNameUses, writesDataset } from '../inputs/plan-names.ts'
 import { poolUsesOf, type PoolUse } from '../pools/unknown-pools.ts'
 import { listTimesRead, type TimeName } from '../schedules/times-read.ts'
 import type { FollowingDocument } from '../schedules/check-sources.ts'
@@ -102,6 +104,11 @@ export function checkDocument(
   }
 }
 
+/** The parts of a document that may name data sets. */
+export interface NamingDocument extends Pick<CheckedDocument, 'name' | 'source' | 'schedule'> {
+  readonly plan: DagPlan
+}
+
 /** The verdict, and the pools, connections, bundles and DAGs that the caller still has to look up. Throws VALIDATION_BODY_INVALID. */
 export function validateDocument(
   sent: SentDocument,
@@ -113,6 +120,8 @@ export function validateDocument(
   readonly bundleUses?: readonly BundleUse[]
   /** Its plan has only the operators that run other DAGs. */
   readonly caller?: CallingDocument
+  /** Its plan has only the operators that write a data set, or read a name or a relative path. */
+  readonly naming?: NamingDocument
   readonly follower?: FollowingDocument
   readonly timesRead?: readonly TimeName[]
 } {
@@ -123,11 +132,21 @@ export function validateDocument(
     const dagName = name ?? nameByHash(contentHashOf(source, parsed.plan))
     const calls = parsed.plan.operators.filter(({ wait }) => wait?.kind === 'run')
     const effects = effectsOf(dagName, parsed.plan, rules.algorithms)
-    const needsServer = parsed.schedule !== null || effects.writes.length + calls.length > 0
+    const { schedule } = parsed
+    const operators = parsed.plan.operators.filter(
+      (each) =>
+        writesDataset(each) ||
+        findRelativePath(each.algoName, each.params) !== null ||
+        listNameUses({ operators: [each] }, rules.algorithms).length > 0,
+    )
+    const needsServer = schedule !== null || operators.length + calls.length > 0
     const timesRead = [...new Set(listTimesRead(parsed.plan))]
     return {
       ...(calls.length > 0 && { caller: { name: dagName, plan: { operators: calls }, source } }),
-      ...(needsServer && { follower: { ...effects, source, schedule: parsed.schedule } }),
+      ...(needsServer && {
+        follower: { ...effects, source, schedule },
+        naming: { name: dagName, source, schedule, plan: { operators } },
+      }),
       ...(timesRead.length > 0 && { timesRead }),
       ...(poolUses.length > 0 && { poolUses }),
       ...(connectionUses.length > 0 && { connectionUses }),
@@ -188,7 +207,7 @@ export function contentHashOf(source: string, plan: DagPlan): string {
 }
 
 /** Release 0.3 stored the plan of the same source without forms, encodings and defaults. The digits that name a nameless DAG stay. */
-const saltHash = (hash: string, salt: string): string =>
+export const saltHash = (hash: string, salt: string): string =>
   hash.slice(0, 12) + hashOf(`${hash}\0${salt}`).slice(12)
 
 const hasEncodings = ({ operators }: DagPlan): boolean =>

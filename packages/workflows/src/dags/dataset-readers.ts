@@ -1,6 +1,7 @@
-import type { DatasetReadersView } from '@celeriac/contracts'
+import { matchDatasetName, type DatasetReadersView } from '@celeriac/contracts'
 import { listCalledDags, type DagVersionRecord, type Store } from '@celeriac/core'
 import { bindParameters, bindPlan, datasetUsesOf, runTimes, type AlgorithmCatalog } from '@celeriac/dag'
+import { isDatasetName } from '../inputs/dataset-names.ts'
 import { idOf } from '../inputs/dataset-pins.ts'
 import { findSchedulesReading, followsNewest } from '../schedules/dag-schedules.ts'
 
@@ -14,7 +15,7 @@ interface Uses {
   readonly dagId: string
   readonly name: string
   readonly version: number
-  readonly datasetIds: readonly (number | null)[]
+  readonly datasetIds: readonly (number | string)[]
   readonly calledNames: readonly string[]
 }
 
@@ -25,11 +26,17 @@ const knownUses = new WeakMap<Store, ReadonlyMap<string, Uses>>()
 export async function findDatasetReaders(datasetId: number, deps: Deps): Promise<DatasetReadersView> {
   const { store } = deps
   const all = await listUses(deps)
+  const dataset = await store.findDatasets([datasetId])
+  const [owner] = await store.findOwners([{ kind: 'dataset', name: String(datasetId) }])
   const ids = new Map(all.map(({ name, dagId }) => [name, dagId]))
   const dags = new Map<string, string>()
   const calls: { dagId: string; name: string; calledId: string | undefined }[] = []
   for (const { dagId, name, datasetIds, calledNames } of all) {
-    if (datasetIds.includes(datasetId)) dags.set(dagId, name)
+    // The default of a parameter may be a name, which means a data set of the DAG's own team.
+    const isNamed =
+      datasetIds.some((each) => isDatasetName(each) && matchDatasetName(dataset, each).length > 0) &&
+      (await store.findDagOwner(dagId))?.team === owner?.team
+    if (isNamed || datasetIds.includes(datasetId)) dags.set(dagId, name)
     // A call may use a former name.
     for (const idOrName of calledNames)
       calls.push({
@@ -74,6 +81,6 @@ function readUses(
   const { context, faults } = bindParameters(plan.parameters ?? [], {}, runTimes(createdAt))
   const canBind = plan.parameters !== undefined && faults.length === 0
   const bound = canBind ? bindPlan(plan, { id: dagId, context }, algorithms).plan : plan
-  const datasetIds = datasetUsesOf(bound, algorithms).map(({ datasetId }) => idOf(datasetId))
+  const datasetIds = datasetUsesOf(bound, algorithms).map(({ datasetId }) => idOf(datasetId) ?? datasetId)
   return { dagId, name, version, datasetIds, calledNames: [...listCalledDags(plan)] }
 }

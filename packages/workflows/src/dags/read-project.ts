@@ -2,11 +2,13 @@
 import { readBundle } from '@celeriac/artifacts'
 import type { ApplyBody, ApplyProblemView, ProblemView } from '@celeriac/contracts'
 import { isAppError } from '@celeriac/core'
-import { defaultDagLimits, ProblemList, readYaml, type BundleUse } from '@celeriac/dag'
+import type { BundleUse } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { bindDatasets, listWrittenNames } from './bind-datasets.ts'
 import { nameByHash } from './check-document.ts'
 import { readDocument, type ReadDocument, type RegistrationDeps } from './register-document.ts'
+import { locateProblems } from './sent-document.ts'
 import { admitSteps, type CodeGate } from './step-code.ts'
 
 export interface ProjectDocument extends ReadDocument {
@@ -43,6 +45,14 @@ export async function readProject(
       problems.push(...placeProblems({ source, file, index }, toProblems(error)))
     }
   }
+  const planned = [...documents.values()].flatMap(({ plan }) => listWrittenNames(plan, deps.algorithms))
+  for (const read of documents.values())
+    try {
+      documents.set(read.name, await bindDatasets(read, deps, planned))
+    } catch (error) {
+      documents.delete(read.name)
+      problems.push(...placeProblems(read, toProblems(error)))
+    }
   return { documents: [...documents.values()].toSorted(byName), problems }
 }
 
@@ -81,11 +91,10 @@ export function placeProblems(
   { source, file, index, name }: Place,
   problems: readonly ProblemView[],
 ): ApplyProblemView[] {
-  const places = new ProblemList(source, 1)
-  const root = problems.some(({ line }) => line === null) ? readYaml(source, defaultDagLimits, places) : null
-  if (root !== null) places.locateIn(root)
-  return problems.map((problem) => {
-    const { line, column } = problem.line === null ? places.locate(problem.path.split('.')) : problem
-    return { ...problem, line, column, file, document: index, dag: name ?? null }
-  })
+  return locateProblems(source, problems).map((problem) => ({
+    ...problem,
+    file,
+    document: index,
+    dag: name ?? null,
+  }))
 }

@@ -19,6 +19,7 @@ import { settingsAt } from '../schedules/schedule-times.ts'
 import { checkChangedTimes, checkSchedule, toWarning } from '../schedules/schedule-warnings.ts'
 import { findTimesRead } from '../schedules/times-read.ts'
 import { documentScheduleView } from '../schedules/views.ts'
+import { bindDatasets, checkDataOperators } from './bind-datasets.ts'
 import { contentHashOf, invalidDag, nameByHash, type CheckedDocument } from './check-document.ts'
 import { findBrokenCallers, toCalleeWarning } from './dependents.ts'
 import type { DocumentChecks } from './document-work.ts'
@@ -91,7 +92,7 @@ export async function registerDocument(
   const { isDraft = false } = options
   if (!isDraft) await requireTarget(options, store)
   const sent = await readDocument(document, name, deps)
-  const read = { ...sent, name: chooseDagName(sent, deps) }
+  const read = await bindDatasets({ ...sent, name: chooseDagName(sent, deps) }, deps)
   const problems = await checkDagCalls(read, store)
   if (problems.length > 0) throw invalidDag(problems)
   // Code that is allowed and not stored needs no entry in the audit log.
@@ -212,6 +213,7 @@ export async function reviewDocument(
       ...(isDraft || replaced ? await checkApprovals(version, deps, replaced) : []),
       ...(await checkPools(poolUsesOf(version.plan), store)),
       ...checkConnectionUses(connectionUsesOf(version.plan), deps),
+      ...(await checkDataOperators(version.plan, store)),
       ...checkTaskOperators(version.plan, deps),
       ...(schedule === null ? [] : await checkSchedule(toSettings(schedule, 0), timesRead, store)),
       ...(registered.schedule?.kind === 'changed'

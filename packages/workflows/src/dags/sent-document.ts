@@ -1,6 +1,13 @@
 import { documentBodySchema, type ProblemView } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
-import { decodeText, unreadableText, type Problem } from '@celeriac/dag'
+import {
+  decodeText,
+  defaultDagLimits,
+  ProblemList,
+  readYaml,
+  unreadableText,
+  type Problem,
+} from '@celeriac/dag'
 import { checkInput, parseJson } from '@celeriac/runtime/http'
 
 /** A DAG document as it came in: not looked at yet, because that takes long when it is large. */
@@ -36,3 +43,14 @@ export const problemView = (problem: Problem): ProblemView => ({
   ...problem,
   suggestion: problem.suggestion ?? null,
 })
+
+/** Gives a line to each problem that has only a path. */
+export function locateProblems(source: string, problems: readonly ProblemView[]): ProblemView[] {
+  const places = new ProblemList(source, 1)
+  const root = problems.some(({ line }) => line === null) ? readYaml(source, defaultDagLimits, places) : null
+  if (root !== null) places.locateIn(root)
+  return problems.map((problem) => {
+    const { line, column } = problem.line === null ? places.locate(problem.path.split('.')) : problem
+    return { ...problem, line, column }
+  })
+}

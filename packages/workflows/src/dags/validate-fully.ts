@@ -8,6 +8,8 @@ import { checkDocumentSources } from '../schedules/check-sources.ts'
 import { settingsAt } from '../schedules/schedule-times.ts'
 import { checkSchedule } from '../schedules/schedule-warnings.ts'
 import { findTimesRead, includesInterval } from '../schedules/times-read.ts'
+import { effectsOf } from '../schedules/event-graph.ts'
+import { checkDataOperators, resolveDocumentNames } from './bind-datasets.ts'
 import type { DocumentChecks } from './document-work.ts'
 import type { SentDocument } from './sent-document.ts'
 import { checkBundles } from './step-code.ts'
@@ -20,18 +22,27 @@ export interface ValidationDeps extends ConnectionDeps {
   readonly artifacts: ArtifactLayout
 }
 
-/** Checks a document, and looks up the bundles, DAGs, pools and connections that it names. */
+/** Checks a document, and looks up the bundles, DAGs, data sets, pools and connections that it names. */
 export async function validateFully(sent: SentDocument, deps: ValidationDeps): Promise<ValidationView> {
   const {
     poolUses = [],
     connectionUses = [],
     bundleUses = [],
     caller,
-    follower,
+    follower: unbound,
+    naming,
     timesRead: ownTimes = [],
     ...verdict
   } = await deps.documents.do('validate', sent)
+  const bound = naming && (await resolveDocumentNames(naming, deps))
+  const follower = unbound &&
+    bound && {
+      ...unbound,
+      schedule: bound.schedule,
+      writes: effectsOf(unbound.name, bound.plan, deps.algorithms).writes,
+    }
   const missing = [
+    ...(bound?.problems ?? []),
     ...(await checkBundles(bundleUses, deps.artifacts)),
     ...(caller === undefined ? [] : await checkDagCalls(caller, deps.store)),
     ...(follower === undefined ? [] : await checkDocumentSources(follower, deps)),
@@ -45,6 +56,7 @@ export async function validateFully(sent: SentDocument, deps: ValidationDeps): P
   const problems = [
     ...missing,
     ...verdict.problems,
+    ...(bound === undefined ? [] : await checkDataOperators(bound.plan, deps.store)),
     ...(await checkPools(poolUses, deps.store)),
     ...checkConnectionUses(connectionUses, deps),
     ...(rules === null ? [] : await checkSchedule(rules, timesRead, deps.store)),

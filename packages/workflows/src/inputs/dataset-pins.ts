@@ -93,4 +93,4 @@ function datasetsMissing(missing: readonly DatasetUse[]): AppError {
 const adviceFor = (datasetId: string | number): string =>
   idOf(datasetId) === null
     ? 'ids are whole numbers from 1'
-    : `upload it with POST /api/v1/datasets?id=${datasetId} (celeriac datasets add FILE --id ${datasetId})`
+    : `upload it with celeriac datasets add FILE --id ${datasetId}`

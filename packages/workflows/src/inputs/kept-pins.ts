@@ -17,13 +17,13 @@ export async function keepPins(
   own: Pins,
   plan: DagPlan,
   source: RunHead,
-  store: Pick<Store, 'hasWrittenVersion'>,
+  store: Pick<Store, 'findDatasetWriter'>,
 ): Promise<Pins> {
   const causes = readPinNotes('cause', source.datasets)
   const bases: Record<string, Pins[string]> = {}
   for (const [id, pin] of Object.entries(readPinNotes('base', source.datasets)))
     // An upload since then has discarded the write. A pin without a format only names what a child has read.
-    if ('format' in pin && (await store.hasWrittenVersion(Number(id)))) bases[id] = pin
+    if ('format' in pin && (await store.findDatasetWriter(Number(id))) !== null) bases[id] = pin
   const hasChildren = listCalledDags(plan).length > 0
   const kept = Object.entries({ ...causes, ...bases }).filter(([id]) => hasChildren || Object.hasOwn(own, id))
   return { ...own, ...Object.fromEntries(kept), ...toPinNotes('cause', causes), ...toPinNotes('base', bases) }

@@ -5,7 +5,8 @@ import {
   type JsonObject,
   type RunContext,
   type RunTimes,
-  type Store,
+  withDatasetIds,
+  type DatasetBinding,
 } from '@celeriac/core'
 import {
   bindParameters,
@@ -18,6 +19,8 @@ import {
 import { fieldProblem } from '@celeriac/runtime/http'
 import { pinDatasets, type DatasetPins } from './dataset-pins.ts'
 import { listModelPinKeys } from './model-pins.ts'
+import { findDagScope, type NameDeps } from './dataset-names.ts'
+import { listNameUses, resolveNameUses } from './plan-names.ts'
 
 /** What is fixed about a run when it is created. */
 export interface RunInputs {
@@ -28,22 +31,42 @@ export interface RunInputs {
 /** Throws VALIDATION_PARAMETERS_INVALID and VALIDATION_DATASET_MISSING. */
 export type InputsOf = (runId: string, given: JsonObject, times: RunTimes) => Promise<RunInputs>
 
+type InputDeps = NameDeps & { readonly algorithms: AlgorithmCatalog }
+
 /** Gives the inputs of any number of runs of one plan. Runs that read the same data sets share one look-up. */
 export function inputsOfPlan(
-  plan: DagPlan,
-  deps: { readonly store: Store; readonly algorithms: AlgorithmCatalog },
+  { plan, name }: Pick<DagVersionRecord, 'plan' | 'name'>,
+  deps: InputDeps,
 ): InputsOf {
   const known = new Map<string, Promise<DatasetPins>>()
   return async (id, given, times) => {
     const context = contextOf(plan, given, times)
-    const bound =
+    const filled =
       plan.parameters === undefined ? plan : faultless(bindPlan(plan, { id, context }, deps.algorithms)).plan
+    const ids = filled === plan ? [] : await resolveGivenNames(filled, name, deps)
+    const bound =
+      ids.length === 0
+        ? filled
+        : { ...filled, operators: filled.operators.map((each) => withDatasetIds(each, ids)) }
     const key =
       bound === plan ? '' : JSON.stringify([datasetUsesOf(bound, deps.algorithms), listModelPinKeys(bound)])
     const pins = known.get(key) ?? pinDatasets(bound, deps)
     known.set(key, pins)
-    return { context, datasets: await pins }
+    return { context: ids.length === 0 ? context : { ...context, dataset_ids: ids }, datasets: await pins }
   }
+}
+
+/** Only the DAG's own team is searched, or an upload by another team could change what a schedule reads. */
+async function resolveGivenNames(plan: DagPlan, dag: string, deps: InputDeps): Promise<DatasetBinding[]> {
+  const operators = plan.operators.filter(({ templates }) => templates !== undefined)
+  const uses = listNameUses({ operators }, deps.algorithms)
+  if (uses.length === 0) return []
+  const scope = { ...(await findDagScope(dag, deps)), isOwnOnly: true }
+  const { bindings, problems } = await resolveNameUses(uses, scope)
+  if (problems.length === 0) return bindings
+  throw new AppError('VALIDATION_DATASET_MISSING', 'the values name data sets that the run cannot use', {
+    details: { problems: problems.map((problem) => ({ ...problem })) },
+  })
 }
 
 /** Throws VALIDATION_PARAMETERS_INVALID. */

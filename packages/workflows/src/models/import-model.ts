@@ -15,6 +15,7 @@ import type { SubmissionDeps } from '../runs/submit-run.ts'
 import { submitDocument, type Requester } from '../training/submit-training.ts'
 import { documentOf, type Step } from '../training/training-steps.ts'
 import { discardUpload, storeUpload, type ModelUpload } from './model-upload.ts'
+import { resolveDatasetId, scopeOfCaller } from '../inputs/dataset-names.ts'
 
 const importAlgorithm = 'algo_local_model_import'
 
@@ -51,14 +52,17 @@ export async function importModel(
   { name, query, upload, ...requester }: ModelImport,
   deps: ImportDeps,
 ): Promise<SubmittedTaskView> {
-  const { sample } = query
+  const sample =
+    query.sample === undefined
+      ? undefined
+      : await deps.intake.watch(resolveDatasetId(query.sample, scopeOfCaller(deps)))
   if (sample !== undefined && (await deps.intake.watch(deps.store.findDatasets([sample]))).length === 0)
     throw new AppError('NOT_FOUND_DATASET', `the sample, data set ${sample}, does not exist`)
   const runId = deps.newId()
   // Retention removes the file by this note if the run never comes to be.
   await deps.intake.watch(deps.store.noteLooseFile({ kind: 'run', key: runId }))
   const sha256 = await storeUpload({ ...upload, runId, operatorId }, deps.artifacts)
-  const document = documentOf(`import-${name}`, stepsOf(name, query, sha256), deps.algorithms)
+  const document = documentOf(`import-${name}`, stepsOf(name, { ...query, sample }, sha256), deps.algorithms)
   const submitted = { document, warnings: [], model: null, runId, ...requester }
   try {
     const task = await deps.intake.watch(submitDocument(submitted, deps))

@@ -23,6 +23,7 @@ import { presentTimes } from '../schedules/dag-schedules.ts'
 import { describePreview } from './describe-preview.ts'
 import { askWorker, type PreviewWorkerDeps, type Unchecked } from './ask-worker.ts'
 import type { GuardDeps } from '../teams/admit-writes.ts'
+import { bindDatasets } from '../dags/bind-datasets.ts'
 
 export interface PreviewDeps extends ValidationDeps, GuardDeps, PreviewWorkerDeps {
   readonly newId: () => string
@@ -70,7 +71,7 @@ export async function previewDocument(
   if (validation.operator_count > mostOperators || sent.bytes.length > mostBytes) return unchecked(tooLarge)
   const checked = await deps.documents.do('check', sent)
   if (checked.planJson.length > 2 * mostBytes) return unchecked(tooLarge)
-  const plan = JSON.parse(checked.planJson) as DagPlan
+  const { plan } = await bindDatasets({ ...checked, plan: JSON.parse(checked.planJson) as DagPlan }, deps)
   if (code) await admitSteps({ ...checked, plan }, codeGate, deps.store)
   const locate = createFailureLocator(checked.source, deps.algorithms)
   const id = deps.newId()
@@ -78,7 +79,7 @@ export async function previewDocument(
   try {
     const known = await deps.store.findDagVersion({ idOrName: checked.name })
     const times = await presentTimes({ dagId: known?.dagId ?? null, name: checked.name }, deps.store)
-    inputs = await inputsOfPlan(plan, deps)(id, parameters, times)
+    inputs = await inputsOfPlan({ plan, name: checked.name }, deps)(id, parameters, times)
   } catch (error) {
     if (!isAppError(error)) throw error
     const problems = error.details['problems'] as unknown as readonly ProblemView[]

@@ -143,7 +143,7 @@ export async function inputsOf(
   const { plan } = dag
   if (plan.parameters === undefined && times === undefined && Object.keys(parameters).length === 0)
     return { datasets: await pinDatasets(plan, deps) }
-  return inputsOfPlan(plan, deps)(id, parameters, times ?? (await presentTimes(dag, deps.store)))
+  return inputsOfPlan(dag, deps)(id, parameters, times ?? (await presentTimes(dag, deps.store)))
 }
 
 /** Defaults are worked out for the times of the run that exists. Those of another version say nothing about it. */

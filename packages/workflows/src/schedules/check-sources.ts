@@ -9,6 +9,7 @@ import {
   type ProblemCode,
 } from '@celeriac/dag'
 import { fieldProblem } from '@celeriac/runtime/http'
+import { resolveDatasetId, type NameScope } from '../inputs/dataset-names.ts'
 import { findTarget, traceEvents, type DagEffects, type GraphDeps, type Trail } from './event-graph.ts'
 
 export interface FollowingDocument extends DagEffects {
@@ -23,10 +24,29 @@ interface Fault {
   readonly index: number
 }
 
-/** Checks a document that is about to become the newest version of its DAG. */
+type When = DocumentSchedule['spec']
+
+const listSources = (spec: When | undefined) => (Array.isArray(spec?.after) ? spec.after : [])
+
+export const namesDataset = (spec: When | undefined): boolean =>
+  listSources(spec).some((source) => 'dataset' in source && typeof source.dataset === 'string')
+
+/** Events carry ids, so a schedule is stored with ids. Throws NOT_FOUND_DATASET, VALIDATION_DATASET_AMBIGUOUS. */
+export async function resolveSourceNames<Spec extends When>(spec: Spec, scope: NameScope): Promise<Spec> {
+  if (!namesDataset(spec)) return spec
+  const sources = new Map<string, EventSource>()
+  for (const given of listSources(spec)) {
+    const source =
+      'dataset' in given ? { ...given, dataset: await resolveDatasetId(given.dataset, scope) } : given
+    sources.set(sourceKey(source), source)
+  }
+  return { ...spec, after: [...sources.values()] }
+}
+
+/** Checks a document that is about to become the newest version of its DAG. Its names must have been resolved. */
 export async function checkDocumentSources(dag: FollowingDocument, deps: GraphDeps): Promise<ProblemView[]> {
   const { spec, afterPath = [] } = dag.schedule ?? {}
-  const sources = Array.isArray(spec?.after) ? spec.after : []
+  const sources = listSources(spec) as readonly EventSource[]
   if (sources.length === 0 && dag.writes.length + dag.calls.length === 0) return []
   // The document's own schedule is about to be replaced.
   const others = (await deps.store.listEventSchedules()).filter(

@@ -20,9 +20,10 @@ import {
 } from '@celeriac/dag'
 import { isDeepStrictEqual } from 'node:util'
 import type { z } from 'zod'
+import { findDagScope, scopeOfCaller } from '../inputs/dataset-names.ts'
 import { checkValues } from '../inputs/run-inputs.ts'
 import { changedSettings, inputOf } from './change-settings.ts'
-import { checkScheduleSources } from './check-sources.ts'
+import { checkScheduleSources, namesDataset, resolveSourceNames } from './check-sources.ts'
 import { findSchedule } from './dag-schedules.ts'
 import { settingsAt } from './schedule-times.ts'
 import { targetOf } from './views.ts'
@@ -42,7 +43,8 @@ export async function createSchedule(
   { store, algorithms, teamGuard }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
-  const settings = requireDue(settingsAt(await store.readClock(), when, input))
+  const spec = await resolveWhen(when, target, { store, teamGuard })
+  const settings = requireDue(settingsAt(await store.readClock(), spec, input))
   const schedule = { ...settings, name, target: targetOf(target) }
   requireFitting(schedule)
   await refuseArchivedTarget(schedule, store)
@@ -54,12 +56,13 @@ export async function createSchedule(
 export async function replaceSchedule(
   known: ScheduleRecord,
   { when, target, ...input }: ScheduleBody,
-  { store, algorithms }: ScheduleDeps,
+  { store, algorithms, teamGuard }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   await requireValues(target, store, algorithms)
   requireOwn(known)
+  const spec = await resolveWhen(when, target, { store, teamGuard })
   return change(known, { store, algorithms }, (before, now) => ({
-    settings: requireDue(changedSettings(before, now, when, input)),
+    settings: requireDue(changedSettings(before, now, spec, input)),
     target: targetOf(target),
   }))
 }
@@ -67,12 +70,25 @@ export async function replaceSchedule(
 export async function patchSchedule(
   name: string,
   body: PatchScheduleBody,
-  { store, algorithms }: ScheduleDeps,
+  { store, algorithms, teamGuard }: ScheduleDeps,
 ): Promise<ScheduleRecord> {
   const known = await findSchedule(name, store)
   if (Object.keys(body).some((key) => key !== 'enabled')) requireOwn(known)
   if (body.target !== undefined) await requireValues(body.target, store, algorithms)
-  return change(known, { store, algorithms }, (before, now) => patched(before, now, body))
+  const when = body.when && (await resolveWhen(body.when, body.target ?? known.target, { store, teamGuard }))
+  return change(known, { store, algorithms }, (before, now) => patched(before, now, { ...body, when }))
+}
+
+async function resolveWhen(
+  when: ScheduleBody['when'],
+  target: ScheduleTargetView | ScheduleRecord['target'],
+  deps: GuardDeps,
+): Promise<ScheduleBody['when']> {
+  if (!namesDataset(when)) return when
+  return resolveSourceNames(
+    when,
+    'dag' in target ? await findDagScope(target.dag, deps) : scopeOfCaller(deps),
+  )
 }
 
 type Change = Pick<Parameters<Store['updateSchedule']>[0], 'settings' | 'target'>

@@ -61,7 +61,7 @@ export async function findStarter(target: ScheduleTarget, deps: StartRuleDeps): 
     })
   if (dag.isArchived)
     return always({ kind: 'refused', code: 'CONFLICT_DAG_ARCHIVED', message: dagArchived(dag.name).message })
-  const inputsOf = inputsOfPlan(dag.plan, deps)
+  const inputsOf = inputsOfPlan(dag, deps)
   return (schedule) => {
     const timetable = timetableOfSchedule(schedule)
     return async ({ id, dueAt, intervalStart, causes }) => {

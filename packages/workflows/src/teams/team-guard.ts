@@ -41,6 +41,14 @@ export class TeamGuard {
     )
   }
 
+  /** The teams that may own what the request creates. */
+  get homeTeams(): string[] {
+    if (this.isUnlimited) return [defaultTeam]
+    const { teams } = this
+    // Editors from before there were teams are still editors of the default team, but their new work is not meant for it.
+    return teams.length === 1 ? teams : teams.filter((each) => each !== defaultTeam)
+  }
+
   /** The team whose objects were changed, if that was exactly one. */
   get touchedTeam(): string | undefined {
     return this.isOn && this.#touched.size === 1 ? [...this.#touched][0] : undefined
@@ -56,10 +64,8 @@ export class TeamGuard {
 
   /** The team that owns what the request creates. Throws AUTH_FORBIDDEN if that is not clear. */
   chooseTeam(): string {
-    const { teams } = this
-    // Editors from before there were teams are still editors of the default team, but their new work is not meant for it.
-    const granted = teams.length === 1 ? teams : teams.filter((each) => each !== defaultTeam)
-    const team = this.isUnlimited ? defaultTeam : granted.length === 1 ? granted[0] : undefined
+    const { teams, homeTeams } = this
+    const team = homeTeams.length === 1 ? homeTeams[0] : undefined
     if (team === undefined)
       throw new AppError(
         'AUTH_FORBIDDEN',

@@ -1,5 +1,5 @@
 import type { DatasetView } from '@celeriac/contracts/http'
-import { useNavigate, useParams } from '@tanstack/react-router'
+import { Link, useNavigate, useParams } from '@tanstack/react-router'
 import { FileUp, GraduationCap } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
@@ -25,7 +25,7 @@ import { ReadingCard } from './reading-card.tsx'
 
 export function DatasetPage() {
   const { dataset: id } = useParams({ from: '/datasets/$dataset' })
-  const dataset = useDataset(Number(id))
+  const dataset = useDataset(id)
   return <Loaded from={dataset}>{(loaded) => <Dataset key={loaded.id} dataset={loaded} />}</Loaded>
 }
 
@@ -64,6 +64,16 @@ function Dataset({ dataset }: { readonly dataset: DatasetView }) {
             [t('columns'), dataset.columns.length],
             [t('size'), `${bytes(dataset.bytes)} · ${dataset.format.toUpperCase()}`],
             [common('column.created'), <When key="when" at={dataset.created_at} />],
+            ...(dataset.written_by === undefined
+              ? []
+              : [
+                  [
+                    t('page.writtenBy'),
+                    <Link key="run" to="/runs/$run" params={{ run: dataset.written_by }}>
+                      {dataset.written_by}
+                    </Link>,
+                  ] as const,
+                ]),
             [
               t('page.number'),
               <>

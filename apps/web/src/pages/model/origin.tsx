@@ -13,6 +13,7 @@ import { requests } from '../../api/client.ts'
 import { useRead } from '../../api/queries.ts'
 import { readDocument } from '../../document/document.ts'
 import styles from './model.module.css'
+import { readDatasetReference } from '../../learn/pick-dataset.ts'
 
 /** Where a version came from, what it asks for and how it is served. */
 export function Origin({ model }: { readonly model: ModelView }) {
@@ -76,10 +77,10 @@ export function Origin({ model }: { readonly model: ModelView }) {
   )
 }
 
-function DatasetLink({ id }: { readonly id: number }) {
+function DatasetLink({ id }: { readonly id: string }) {
   const { data } = useDataset(id)
   return (
-    <Link to="/datasets/$dataset" params={{ dataset: String(id) }}>
+    <Link to="/datasets/$dataset" params={{ dataset: id }}>
       {data?.name ?? id}
     </Link>
   )
@@ -96,15 +97,15 @@ const Values = ({ values }: { readonly values: readonly (readonly [string, unkno
   </dl>
 )
 
-/** Ids of the data sets that a run read, by its document. None while that is read, or when the run is gone. */
-function useTrainingData(runId: string): readonly number[] {
+/** Names or ids of the data sets that a run read, by its document. None while that is read, or when the run is gone. */
+function useTrainingData(runId: string): readonly string[] {
   const { data: run } = useRead(requests.getRun(runId))
   const { data: dag } = useRead(requests.getDagVersion(run?.dag_id ?? '', run?.dag_version ?? 0), {
     isOff: run === undefined,
   })
   if (dag === undefined) return []
-  const ids = [...readDocument(dag.document as JsonObject).operators.values()].map(({ params }) =>
-    Number(params['dataset'] ?? params['data_id'] ?? 0),
+  const ids = [...readDocument(dag.document as JsonObject).operators.values()].flatMap(({ params }) =>
+    readDatasetReference(params['dataset'] ?? params['data_id']),
   )
-  return [...new Set(ids)].filter((id) => id > 0)
+  return [...new Set(ids)]
 }

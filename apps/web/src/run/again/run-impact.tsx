@@ -66,7 +66,9 @@ interface EffectListProps {
 
 export function EffectList({ effects, titleOf }: EffectListProps) {
   const { t } = useTranslation('runs')
-  const describeOutcome = ({ appends, deployment }: PlannedEffectView): string | undefined => {
+  const describeOutcome = ({ appends, deployment, replaces }: PlannedEffectView): string | undefined => {
+    if (replaces !== undefined)
+      return t(replaces.is_upload ? 'impact.replacesUpload' : 'impact.replaces', { name: replaces.name })
     if (deployment === undefined) return appends && t(`impact.appends.${appends}`)
     const { held, is_served: isServed, alias } = deployment
     if (held !== undefined) return t('impact.held', { reason: t(`origin.reasons.${held}`) })

@@ -63,6 +63,8 @@ export const problemCodes = {
   failing_schedule: warning(
     'A schedule of the DAG cannot start this version, for lack of a data set or a value.',
   ),
+  relative_path: warning('`read_file` names a relative path, and the file has not been uploaded.'),
+  replaces_upload: warning('`write_dataset` would replace a data set that was uploaded.'),
   recreated_schedule: warning('Somebody had removed the schedule, and the document has created it again.'),
   broken_dependent: warning(
     'The change breaks a DAG or schedule that calls or follows this DAG. `celeriac apply` treats it as an error.',

@@ -92,7 +92,7 @@ test.each([
   ['{after: ingest}', 'schedule.after', 'expected a list of sources'],
   ['{after: []}', 'schedule.after', 'at least one source'],
   ['{after: [{dag: a}, b]}', 'schedule.after[1]', 'expected { dag: NAME }'],
-  ['{after: [{dataset: orders}]}', 'schedule.after[0]', 'dataset: '],
+  ['{after: [{dataset: true}]}', 'schedule.after[0]', 'dataset: '],
   ['{after: [{drift: m, backfills: true}]}', 'schedule.after[0]', 'backfills'],
   ['{after: [{dag: a}, {dag: a, backfills: true}]}', 'schedule.after[1]', 'listed twice'],
   ['{after: [{dag: a}], catch_up: none}', 'schedule.catch_up', 'events are never missed'],

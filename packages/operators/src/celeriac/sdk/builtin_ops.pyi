@@ -191,7 +191,7 @@ class BuiltinOps:
         """Waits until a GET request succeeds and its answer has the expected values. Gives the values status and body."""
     def wait_sql(self, *, connection: str | Expression, query: str | Expression, parameters: Mapping[str, Any] | Expression = ..., id: str = ..., when: Condition = ...) -> Step:
         """Waits until the first cell of a query's first row is true. The columns of that row become values."""
-    def write_dataset(self, table: Step | Dataset, *, name: str | None | Expression = ..., id: int | Expression, when: Condition = ...) -> Step:
+    def write_dataset(self, table: Step | Dataset, *, name: str | None | Expression = ..., id: int | None | Expression = ..., when: Condition = ...) -> Step:
         """Stores a table as a data set for later runs, and passes it on."""
     def write_file(self, table: Step | Dataset, *, path: str | Expression, format: Literal['auto', 'csv', 'spreadsheet', 'parquet', 'jsonl'] | Expression = ..., partition_by: Sequence[Any] | None | Expression = ..., id: str = ..., when: Condition = ...) -> Step:
         """Writes a table to a file or a folder as CSV, Parquet or JSON lines, and passes it on. It replaces only its own earlier output."""

@@ -74,15 +74,17 @@ class Client:
             view = self._transport.send("POST", "datasets", file, query={"name": name, **options})
         for doubt in (view.get("reading") or {}).get("doubts", []):
             notify(f"warning: {doubt['message']}")
+        _report_replacement(view)
         return _read_dataset(view)
 
-    def dataset(self, dataset_id: int) -> Dataset:
+    def dataset(self, dataset_id: int | str) -> Dataset:
+        """Finds a data set by its name or id."""
         return _read_dataset(self._transport.get(route("datasets", dataset_id)))
 
     def train(
         self,
         algorithm: str,
-        data: pd.DataFrame | Dataset | int,
+        data: pd.DataFrame | Dataset | int | str,
         *,
         target: str | None = None,
         test: float | None = 0.2,
@@ -290,7 +292,9 @@ class Client:
             notify(f"note: {note}")
         return view
 
-    def _find_dataset_id(self, data: pd.DataFrame | Dataset | int) -> int:
+    def _find_dataset_id(self, data: pd.DataFrame | Dataset | int | str) -> int:
+        if isinstance(data, str) and not Path(data).is_file():
+            return self.dataset(data).id
         return data if isinstance(data, int) else (data if isinstance(data, Dataset) else self.upload(data)).id
 
     def _send_code(self, document: Document) -> Json:
@@ -327,6 +331,20 @@ def _locating_problems(document: Document) -> Iterator[None]:
     except ApiError as error:
         error.locate(document.find_place)
         raise
+
+
+def _report_replacement(view: Json) -> None:
+    for fate, options in view.get("inherited_options", {}).items():
+        if options:
+            listed = ", ".join(f"{each['name']}={each['value']}" for each in options)
+            notify(f"note: {fate} the earlier reading options {listed}")
+    if changes := view.get("column_changes"):
+        parts = [f"the column {name} disappears" for name in changes["removed"]]
+        parts += ["the column {name} changes from {from} to {to}".format_map(each) for each in changes["retyped"]]
+        for kind, words in (("dags", "DAGs that read the data set"), ("schedules", "schedules that read it")):
+            if names := changes["readers"][kind]:
+                parts.append(f"{words}: {', '.join(names)}")
+        notify(f"warning: {'; '.join(parts)}")
 
 
 def _report(answer: Json, document: Document | None) -> None:

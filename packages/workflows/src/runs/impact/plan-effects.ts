@@ -18,7 +18,7 @@ import { maskParams } from '../mask-params.ts'
 export type PlannedHead = DeployingRun & Pick<RunHead, 'context' | 'datasets' | 'parent'>
 
 export interface EffectDeps {
-  readonly store: Pick<Store, 'planDeployment'>
+  readonly store: Pick<Store, 'planDeployment' | 'findDatasets' | 'findDatasetWriter'>
   readonly algorithms: AlgorithmCatalog
 }
 
@@ -52,10 +52,20 @@ export async function planEffects(
           : nameTarget({ ...operator, params }, head),
       is_skipped: head.isDryRun === true && skipped.length > 0,
       ...(params['mode'] === 'append' && { appends: head.work === undefined ? 'always' : 'once' }),
+      ...(kind === 'dataset' && (await findReplaced(params, deps))),
       ...(kind === 'deployment' && { deployment: await planDeployment(params, head, deps) }),
     })
   }
   return effects
+}
+
+async function findReplaced(
+  { id }: JsonObject,
+  { store }: EffectDeps,
+): Promise<Pick<PlannedEffectView, 'replaces'>> {
+  const [dataset] = typeof id === 'number' ? await store.findDatasets([id]) : []
+  if (dataset === undefined) return {}
+  return { replaces: { name: dataset.name, is_upload: (await store.findDatasetWriter(dataset.id)) === null } }
 }
 
 function findUnskippedEffect(

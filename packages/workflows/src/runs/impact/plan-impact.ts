@@ -6,7 +6,7 @@ import { fileOf } from '../../inputs/replaced-datasets.ts'
 import { planEffects, type EffectDeps, type PlannedHead } from './plan-effects.ts'
 
 export interface ImpactDeps extends EffectDeps {
-  readonly store: Pick<Store, 'planDeployment' | 'findDatasets' | 'findRunHead'>
+  readonly store: Pick<Store, 'planDeployment' | 'findDatasets' | 'findDatasetWriter' | 'findRunHead'>
 }
 
 interface PlannedRun {

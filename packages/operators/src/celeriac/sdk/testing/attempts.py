@@ -111,7 +111,7 @@ class Attempts:
             if spec.get("format") == "dataset-id" and (wanted := params.get(key)) is not None:
                 if str(wanted) not in self.inputs.datasets:
                     raise CeleriacError(
-                        f"{name} reads data set {wanted}; supply it, as in test(inputs={{{wanted}: frame}})"
+                        f"{name} reads data set {wanted}; supply it, as in test(inputs={{{wanted!r}: frame}})"
                     )
                 self.workspace.add_dataset(wanted, self.inputs.datasets[str(wanted)])
 

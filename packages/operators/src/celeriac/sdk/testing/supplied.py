@@ -28,7 +28,7 @@ _RETURN_PICKLE = "import pandas\ndef run(inputs, params): return pandas.read_pic
 
 
 class Inputs:
-    """`datasets` has frames and paths by id, and `results` has stand-ins by the id of an operator or item."""
+    """`datasets` has frames and paths by name or id, and `results` has stand-ins by the id of an operator or item."""
 
     def __init__(
         self, nodes: Mapping[str, Node], declared: Json, parameters: Mapping[str, Any], inputs: Mapping[Any, Any]
@@ -37,6 +37,10 @@ class Inputs:
         self.datasets: dict[str, Any] = {}
         self.results: Json = {}
         tables = {name: value for name, value in parameters.items() if isinstance(value, pd.DataFrame)}
+        params = [node.details.get("params", {}) for node in nodes.values()]
+        values = [each.get("dataset", each.get("data_id")) for each in params]
+        values += [parameters.get(name, each.get("default")) for name, each in declared.items()]
+        named = {value for value in values if isinstance(value, str)}
         for key, value in inputs.items():
             owner, _, index = str(key).rpartition(".")
             if isinstance(key, Dataset | int):
@@ -45,6 +49,8 @@ class Inputs:
                 self.results[key] = value
             elif declared.get(key, {}).get("type") == "integer":
                 tables[key] = value
+            elif key in named:
+                self.datasets[key] = value
             else:
                 advice = did_you_mean(str(key), nodes) or f"; use a data set or its id, or one of {', '.join(nodes)}"
                 raise CeleriacError(f"inputs has {key!r}, which is no operator of the DAG{advice}")

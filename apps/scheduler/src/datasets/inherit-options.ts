@@ -1,0 +1,51 @@
+/** An upload is read like the data set that it replaces, except for the options that it is given. */
+import { readingOptionsSchema, type DatasetView, type ReadingOptions } from '@celeriac/contracts'
+import { AppError, isAppError, type DatasetRecord } from '@celeriac/core'
+
+type Options = NonNullable<DatasetView['inherited_options']>['kept']
+
+export interface Inheritance {
+  readonly options: ReadingOptions
+  readonly rename: readonly string[] | undefined
+  /** Both of them, as they are reported. */
+  readonly listed: Options
+}
+
+export function inheritOptions(
+  earlier: DatasetRecord | undefined,
+  given: ReadingOptions & { readonly rename?: readonly string[] | undefined },
+): Inheritance {
+  const listed = (earlier?.reading?.options ?? []).filter(({ name }) => !Object.hasOwn(given, name))
+  const query: Record<string, string | string[]> = {}
+  for (const { name, value } of listed) {
+    const before = query[name]
+    query[name] = before === undefined ? value : [before, value].flat()
+  }
+  const renamed = given.rename === undefined ? Object.entries(earlier?.rename ?? {}) : []
+  return {
+    options: readingOptionsSchema.parse(query),
+    rename: renamed.length === 0 ? undefined : [JSON.stringify(earlier?.rename)],
+    listed: [...listed, ...renamed.map((pair) => ({ name: 'rename', value: pair.join(':') }))],
+  }
+}
+
+export function describeInheritance(
+  { listed }: Inheritance,
+  { reading }: DatasetRecord,
+): DatasetView['inherited_options'] {
+  if (listed.length === 0) return undefined
+  const used = new Set(['rename', ...(reading?.options ?? []).map(({ name }) => name)])
+  return {
+    kept: listed.filter(({ name }) => used.has(name)),
+    dropped: listed.filter(({ name }) => !used.has(name)),
+  }
+}
+
+/** The sender may not know of the options that made the file unreadable. */
+export function mentionInheritance(error: unknown, { listed }: Inheritance): unknown {
+  if (listed.length === 0 || !isAppError(error)) return error
+  if (error.code !== 'VALIDATION_DATASET_MALFORMED' && error.code !== 'VALIDATION_BODY_INVALID') return error
+  const names = [...new Set(listed.map(({ name }) => name))].join(', ')
+  const message = `${error.message}. It inherited ${names} from the earlier file; to drop that, upload it with options_from=none (--options-from none)`
+  return new AppError(error.code, message, { details: error.details, cause: error })
+}
