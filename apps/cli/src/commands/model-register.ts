@@ -1,5 +1,6 @@
 import type { Client, QueryOf } from '@celeriac/client'
 import type { Command } from 'commander'
+import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import type { Cli, RemoteFlags } from '../cli.ts'
 import { aboutFile } from '../cli-fault.ts'
@@ -39,7 +40,7 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
     .jsonNote('The finished task.')
     .argument('<name>', 'name of the model')
     .argument('<file>', 'skops, joblib, ONNX, XGBoost or LightGBM file, or an MLflow model directory')
-    .option('--sample <table>', 'sample rows to test the model on: a file or a data set id')
+    .option('--sample <table>', 'sample rows to test the model on: a file, or the name or id of a data set')
     .option('--expect <column>', 'sample column that holds the expected predictions')
     .option('--tolerance <number>', 'maximum difference from an expected value (default: 0.00001)')
     .option(
@@ -95,5 +96,7 @@ const queryOf = (flags: RegisterFlags) => ({
 /** A file becomes a data set first, so that it is read as every other table is. */
 async function sampleId(client: Client, sample: string | undefined, io: Io): Promise<string | undefined> {
   if (sample === undefined || /^\d+$/.test(sample)) return sample
+  // A missing path is reported as a missing file.
+  if (!existsSync(sample) && !/[./]/.test(sample)) return sample
   return String((await aboutFile(sample, uploadDataset(client, sample, {}, io))).id)
 }

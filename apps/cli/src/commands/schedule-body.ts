@@ -47,7 +47,7 @@ function whenWithAfter(flags: AddFlags): object {
   const { after = [], afterBackfills, cron, timezone, every, solar, at } = flags
   const isPrevious = after.includes('previous')
   if (afterBackfills === true && !after.some((source) => /^(dag|dataset):/.test(source)))
-    throw usageFault('--after-backfills only applies to --after dag:NAME and --after dataset:ID')
+    throw usageFault('--after-backfills only applies to --after dag:NAME and --after dataset:NAME')
   if (after.length === 0) return whenOf(flags)
   if (isPrevious && after.length > 1)
     throw usageFault('--after previous cannot be combined with other sources')
@@ -64,8 +64,8 @@ function sourceOf(written: string, backfills: boolean | undefined): object {
   const [, kind, name = ''] = /^(dag|dataset|drift):(.+)$/s.exec(written) ?? []
   if (kind === 'dag') return { dag: name, backfills }
   if (kind === 'drift') return { drift: name }
-  if (kind === 'dataset' && /^\d+$/.test(name)) return { dataset: Number(name), backfills }
-  throw usageFault(`--after takes dag:NAME, dataset:ID, drift:MODEL or previous, not ${written}`)
+  if (kind === 'dataset') return { dataset: /^\d+$/.test(name) ? Number(name) : name, backfills }
+  throw usageFault(`--after takes dag:NAME, dataset:NAME, drift:MODEL or previous, not ${written}`)
 }
 
 export function whenOf({ cron, timezone, every, solar, at }: AddFlags): object {

@@ -121,7 +121,7 @@ function addCommand(schedules: Command, cli: Cli): void {
     .option('--at <north,east>', 'latitude and longitude for --solar, such as 52.5,13.4')
     .option(
       '--after <source>',
-      'start on events: dag:NAME, dataset:ID or drift:MODEL; repeat it to wait for all. With due times, previous holds each run until the one before has succeeded',
+      'start on events: dag:NAME, dataset:NAME or drift:MODEL; repeat it to wait for all. With due times, previous holds each run until the one before has succeeded',
       (source: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), source],
     )
     .option('--after-backfills', 'let runs of backfills count as events too')

@@ -72,7 +72,7 @@ export const teamCommands: AddCommands = (program, { io }) => {
     .examples('celeriac teams move risk --dag nightly --model churn')
     .option('--dag <names...>', 'DAGs, with their runs and schedules')
     .option('--model <names...>', 'models')
-    .option('--dataset <ids...>', 'data sets')
+    .option('--dataset <names...>', 'data sets, by name or id')
     .option('--schedule <names...>', 'schedules of plain tasks')
     .option('--pool <names...>', 'pools')
     .option('--queue <names...>', 'queues of plain tasks')
