@@ -2,6 +2,7 @@
 import type { DagVersionRecord } from '@celeriac/core'
 import { parseDagDocument, type DagParseResult, type ParseDagOptions } from '@celeriac/dag'
 import { checkDagCalls } from '@celeriac/workflows/calls'
+import { checkDataFiles } from '../steps/data-files.ts'
 import { inFile, isError, type FileProblem, type LoadedDag } from './loaded-dags.ts'
 
 export interface CheckedDag extends LoadedDag {
@@ -16,7 +17,17 @@ export function checkOffline(dag: LoadedDag, rules: ParseDagOptions): CheckedDag
   const found = (parsed.ok ? parsed.warnings : parsed.problems)
     .filter(({ path }) => !reported.has(path))
     .map((problem) => ({ ...problem, suggestion: problem.suggestion ?? null }))
-  return { ...dag, parsed, problems: inFile(dag.file, [...dag.problems, ...dag.relocate(found)]) }
+  // Data is often missing from a checkout, so this does not make the document invalid.
+  const unreadable = checkDataFiles(dag).map((problem) => ({
+    ...problem,
+    code: 'relative_path',
+    severity: 'warning' as const,
+  }))
+  return {
+    ...dag,
+    parsed,
+    problems: inFile(dag.file, [...dag.problems, ...dag.relocate(found), ...unreadable]),
+  }
 }
 
 /** Checks the calls between these DAGs. Any other DAG may exist on the server. */
