@@ -323,6 +323,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     },
   )
 
+  const housekeeperLogger = logger.child({ component: 'housekeeper' })
   let server: HttpServer | null = null
   const services: Service[] = [
     new ClockWatch({ clock, logger: logger.child({ component: 'clock' }), metrics }),
@@ -374,11 +375,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       hasTeams,
       admission,
     }),
-    new Housekeeper({
-      ...parts,
-      policy: retention.policy,
-      logger: logger.child({ component: 'housekeeper' }),
-    }),
+    new Housekeeper({ ...parts, policy: retention.policy, logger: housekeeperLogger }),
     retention,
     new OldTokens({ ...parts, logger: logger.child({ component: 'accounts' }) }),
     {
@@ -393,7 +390,9 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       },
     },
   ]
-  const running = await startServices(services, { logger })
+  const omitted = parts.isOnDemand === true ? ['beat', 'housekeeper', 'retention'] : []
+  const wanted = services.filter((service) => !omitted.includes(service.name))
+  const running = await startServices(wanted, { logger })
   const { url } = server as unknown as HttpServer
   logger.info({ url }, 'scheduler started')
   identityProvider?.reportProblems(logger)
