@@ -66,7 +66,7 @@ function summary(reading: DatasetReadingView): string {
     .join(', ')
 }
 
-function doubtLines({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string[] {
+export function doubtLines({ column, line, message, choices }: ReadingDoubtView, screen: Screen): string[] {
   const place = column === null ? '' : `column "${column}"${line === null ? '' : `, line ${line}`}: `
   return [
     ...wrapped(`doubt: ${place}${message}`, screen).map((text) => screen.paint('yellow', text)),
