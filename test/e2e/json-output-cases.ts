@@ -123,6 +123,21 @@ export const listCases = (
   ['models register', () => ['models', 'register', 'own', join(root, 'test/data/models/iris.onnx')]],
   ['train', () => logistic],
   ['train --watch', () => [...logistic, '--watch']],
+  [
+    'train <file>',
+    () => ['train', join(platform().dataDir, 'iris.csv'), '--target', 'category', '--deploy', 'flowers'],
+  ],
+  [
+    'predict --file',
+    () => [
+      'predict',
+      'flowers',
+      '--file',
+      join(platform().dataDir, 'iris.csv'),
+      '-o',
+      join(platform().scratchDir, 'scored.csv'),
+    ],
+  ],
   ['batch-predict', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569']],
   ['batch-predict --watch', () => ['batch-predict', 'breast-cancer-gbdt', '--dataset', '569', '--watch']],
   ['task show', () => ['task', 'show', given.run]],

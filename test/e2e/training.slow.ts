@@ -267,7 +267,7 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
       expect.stringContaining('auc = 0.9'),
       '',
     ])
-    expect(trained.stdout).toContain('\n    read: [split]\n')
+    expect(trained.stdout).not.toMatch(/operator_rels|SUCCESS/)
     expect(trained.stdout).toContain('model by-hand v1')
     const file = join(platform.dataDir, 'scored.csv')
     const scored = await celeriac(

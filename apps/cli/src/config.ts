@@ -9,6 +9,7 @@ import {
   urlSetting,
 } from '@celeriac/runtime/config'
 import type { ConfigSchema, LoadedConfig } from '@celeriac/runtime/config'
+import { defaultDataDir, findDataDir } from './client/installation.ts'
 
 /** Settings of commands that talk to a server; `docs/reference/configuration.md` lists them (test-synced). */
 export const clientConfigSchema = {
@@ -38,7 +39,7 @@ export const clientConfigSchema = {
   dataDir: setting({
     type: textSetting(),
     env: 'CELERIAC_DATA_DIR',
-    default: '.celeriac',
+    default: defaultDataDir,
     description: 'Data directory of a scheduler on this machine.',
   }),
 } as const
@@ -56,5 +57,6 @@ export async function readSettings<const S extends ConfigSchema>(
   const file = typeof named === 'string' && named !== '' ? await readConfigFile(named) : undefined
   const loaded = loadConfig(schema, { flags, env, ...(file === undefined ? {} : { file }) })
   rememberSecrets(listSettingSecrets(schema, loaded.config))
-  return loaded
+  const isOpen = schema['dataDir']?.default === defaultDataDir && loaded.origins['dataDir'] === 'default'
+  return isOpen ? { ...loaded, config: { ...loaded.config, dataDir: findDataDir(process.cwd()) } } : loaded
 }

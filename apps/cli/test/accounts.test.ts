@@ -124,7 +124,7 @@ test('the admin token of the data directory is sent to this machine, and to wher
   ]
   for (const server of [...elsewhere, 'http://127.0.0.1@example.org', 'http://user:localhost@example.org'])
     expect([server, await readAdminToken(directory, server)]).toEqual([server, null])
-  await noteServer(directory, { url: 'http://10.0.0.7:8780', token })
+  await noteServer(directory, { url: 'http://10.0.0.7:8780' })
   expect(await readAdminToken(directory, 'http://10.0.0.7:8780/')).toBe('the-admin-token')
   for (const server of ['http://10.0.0.7:8781', 'https://10.0.0.7:8780', ...elsewhere.slice(1)])
     expect([server, await readAdminToken(directory, server)]).toEqual([server, null])

@@ -19,13 +19,15 @@ export async function readAdminToken(dataDir: string, server: string): Promise<s
   return mayHave ? read(nameOf.token) : null
 }
 
-/** Notes, beside the token that a scheduler has made or found, where the scheduler listens. */
-export async function noteServer(
-  dataDir: string,
-  { url, token }: { readonly url: string; readonly token: { readonly file: string | null } },
-): Promise<void> {
-  if (token.file !== null) await writeFile(join(dataDir, nameOf.server), `${url}\n`, { mode: 0o600 })
+/** The recorded address, if it is on this machine. A file in a cloned repository must not send a command elsewhere. */
+export async function readLocalServer(dataDir: string): Promise<string | null> {
+  const origin = originOf((await readFile(join(dataDir, nameOf.server), 'utf8').catch(() => '')).trim())
+  return origin?.startsWith('http:') === true && isOnThisMachine(origin) ? origin : null
 }
+
+/** Notes where the scheduler listens. */
+export const noteServer = (dataDir: string, { url }: { readonly url: string }): Promise<void> =>
+  writeFile(join(dataDir, nameOf.server), `${url}\n`, { mode: 0o600 })
 
 /** Scheme, host and port; null for what is no address. */
 const originOf = (server: string): string | null => (URL.canParse(server) ? new URL(server).origin : null)

@@ -6,10 +6,10 @@ import { readLogin, type StoredLogin } from './login-file.ts'
 import { placeOf, type Place } from './place.ts'
 
 /** A client for the server that flags, environment or the data directory name. Nothing is sent yet. */
-export async function connect(flags: RemoteFlags): Promise<Client> {
-  const place = await placeOf(flags)
-  return createCheckedClient(place.server, await tokenOf(place), place.team)
-}
+export const connect = async (flags: RemoteFlags): Promise<Client> => connectTo(await placeOf(flags))
+
+export const connectTo = async (place: Place): Promise<Client> =>
+  createCheckedClient(place.server, await tokenOf(place), place.team)
 
 /**
  * A token that is named, else the login, else the admin token of a scheduler on this machine. Without a token the request

@@ -4,11 +4,14 @@ import type { RemoteFlags } from '../cli.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
 import { clientConfigSchema, readSettings } from '../config.ts'
 import { readContexts, type Context, type Contexts } from './contexts-file.ts'
+import { findRunningServer } from './installation.ts'
 import { userFolder } from './user-files.ts'
 
 /** The server that a command talks to, and where what it needs for that is kept. */
 export interface Place {
   readonly server: string
+  /** A flag, a variable, the configuration file or a context names the server. */
+  readonly isConfigured: boolean
   /** Token that was named; null = the login, else the admin token. */
   readonly token: string | null
   readonly dataDir: string
@@ -22,7 +25,8 @@ const rank: Readonly<Record<ConfigOrigin, number>> = { flag: 3, environment: 2, 
 
 /**
  * The server by the nearest word on it: flags before variables before the configuration file before the context in use
- * before the default. Of a server and a context that are named in the same way the server counts.
+ * before the running installation before the default. Of a server and a context that are named in the same way the
+ * server counts.
  */
 export async function placeOf(flags: RemoteFlags): Promise<Place> {
   const { config, origins } = await readSettings(clientConfigSchema, { ...flags })
@@ -32,10 +36,12 @@ export async function placeOf(flags: RemoteFlags): Promise<Place> {
   const contexts = isContextNamed || origins.server === 'default' ? await readContexts() : null
   const name = isContextNamed ? config.context : (contexts?.current ?? null)
   const context = contexts === null || name === null ? null : findContext(contexts, name)
-  const server = context?.server ?? config.server
+  const isConfigured = context !== null || origins.server !== 'default'
+  const server = (isConfigured ? context?.server : await findRunningServer(config.dataDir)) ?? config.server
   const ownDataDir = origins.dataDir === 'default' ? (context?.data_dir ?? null) : config.dataDir
   return {
     server,
+    isConfigured,
     token: config.token,
     team: config.team ?? context?.team,
     dataDir: ownDataDir ?? config.dataDir,

@@ -5,10 +5,10 @@ import { defineClientCommand } from '../define-command.ts'
 import { collect } from '../setting-options.ts'
 import { modelName, wholeNumber } from './options.ts'
 import { chooseFormat, formatOption, type FormatFlags } from './table-options.ts'
-import { showSubmitted } from './train.ts'
+import { findDatasetId, showSubmitted } from './train.ts'
 
 interface BatchFlags extends RemoteFlags, FormatFlags {
-  readonly dataset: number
+  readonly dataset: string
   readonly version?: number
   readonly alias?: string
   readonly keep?: readonly string[]
@@ -26,7 +26,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     )
     .jsonWith('--watch', 'task', 'The finished task.')
     .argument('<model>', 'name of the model', modelName)
-    .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
+    .requiredOption('--dataset <name>', 'name or id of the data set')
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--keep <column>', 'column to keep next to the predictions; repeatable (default: all)', collect)
@@ -37,7 +37,8 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
     .option('-w, --watch', 'follow the run until it finishes; exit code 1 unless it succeeds')
     .action(async (model: string, flags: BatchFlags) => {
       const client = await connect(flags)
-      const { dataset, version, alias, keep, out } = flags
+      const dataset = await findDatasetId(client, flags.dataset)
+      const { version, alias, keep, out } = flags
       const format = chooseFormat(flags, 'parquet', io)
       const body = {
         dataset,

@@ -1,7 +1,13 @@
 import type { BodyOf } from '@celeriac/client'
 import { stringifyDecoded } from '@celeriac/core'
+import { Option } from 'commander'
+import { resolve } from 'node:path'
 import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
+import { usageFault } from '../cli-fault.ts'
 import { connect, loadTeam } from '../client/connect.ts'
+import { withPlatform } from '../client/with-platform.ts'
+import { readingFlags } from '../datasets/reading-flags.ts'
+import { requireReadable } from '../datasets/upload-dataset.ts'
 import { defineClientCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
@@ -13,13 +19,12 @@ import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
 import { jsonOption, readInput } from './read-input.ts'
 import { modelName, wholeNumber } from './options.ts'
+import type { PredictFileFlags } from './predict-file.ts'
+import { formatOption } from './table-options.ts'
 
-interface PredictFlags extends RemoteFlags {
-  readonly row: readonly string[]
-  readonly version?: number
-  readonly alias?: string
+interface PredictFlags extends Partial<PredictFileFlags> {
+  readonly row?: readonly string[]
   readonly timeout?: string
-  readonly explain?: boolean
 }
 
 export const modelCommands: AddCommands = (program, cli) => {
@@ -53,21 +58,41 @@ export const modelCommands: AddCommands = (program, cli) => {
   addRegisterCommand(models, cli)
   addRegistryCommands(models, cli)
 
-  defineClientCommand(program, 'predict', { group: 'Data and models', json: 'prediction' })
-    .description('score rows with a deployed model')
+  const predict = defineClientCommand(program, 'predict', { group: 'Data and models', json: 'prediction' })
+    .description('score a file or single rows with a deployed model')
     .examples(
+      'celeriac predict renew --file new.csv --output scored.csv',
       `celeriac predict breast-cancer-gbdt --row '{"mean_radius": 11.42, "mean_texture": 20.38}'`,
       'celeriac predict breast-cancer-gbdt --version 3 --row - --json < rows.json',
     )
+    .jsonWith('--file', 'task', 'The finished task. The rows are written to `--output`.')
     .argument('<name>', 'name of the model', modelName)
-    .requiredOption('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
+    .addOption(
+      new Option('--file <file>', 'table to score, such as a CSV, xlsx or Parquet file').conflicts([
+        'row',
+        'timeout',
+      ]),
+    )
+    .addOption(new Option('-o, --output <file>', 'write the scored table to this file').conflicts('row'))
+    .addOption(formatOption('csv').conflicts('row'))
+    .option('--row <json>', 'a row as a JSON object; repeatable; - reads a list from stdin', collect)
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--explain', 'show how much each column contributed to each prediction')
     .option('--timeout <seconds>', 'give up after this time')
     .action(async (name: string, flags: PredictFlags) => {
+      const { file, output } = flags
+      if (file !== undefined) {
+        if (flags.json === true && output === undefined)
+          throw usageFault('--file with --json requires --output')
+        if (output !== undefined && resolve(output) === resolve(file))
+          throw usageFault(`--output would overwrite ${file}; choose another path`)
+        await requireReadable(file)
+        const { predictFile } = await import('./predict-file.ts')
+        return withPlatform(flags, cli, (client) => predictFile(client, name, { ...flags, file }, cli))
+      }
+      if (flags.row === undefined) throw usageFault('give the rows to score with --file or --row')
       const rows = await rowsOf(flags.row)
-      const client = await connect(flags)
       const { version, alias, timeout, explain } = flags
       const options = {
         headers: timeout === undefined ? {} : { 'x-request-timeout': timeout },
@@ -75,12 +100,15 @@ export const modelCommands: AddCommands = (program, cli) => {
         stringify: stringifyDecoded,
       }
       const body = { rows, explain } as BodyOf<'predict'>
-      const answer = await client.predict(name, body, { version, alias }, options)
+      const answer = await withPlatform(flags, cli, (client) =>
+        client.predict(name, body, { version, alias }, options),
+      )
       const { predictions } = answer
       printResult(io, flags, answer, () =>
         [predictionTable(predictions, io), ...explanationTables(predictions, io)].join('\n\n'),
       )
     })
+  for (const option of readingFlags()) predict.addOption(option.conflicts('row'))
 }
 
 async function rowsOf(texts: readonly string[]): Promise<unknown[]> {

@@ -2,9 +2,11 @@ import type { Client, QueryOf } from '@celeriac/client'
 import type { RunView, SubmittedRunView } from '@celeriac/contracts/http'
 import { runStates } from '@celeriac/core'
 import { Option } from 'commander'
+import { access } from 'node:fs/promises'
 import { printJson, printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { connect, loadTeam } from '../client/connect.ts'
 import { runArgument, runIdOf } from '../client/run-reference.ts'
+import { standaloneNote, withPlatform } from '../client/with-platform.ts'
 import { defineClientCommand, exampleId } from '../define-command.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
@@ -14,7 +16,7 @@ import { problemLines } from '../output/problem-lines.ts'
 import { contextLines, failureLines, operatorTable, runHeadline, runListTable } from '../output/run-table.ts'
 import { documentScheduleLine } from '../output/schedule-tables.ts'
 import { decisionLines, valueLines } from '../output/wait-lines.ts'
-import { withTarget } from '../project/targets.ts'
+import { withTarget, type TargetFlags } from '../project/targets.ts'
 import { submitDocument } from '../steps/submit-document.ts'
 import { followRun } from '../watch/watch-run.ts'
 import {
@@ -66,36 +68,45 @@ export const runCommands: AddCommands = (program, cli) => {
     .addOption(priorityOption())
     .addOption(tagOption())
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
-    .action(async (file: string, flags: SubmitFlags & { readonly name?: string }) => {
-      const client = await connect(flags)
-      const query = { name: flags.name, parameters: flags.param, ...(await selectionOf(client, flags)) }
-      if (flags.plan === true) {
-        const plan = await submitDocument(file, { client, io, flags }, (document) =>
-          client.planRun(document, query),
-        )
-        printResult(io, flags, plan, () => planTable(plan, io))
-        return
-      }
-      const { pool, priority, idempotencyKey } = flags
-      const submitted = await submitDocument(file, { client, io, flags }, (document, source) =>
-        client.submitRun(
-          document,
-          { ...query, pool, priority },
-          { idempotencyKey, origin: { kind: 'file', ...source } },
-        ),
-      )
-      if (flags.json !== true) {
-        for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
-        const schedule = documentScheduleLine(submitted.schedule)
-        if (schedule !== null) io.err(schedule)
-        if (submitted.replaced)
-          io.err(`${submitted.dag_name} is ${describeReplacement(submitted.dag_version, submitted.replaced)}`)
-        for (const name of submitted.changed_schedules ?? [])
-          io.err(
-            `schedule ${name} now runs v${submitted.dag_version}; use --draft to try a document without publishing it`,
+    .action(async (file: string, flags: SubmitFlags & TargetFlags & { readonly name?: string }) => {
+      // A mistyped name must not create an installation.
+      if (file !== '-') await access(file.replace(/(?<=\.py):[\w-]+$/, ''))
+      const submit = async (client: Client, isOnDemand: boolean): Promise<void> => {
+        const query = { name: flags.name, parameters: flags.param, ...(await selectionOf(client, flags)) }
+        if (flags.plan === true) {
+          const plan = await submitDocument(file, { client, io, flags }, (document) =>
+            client.planRun(document, query),
           )
+          printResult(io, flags, plan, () => planTable(plan, io))
+          return
+        }
+        const { pool, priority, idempotencyKey } = flags
+        const submitted = await submitDocument(file, { client, io, flags }, (document, source) =>
+          client.submitRun(
+            document,
+            { ...query, pool, priority },
+            { idempotencyKey, origin: { kind: 'file', ...source } },
+          ),
+        )
+        if (flags.json !== true) {
+          for (const line of problemLines(submitted.warnings, file, io)) io.err(line)
+          const schedule = documentScheduleLine(submitted.schedule)
+          if (schedule !== null) io.err(schedule)
+          if (submitted.replaced)
+            io.err(
+              `${submitted.dag_name} is ${describeReplacement(submitted.dag_version, submitted.replaced)}`,
+            )
+          for (const name of submitted.changed_schedules ?? [])
+            io.err(
+              `schedule ${name} now runs v${submitted.dag_version}; use --draft to try a document without publishing it`,
+            )
+        }
+        const watch = flags.watch === true || (isOnDemand && flags.json !== true)
+        if (isOnDemand && flags.json !== true) io.err(standaloneNote)
+        await showSubmittedRun(client, submitted, cli, { ...flags, watch })
+        if (isOnDemand && !watch) await followRun(client, submitted.id, cli, flags)
       }
-      await showSubmittedRun(client, submitted, cli, flags)
+      await withPlatform(flags, cli, submit, { path: file, target: flags.target })
     })
 
   defineClientCommand(program, 'runs', { group: 'Runs', json: 'runPage' })

@@ -5,6 +5,7 @@ import { schedulerConfigSchema } from '@celeriac/scheduler/config'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { printJsonLine, type AddCommands } from '../cli.ts'
 import { createCheckedClient } from '../client/api-client.ts'
+import { onDemandName } from '../client/with-platform.ts'
 import { readSettings } from '../config.ts'
 import { defineCommand } from '../define-command.ts'
 import { installedAlgorithms } from '../installed-algorithms.ts'
@@ -39,6 +40,8 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .action(async (flags: Flags) => {
       requireOperatorSystem('celeriac standalone')
       const { config, warnings } = await readSettings(standaloneConfigSchema, flags)
+      const { describeCreation, serveOnDemand, waitForTurn } = await import('../services/on-demand.ts')
+      if (process.argv0 === onDemandName) return serveOnDemand(config, cli)
       await loadTsxIfNeeded(config.import)
       const logger = serviceLogger('standalone', config.logLevel, flags['json'] === true)
       for (const warning of warnings) logger.warn({ warning }, 'configuration')
@@ -47,18 +50,22 @@ export const serviceCommands: AddCommands = (program, cli) => {
       if (flags['json'] !== true) io.err(`using ${python}`)
       const { buildPlatform } = await import('../services/platform.ts')
       const { services, entrance } = await buildPlatform(config, logger)
+      const endTurn = config.databaseUrl === null ? await waitForTurn(config.dataDir, io) : undefined
+      const creation = describeCreation(config)
       await runUntilStopped('standalone', services, logger, cli, () => {
+        void endTurn?.()
         const { url, token, taskBroker } = entrance()
         if (flags['json'] === true)
           return printJsonLine(io, readyReport('standalone', url, { token_file: token.file }))
         io.out(`celeriac ${cliVersion} is ready at ${url}`)
+        if (creation !== null) io.out(`  ${creation}`)
         io.out(`  database: ${config.databaseUrl === null ? `PGlite in ${config.dataDir}` : 'PostgreSQL'}`)
         io.out(`  broker:   ${config.amqpUrl === null ? 'in memory' : 'RabbitMQ'}`)
         printTaskBroker(taskBroker, io)
         printToken(token, io)
         io.out('  stop with Ctrl-C')
         printConsole(createCheckedClient(url, token.token), io)
-      })
+      }).finally(endTurn)
       if (config.import.length > 0) endSoon()
     })
 

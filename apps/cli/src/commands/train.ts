@@ -4,19 +4,30 @@ import { decodeExact, parseExact, stringifyDecoded } from '@celeriac/core'
 import { Option } from 'commander'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
-import { connect } from '../client/connect.ts'
+import { standaloneNote, withPlatform } from '../client/with-platform.ts'
+import { resolveDataset } from '../datasets/provide-file.ts'
+import { readingFlags } from '../datasets/reading-flags.ts'
+import { requireReadable } from '../datasets/upload-dataset.ts'
 import { defineClientCommand } from '../define-command.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
+import { metricsTable } from '../output/metrics-table.ts'
 import { problemLines } from '../output/problem-lines.ts'
-import { endLines, taskLines } from '../output/task-lines.ts'
+import { runHeadline } from '../output/run-table.ts'
+import { endLines } from '../output/task-lines.ts'
 import { collect } from '../setting-options.ts'
 import { followRun } from '../watch/watch-run.ts'
 import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
-import { probability, wholeNumber } from './options.ts'
+import { probability } from './options.ts'
+import {
+  adviseNextStep,
+  completeTraining,
+  provideTrainingFile,
+  type TrainingRequest,
+} from './train-defaults.ts'
 
 interface TrainFlags extends RemoteFlags {
-  readonly algorithm: string
-  readonly dataset: number
+  readonly algorithm?: string
+  readonly dataset?: string
   readonly target?: string
   readonly feature?: readonly string[]
   readonly param?: readonly string[]
@@ -34,16 +45,24 @@ interface TrainFlags extends RemoteFlags {
   readonly watch?: boolean
 }
 
+interface FollowFlags extends RemoteFlags {
+  /** Shows only the main metrics of the evaluation, without those of the training rows. */
+  readonly isBrief?: boolean
+}
+
 export const trainCommand: AddCommands = (program, cli) => {
-  defineClientCommand(program, 'train', { group: 'Data and models', json: 'submittedTask' })
-    .description('train an algorithm on a data set: split, preprocess, fit, evaluate, deploy')
+  const train = defineClientCommand(program, 'train', { group: 'Data and models', json: 'submittedTask' })
+    .description('train a model on a file or data set: split, preprocess, fit, evaluate, deploy')
     .examples(
-      'celeriac train --algorithm gbdt --dataset 569 --target diagnosis --split 0.2 --watch',
-      'celeriac train --algorithm kmeans --dataset 4 -p n_clusters=3 --deploy iris --alias champion',
+      'celeriac train members.csv --target renewed --deploy renew',
+      'celeriac train --algorithm gbdt --dataset tumours --target diagnosis --split 0.2 --watch',
+      'celeriac train --algorithm kmeans --dataset iris -p n_clusters=3 --deploy iris --alias champion',
     )
     .jsonWith('--watch', 'task', 'The finished task.')
-    .requiredOption('--algorithm <name>', 'training algorithm; celeriac algorithms lists them')
-    .requiredOption('--dataset <id>', 'id of the data set', wholeNumber)
+    .jsonWith('<file>', 'task', 'The finished task.')
+    .argument('[file]', 'table to upload and train on; implies --watch and --split 0.2')
+    .option('--algorithm <name>', 'training algorithm (default: chosen for the table)')
+    .option('--dataset <name>', 'name or id of an uploaded data set, in place of a file')
     .option('--target <column>', 'target column to predict')
     .option('--feature <column>', 'feature column; repeatable (default: all other columns)', collect)
     .option('-p, --param <name=value>', 'algorithm parameter, with a JSON or text value', collect)
@@ -68,37 +87,63 @@ export const trainCommand: AddCommands = (program, cli) => {
       probability,
     )
     .option('--name <name>', 'the DAG is called train-<name>')
-    .option('--save <file>', 'write the DAG to this new file instead of printing it')
+    .option('--save <file>', 'write the DAG to this new file')
     .option('--idempotency-key <key>', 'submitting again with the same key starts nothing new')
     .option('-w, --watch', 'follow the training until it finishes; exit code 1 unless it succeeds')
-    .action(async (flags: TrainFlags) => {
-      const body = trainBody(flags)
+    .action(async (file: string | undefined, flags: TrainFlags) => {
+      if ((file === undefined) === (flags.dataset === undefined))
+        throw usageFault(
+          'give either a file or --dataset, as in: celeriac train members.csv --target renewed',
+        )
+      if ((flags.algorithm ?? flags.target) === undefined)
+        throw usageFault(
+          'name the column to predict with --target; without labels, choose an --algorithm such as kmeans',
+        )
+      const given = trainBody(flags)
       if (flags.save !== undefined) refuseExisting(flags.save)
-      const client = await connect(flags)
-      const task = await client.train(body as BodyOf<'train'>, {
-        idempotencyKey: flags.idempotencyKey,
-        stringify: stringifyDecoded,
+      if (file !== undefined) await requireReadable(file)
+      const { io } = cli
+      const isGuided = file !== undefined || flags.algorithm === undefined
+      const isPlain = flags.json !== true
+      await withPlatform(flags, cli, async (client, isOnDemand) => {
+        const dataset =
+          file === undefined
+            ? await findDatasetId(client, flags.dataset ?? '')
+            : (await provideTrainingFile(client, file, flags, io)).id
+        const request = { ...given, dataset }
+        const body = isGuided
+          ? await completeTraining(client, request, (line) => isPlain && io.out(line))
+          : request
+        const task = await client.train(body as BodyOf<'train'>, {
+          idempotencyKey: flags.idempotencyKey,
+          stringify: stringifyDecoded,
+        })
+        const watch = flags.watch === true || file !== undefined || (isOnDemand && isPlain)
+        const ended = await showSubmitted(client, task, cli, { ...flags, watch, isBrief: isGuided }, () =>
+          saveDag(task, flags, cli),
+        )
+        if (isOnDemand && !watch) await followRun(client, task.run_id, cli, flags)
+        if (isGuided && isPlain && ended !== null)
+          for (const line of await adviseNextStep(client, ended)) io.out(line)
+        if (isOnDemand && isPlain) io.err(standaloneNote)
       })
-      await showSubmitted(client, task, cli, flags, () => handOverDag(task, flags, cli))
     })
+  for (const option of readingFlags()) train.addOption(option.conflicts('dataset'))
 }
 
-async function handOverDag(task: SubmittedTaskView, { save, json }: TrainFlags, { io }: Cli): Promise<void> {
+/** An id is passed on unchecked, so that the server lists a missing data set among the other problems. */
+export const findDatasetId = async (client: Client, nameOrId: string): Promise<number> =>
+  /^\d+$/.test(nameOrId) ? Number(nameOrId) : (await resolveDataset(client, nameOrId)).id
+
+async function saveDag(task: SubmittedTaskView, { save, json }: TrainFlags, { io }: Cli): Promise<void> {
+  if (save === undefined) return
   const { dag_source: source } = task
   if (source === undefined) {
     io.err(`the server sent no DAG; get it with: celeriac dags show ${shellWord(task.dag_name)} --source`)
     return
   }
-  if (save !== undefined) await writeNewFile(save, source)
-  if (json === true) return
-  if (save !== undefined) io.out(`saved the DAG; edit it, then run: celeriac run ${shellWord(save)} --watch`)
-  else
-    for (const line of [
-      '',
-      '# The generated DAG; use --save FILE to keep it for celeriac run.',
-      ...source.split('\n'),
-    ])
-      io.out(line)
+  await writeNewFile(save, source)
+  if (json !== true) io.out(`saved the DAG; edit it, then run: celeriac run ${shellWord(save)} --watch`)
 }
 
 function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
@@ -108,15 +153,14 @@ function transformsOf(steps: readonly string[]): 'auto' | readonly string[] {
   return whole === 'auto' ? whole : []
 }
 
-function trainBody(flags: TrainFlags): object {
-  const { algorithm, dataset, target, feature: features, transform, evaluate, name } = flags
+function trainBody(flags: TrainFlags): TrainingRequest {
+  const { algorithm, target, feature: features, transform, evaluate, name } = flags
   if (flags.alias !== undefined && flags.deploy === undefined) throw usageFault('--alias requires --deploy')
   if (flags.threshold !== undefined && flags.deploy === undefined)
     throw usageFault('--threshold requires --deploy')
   const alias = flags.alias === undefined ? {} : { alias: flags.alias }
   return {
     algorithm,
-    dataset,
     target,
     features,
     transforms: transform === undefined ? undefined : transformsOf(transform),
@@ -156,7 +200,7 @@ export async function showSubmitted(
   client: Client,
   task: SubmittedTaskView,
   cli: Cli,
-  flags: RemoteFlags & { readonly watch?: boolean },
+  flags: FollowFlags & { readonly watch?: boolean },
   afterHeadline?: () => Promise<void>,
 ): Promise<TaskView | null> {
   const { io } = cli
@@ -178,13 +222,18 @@ export async function followTask(
   client: Client,
   taskId: string,
   cli: Cli,
-  flags: RemoteFlags,
+  flags: FollowFlags,
 ): Promise<TaskView> {
   const { io } = cli
   const run = await followRun(client, taskId, cli, flags)
   const task = await client.getTask(taskId)
+  const { result } = task
+  const table = flags.isBrief === true && result !== null ? metricsTable(run, io) : ''
   printResult(io, flags, task, () => [
-    ...(io.isTty ? endLines(task, io) : taskLines(task, io)),
+    ...(io.isTty ? [] : [runHeadline(run, Date.now(), io)]),
+    ...(table === ''
+      ? endLines(task, io)
+      : [`\n${table}\n`, ...endLines({ ...task, result: result && { ...result, metrics: {} } }, io)]),
     ...heldVersionLines(run),
   ])
   return task

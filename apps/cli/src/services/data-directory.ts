@@ -9,10 +9,13 @@
 import { isBelow, fileUrlOf } from '@celeriac/artifacts'
 import { closeToOthers, type Logger, type Service } from '@celeriac/runtime'
 import { existsSync } from 'node:fs'
-import { chmod, readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { chmod, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { join, resolve, sep } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isMainThread } from 'node:worker_threads'
+import { noteServer } from '../client/admin-token-file.ts'
+import { defaultDataDir, manualStartFile } from '../client/installation.ts'
+import type { StandaloneConfig } from './standalone-config.ts'
 
 export interface DataDirectoryConfig {
   readonly dataDir: string
@@ -37,6 +40,41 @@ export function closeNewFiles({ dataDir, artifactUrl }: DataDirectoryConfig): vo
   if (areArtifactsInside && isMainThread) process.umask(process.umask() | 0o077)
 }
 
+type Surroundings = Pick<StandaloneConfig, 'dataDir' | 'databaseUrl' | 'amqpUrl' | 'brokerUrl' | 'httpHost'>
+
+/** A platform that listens beyond loopback may be in a container, where the lock of its database cannot be checked. */
+export const isSelfContained = ({ databaseUrl, amqpUrl, brokerUrl, httpHost }: Surroundings): boolean =>
+  (databaseUrl ?? amqpUrl ?? brokerUrl) === null && ['127.0.0.1', 'localhost', '::1'].includes(httpHost)
+
+/** Records where commands find this scheduler, and whether they may start it themselves. */
+export async function recordScheduler(
+  config: Surroundings,
+  url: string,
+  hasTokenFile: boolean,
+): Promise<void> {
+  const { dataDir } = config
+  // Such a scheduler may have no data directory.
+  if (!hasTokenFile && config.databaseUrl !== null) return
+  await hideFromGit(dataDir)
+  const mark = manualStartFile(dataDir)
+  await (isSelfContained(config) ? rm(mark, { force: true }) : writeFile(mark, '', { mode: 0o600 }))
+  if (hasTokenFile || isSelfContained(config)) await noteServer(dataDir, { url })
+}
+
+const ownEntry = /^(artifacts|demo|login\.json|manual-start|redelivered|(pglite|token)(\..+)?)$/
+
+/** Leaves a folder with other files alone, because git would silently ignore those too. */
+async function hideFromGit(dataDir: string): Promise<void> {
+  try {
+    const isOwn =
+      resolve(dataDir).split(sep).includes(defaultDataDir) ||
+      (await readdir(dataDir)).every((name) => ownEntry.test(name))
+    if (isOwn) await writeFile(join(dataDir, '.gitignore'), '*\n', { flag: 'wx', mode: 0o600 })
+  } catch {
+    // The file exists already, or the folder is missing or read-only.
+  }
+}
+
 /** Closes the data directory at its start. First of the services, so that none writes into an open folder. */
 export function dataDirectoryService(config: DataDirectoryConfig, logger: Logger): Service {
   const ending = new AbortController()
@@ -47,6 +85,7 @@ export function dataDirectoryService(config: DataDirectoryConfig, logger: Logger
       const { dataDir } = config
       // Whoever needs it makes it, for its owner: a scheduler whose storage is elsewhere does not.
       if (!existsSync(dataDir)) return
+      await hideFromGit(dataDir)
       const strangers = await foreignFolders(dataDir)
       const refused = await closeAtOnce(dataDir, strangers.length === 0)
       if (strangers.length > 0)

@@ -64,7 +64,10 @@ export async function buildPlatformServices(
   // Schedules and retries must go where the imported tasks are served.
   const brokerUrl =
     config.brokerUrl ?? (hasTaskWorker ? ((await loadTaskApp(config.import)).broker?.url ?? null) : null)
-  const scheduler = schedulerService({ ...config, brokerUrl }, { ...parts, hasWorker: true })
+  const scheduler = schedulerService(
+    { ...config, brokerUrl },
+    { ...parts, hasWorker: true, isOnDemand: config.isOnDemand === true },
+  )
   const workerParts = { logger, clock, metrics, version: cliVersion }
   const services: Service[] = [
     { name: 'store', start: () => withLateOptimizing(() => store.start(), logger), stop: () => store.stop() },

@@ -11,8 +11,8 @@ import {
   type schedulerConfigSchema,
 } from '@celeriac/scheduler'
 import { runLimitsOf } from '@celeriac/workflows'
-import { noteServer } from '../client/admin-token-file.ts'
 import { cliVersion } from '../version.ts'
+import { recordScheduler } from './data-directory.ts'
 import type { StandaloneConfig } from './standalone-config.ts'
 
 export interface Entrance {
@@ -33,6 +33,7 @@ type GivenPart =
   | 'clock'
   | 'metrics'
   | 'hasWorker'
+  | 'isOnDemand'
 
 /** Settings reach a scheduler in this one way, whether it has a process of its own or shares one with a worker. */
 export function schedulerService(
@@ -79,7 +80,7 @@ export function schedulerService(
         version: cliVersion,
       })
       entrance = { url: scheduler.url, token, taskBroker: scheduler.checkTaskBroker() }
-      await noteServer(config.dataDir, entrance)
+      await recordScheduler(config, scheduler.url, token.file !== null)
     },
     stop: async () => scheduler?.stop(),
     entrance: () => {

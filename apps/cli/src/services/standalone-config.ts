@@ -53,4 +53,4 @@ export const demoConfigSchema = {
   }),
 } as const
 
-export type StandaloneConfig = ConfigOf<typeof standaloneConfigSchema>
+export type StandaloneConfig = ConfigOf<typeof standaloneConfigSchema> & { readonly isOnDemand?: boolean }
