@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import re
+import socket
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
@@ -15,6 +16,7 @@ from ..runtime.text_files import read_text_file
 from .errors import CeleriacError, Json
 
 DEFAULT_SERVER = "http://127.0.0.1:8780"
+LOOPBACK = re.compile(r"localhost|127(\.[0-9]+){3}|::1")
 DEFAULT, FILE, VARIABLE, ARGUMENT = range(4)
 
 
@@ -50,7 +52,7 @@ class Target:
     def _load_admin_token(self) -> str | None:
         """The admin token goes only to this machine, or to the server that it belongs to."""
         origin = _parse_origin(self.server)
-        is_local = origin is not None and re.fullmatch(r"localhost|127(\.[0-9]+){3}|::1", origin[1]) is not None
+        is_local = origin is not None and LOOPBACK.fullmatch(origin[1]) is not None
         if is_local or origin == _parse_origin(_read_text(self.data_dir / "token.server")):
             return _read_text(self.data_dir / "token") or None
         return None
@@ -75,15 +77,46 @@ def find_target(
     chosen: Json = {}
     if named_context.rank > named_server.rank or named_server.rank == DEFAULT:
         chosen = _find_context(named_context.value)
-    address = str(chosen.get("server", DEFAULT_SERVER if named_server.value is None else named_server.value))
-    address = address.strip().rstrip("/")
+    own_dir = read("data_dir", data_dir).value or chosen.get("data_dir")
+    folder = Path(own_dir).absolute() if own_dir else _find_data_dir()
+    given = chosen.get("server", named_server.value)
+    address = (_find_running_server(folder) or DEFAULT_SERVER) if given is None else str(given).strip().rstrip("/")
     if _parse_origin(address) is None or re.search(r"[@?#\\\s]", address):
         raise CeleriacError(f"the server must be a URL such as {DEFAULT_SERVER}, without a login or a query")
-    own_dir = read("data_dir", data_dir).value or chosen.get("data_dir")
     login_dir = _user_folder() / "logins" / quote(address.partition("://")[2], safe="!*'()")
     token = read("api_token", token if token is not None else _read_token_file()).value
     team = read("team", team).value or chosen.get("team")
-    return Target(address, Path(own_dir or ".celeriac").absolute(), Path(own_dir or login_dir).absolute(), token, team)
+    return Target(address, folder, Path(own_dir or login_dir).absolute(), token, team)
+
+
+def _find_data_dir() -> Path:
+    """The nearest data directory. Above the current folder, only one that this user owns is trusted."""
+    here = Path(".celeriac").absolute()
+    user = os.geteuid() if hasattr(os, "geteuid") else None
+    for path in (folder / here.name for folder in here.parents):
+        try:
+            is_trusted = path == here or path.lstat().st_uid == path.stat().st_uid == user
+            if is_trusted and [entry.name for entry in path.iterdir()] != ["demo"]:
+                return path
+        except OSError:
+            continue
+    return here
+
+
+def _find_running_server(data_dir: Path) -> str | None:
+    """The recorded address, if it is on this machine and the installation is running there."""
+    address = _read_text(data_dir / "token.server")
+    origin = _parse_origin(address)
+    if origin is None or not LOOPBACK.fullmatch(origin[1]):
+        return None
+    # Once an embedded platform has stopped, another program may have its port.
+    if (data_dir / "pglite").exists() and not any((data_dir / n).exists() for n in ("pglite.lock", "manual-start")):
+        return None
+    try:
+        socket.create_connection(origin[1:], timeout=10).close()
+    except OSError:
+        return None
+    return address
 
 
 def _find_context(name: str | None) -> Json:
