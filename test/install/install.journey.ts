@@ -1,7 +1,7 @@
 import { testAmqpUrl, uniqueName, useTestRabbit } from '@celeriac/testkit'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -9,6 +9,7 @@ import { openVhost } from '../soak/src/own-vhost.ts'
 import { listNodes } from '../support/nodes.ts'
 import { freePort, root } from '../support/processes.ts'
 import { commandOf, runInstalledDemo } from './installed-demo.ts'
+import { checkOnDemand } from './on-demand.ts'
 import { packCheckout, Projects } from './project.ts'
 import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
 import { followTutorial } from './tutorial.ts'
@@ -21,6 +22,13 @@ let wheel: string
 let project: string
 /** With this environment, `npm` and `celeriac` run on the oldest supported Node.js. */
 let onOldestNode: Record<string, string>
+
+const readme = await readFile(join(root, 'README.md'), 'utf8')
+/** Puts the command on the PATH, and hides the contexts and logins of whoever runs the tests. */
+const withCommand = (command: string) => ({
+  PATH: `${dirname(command)}${delimiter}${process.env['PATH']}`,
+  XDG_CONFIG_HOME: projects.cache,
+})
 
 beforeAll(async () => {
   projects = await Projects.create()
@@ -50,8 +58,18 @@ test('the package has the templates and their data', async () => {
 })
 
 test('the wheel is complete, and its command runs the platform or says how to get Node.js', async () => {
-  await checkWheel(projects, wheel)
-}, 300_000)
+  const command = await checkWheel(projects, wheel)
+  // The wheel was installed without its requirements, so it borrows the environment of the npm package.
+  const { python } = JSON.parse((await projects.run(project, commandOf(project), ['setup', '--json'])).stdout)
+  const folder = join(projects.directory, 'from-wheel')
+  await mkdir(folder)
+  const env = { ...withCommand(command), CELERIAC_PYTHON: python }
+  await followTutorial(readme.replace(/^## Run a task$[^]*?^(?=## )/m, ''), {
+    projects,
+    project: folder,
+    env,
+  })
+}, 600_000)
 
 test('packing leaves nothing to compile, because other tests run from the compiled files', async () => {
   const { stdout } = await projects.run(root, join(root, 'node_modules', '.bin', 'tsc'), ['-b', '--dry'])
@@ -153,10 +171,15 @@ test('the tasks-only package is small, and its worker runs and reloads TypeScrip
   await checkTasksPackage(projects, folder)
 }, 300_000)
 
-async function followPage(path: string): Promise<void> {
-  const folder = join(projects.directory, basename(path, '.md'))
+async function copyProject(name: string): Promise<string> {
+  const folder = join(projects.directory, name)
   await projects.run(project, 'cp', ['-a', project, folder])
   await rm(join(folder, '.celeriac'), { recursive: true, force: true })
+  return folder
+}
+
+async function followPage(path: string): Promise<void> {
+  const folder = await copyProject(basename(path, '.md'))
   const broker = await openVhost(testAmqpUrl(), uniqueName('tutorial'))
   onTestFinished(() => broker.close())
   const port = await freePort()
@@ -173,7 +196,19 @@ async function followPage(path: string): Promise<void> {
   expect(printed).not.toContain('#link=')
 }
 
-test('the code and commands of README.md work as written', () => followPage('README.md'))
+test('the code and commands of README.md work as written', async () => {
+  const folder = await copyProject('readme')
+  const env = { ...withCommand(commandOf(folder)), npm_config_prefer_offline: 'true' }
+  await followTutorial(readme, { projects, project: folder, env })
+}, 600_000)
+
+test('commands in that folder take turns, and lose no run to Ctrl-C or kill -9', async () => {
+  const folder = join(projects.directory, 'readme')
+  await checkOnDemand(commandOf(folder), folder, {
+    ...projects.environment,
+    ...withCommand(commandOf(folder)),
+  })
+}, 600_000)
 
 test.each(['docs/getting-started/tasks.md', 'docs/getting-started/pipelines.md'])(
   'the code and commands of %s work as written',

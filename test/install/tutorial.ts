@@ -9,8 +9,8 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect } from 'vitest'
 
-/** The demo has a test of its own, and `npm test` is what runs this one. */
-const coveredElsewhere = /^npm (run demo|test)\b/
+/** The demo and the installation have tests of their own, and `npm test` is what runs this one. */
+const coveredElsewhere = /^(npm (run demo|run pack|test)|python3 -m venv|pip install)\b/
 const service = /^npx celeriac (standalone|worker)\b/
 
 function* readSteps(page) {

@@ -7,8 +7,8 @@ import type { Projects } from './project.ts'
 
 const python = process.env['CELERIAC_PYTHON'] ?? join(root, '.venv', 'bin', 'python')
 
-/** Checks what needs none of the wheel's Python requirements. `wheel.slow.ts` installs those too. */
-export async function checkWheel(projects: Projects, wheel: string): Promise<void> {
+/** Checks what needs none of the wheel's Python requirements. `wheel.slow.ts` installs those too. Returns the command. */
+export async function checkWheel(projects: Projects, wheel: string): Promise<string> {
   expect((await stat(wheel)).size).toBeLessThan(30 * 2 ** 20)
   const venv = join(projects.directory, 'bare environment')
   await projects.run(projects.directory, python, ['-m', 'venv', '--without-pip', venv])
@@ -60,4 +60,5 @@ export async function checkWheel(projects: Projects, wheel: string): Promise<voi
   }
   await symlink(process.execPath, join(venv, 'bin/node'))
   expect(celeriac(['--version'], { PATH })).toMatchObject({ status: 0 })
+  return join(venv, 'bin', 'celeriac')
 }
