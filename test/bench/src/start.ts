@@ -6,7 +6,7 @@
  * `PYTHONDONTWRITEBYTECODE` makes Python compile Celeriac's modules at every start; unset it to measure a usual installation.
  *
  *   --checkout PATH   another built checkout
- *   --only PART       `platform` or `workers`
+ *   --only PART       `platform`, `workers`, or `model` for training and predicting on iris with nothing running
  *   --rounds 5        starts of each worker, and of the platform on an existing data directory
  *   --calls 20        of `celeriac runs`
  *   --idle 20         seconds to wait before memory is read
@@ -19,6 +19,7 @@ import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs, promisify } from 'node:util'
 import { z } from 'zod'
+import { measureFirstModel } from './start/first-model.ts'
 import { commandOf, withPlatform, type Installation, type StartedPlatform } from './start/platform.ts'
 import { measureWorkers, writeProject } from './start/task-workers.ts'
 
@@ -32,7 +33,7 @@ const { values } = parseArgs({
   },
 })
 const count = z.coerce.number().int().min(1)
-const part = z.enum(['platform', 'workers']).optional()
+const part = z.enum(['platform', 'workers', 'model']).optional()
 const { only, rounds, calls, idle } = z
   .object({ only: part, rounds: count, calls: count, idle: count })
   .parse(values)
@@ -125,8 +126,11 @@ try {
   const own = createSide(join(import.meta.dirname, '../../..'), 'own')
   const other = values.checkout === undefined ? null : createSide(values.checkout, 'other')
   const sides = other === null ? [own] : [own, other]
-  if (only !== 'platform') await recordWorkers(sides)
-  if (only !== 'workers') await recordPlatform(sides)
+  if ((only ?? 'workers') === 'workers') await recordWorkers(sides)
+  if ((only ?? 'platform') === 'platform') await recordPlatform(sides)
+  // The other checkout may not have these commands.
+  if ((only ?? 'model') === 'model')
+    for (let round = 1; round <= rounds; round++) record(own, measureFirstModel(own, directory))
   print('this', own.samples)
   if (other !== null) {
     print('other', other.samples)
