@@ -38,6 +38,8 @@ export type OperatorSettings = Pick<
   Partial<LogSettings> & {
     /** Only built-in operators will run, so missing confinement needs no warning. */
     readonly isDemo?: boolean
+    /** The worker serves one command, which should not wait for models that it does not use. */
+    readonly isOnDemand?: boolean
   } & Partial<
     Pick<
       WorkerConfig,
@@ -133,6 +135,7 @@ export async function operatorExecutors(
   // Also without predictions, so that every worker exposes the same series.
   const server = new ModelServer({
     load: loadDeployment,
+    isLazy: settings.isOnDemand === true,
     python: runner,
     logger,
     // Deadlines are read on other machines.

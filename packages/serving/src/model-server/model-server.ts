@@ -71,6 +71,8 @@ export interface ModelServerOptions {
   readonly python: PythonCommand
   /** Python processes that do nothing but predict; they start with the first model that needs them. @default 1 */
   readonly processes?: number
+  /** Loads a routed model only at its first request. @default false */
+  readonly isLazy?: boolean
   readonly logger: Logger
   /** The time of day: deadlines come from other machines. */
   readonly clock?: Clock
@@ -108,6 +110,7 @@ export class ModelServer {
   readonly #meter: ReturnType<typeof servingMeter> | null
   readonly #routed = new Map<string, readonly string[]>()
   /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
+  readonly #isLazy: boolean
   #preloads: Promise<void> = Promise.resolve()
   /** Likewise for isolated models. Nothing waits for these, because they may take minutes. */
   #isolatedPreloads: Promise<void> = Promise.resolve()
@@ -115,6 +118,7 @@ export class ModelServer {
   constructor(options: ModelServerOptions) {
     const limits = { ...defaultModelServerLimits, ...options.limits }
     const residency = { maxBytes: limits.memoryBytes, maxCount: limits.maxModels }
+    this.#isLazy = options.isLazy ?? false
     this.#clock = options.clock ?? systemClock
     this.#logger = options.logger.child({ component: 'serving' })
     this.#meter = options.metrics === undefined ? null : servingMeter(options.metrics)
@@ -214,6 +218,7 @@ export class ModelServer {
       this.#python.unload(uri)
       this.#explaining.unload(uri)
     }
+    if (this.#isLazy) return
     for (const uri of uris)
       this.#preloads = this.#preloads.then(() => within(preloadMs, this.#preload(uri), this.#clock))
     await this.#preloads
