@@ -17,22 +17,29 @@ export const onDemandName = 'celeriac-on-demand'
 export const standaloneNote =
   'for the console, schedules and other commands, keep the platform running: celeriac standalone'
 
-interface ProjectChoice extends TargetFlags {
-  readonly path: string
+interface StartOptions extends TargetFlags {
+  /** Where the search for a project begins. */
+  readonly path?: string
+  /** The work could only fail in a new installation. */
+  readonly mustExist?: boolean
 }
 
 /** If `isOnDemand`, the platform stops when this work ends, so the work must wait for its runs. */
-type Work<T> = (client: Client, isOnDemand: boolean) => Promise<T>
+export type PlatformWork<T> = (client: Client, isOnDemand: boolean) => Promise<T>
 
 /** Runs `work` on the configured or running server. If there is neither, the embedded platform runs meanwhile. */
 export async function withPlatform<T>(
   flags: RemoteFlags,
   cli: Cli,
-  work: Work<T>,
-  project: ProjectChoice = { path: '.' },
+  work: PlatformWork<T>,
+  options: StartOptions = {},
 ): Promise<T> {
   const place = await placeOf(flags)
-  if (!(await needsStart(place, project))) return work(await connect(flags), false)
+  if (!(await needsStart(place, options))) return work(await connect(flags), false)
+  if (options.mustExist === true && !existsSync(place.dataDir))
+    throw new CliFault('unavailable', `no server is configured, and no ${place.dataDir} was found`, {
+      hint: 'run this in the folder where you trained the model, or name a server with --server or CELERIAC_SERVER',
+    })
   const { server, isOnDemand, stop } = await launchPlatform(place.dataDir, flags)
   try {
     const client = await connectTo({ ...place, server })
@@ -53,15 +60,15 @@ export async function withPlatform<T>(
   }
 }
 
-export async function needsStart(place: Place, choice: ProjectChoice): Promise<boolean> {
+export async function needsStart(place: Place, options: StartOptions): Promise<boolean> {
   const { dataDir } = place
   if (place.isConfigured || place.token !== null || systemName === 'win32') return false
   if (needsManualStart(dataDir) || (await findLogin(place)) !== null) return false
   // The platform of another command can stop at any moment, so this one waits for its own turn.
   const isTurnTaken = (): boolean => existsSync(`${startTurnPath(dataDir)}.lock`)
   if (!isTurnTaken() && (await findRunningServer(dataDir)) !== null && !isTurnTaken()) return false
-  const project = await findProject(choice.path, choice)
-  const chosen = namedTarget(choice) ?? project?.defaultTarget
+  const project = await findProject(options.path ?? '.', options)
+  const chosen = namedTarget(options) ?? project?.defaultTarget
   return !project?.targets.some(({ name, server }) => server !== undefined && (chosen ?? name) === name)
 }
 

@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { connect, loadTeam } from '../client/connect.ts'
-import { withPlatform } from '../client/with-platform.ts'
+import { withPlatform, type PlatformWork } from '../client/with-platform.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
 import { requireReadable } from '../datasets/upload-dataset.ts'
 import { defineClientCommand, type CliCommand } from '../define-command.ts'
@@ -82,6 +82,8 @@ export const modelCommands: AddCommands = (program, cli) => {
     .option('--timeout <seconds>', 'give up after this time')
     .action(async (name: string, flags: PredictFlags) => {
       const { file, output } = flags
+      const withModels = <T>(work: PlatformWork<T>): Promise<T> =>
+        withPlatform(flags, cli, work, { mustExist: true })
       if (file !== undefined) {
         if (flags.json === true && output === undefined)
           throw usageFault('--file with --json requires --output')
@@ -89,20 +91,19 @@ export const modelCommands: AddCommands = (program, cli) => {
           throw usageFault(`--output would overwrite ${file}; choose another path`)
         await requireReadable(file)
         const { predictFile } = await import('./predict-file.ts')
-        return withPlatform(flags, cli, (client) => predictFile(client, name, { ...flags, file }, cli))
+        return withModels((client) => predictFile(client, name, { ...flags, file }, cli))
       }
       if (flags.row === undefined) throw usageFault('give the rows to score with --file or --row')
       const rows = await rowsOf(flags.row)
-      const { version, alias, timeout, explain } = flags
-      const options = {
-        headers: timeout === undefined ? {} : { 'x-request-timeout': timeout },
-        timeoutMs: 70_000,
-        stringify: stringifyDecoded,
-      }
+      const { version, alias, explain } = flags
       const body = { rows, explain } as BodyOf<'predict'>
-      const answer = await withPlatform(flags, cli, (client) =>
-        client.predict(name, body, { version, alias }, options),
-      )
+      const answer = await withModels((client, isOnDemand) => {
+        // A platform that has just started must load the model first.
+        const timeout = flags.timeout ?? (isOnDemand ? '60' : undefined)
+        const headers = timeout === undefined ? {} : { 'x-request-timeout': timeout }
+        const options = { headers, timeoutMs: 70_000, stringify: stringifyDecoded }
+        return client.predict(name, body, { version, alias }, options)
+      })
       const { predictions } = answer
       printResult(io, flags, answer, () =>
         [predictionTable(predictions, io), ...explanationTables(predictions, io)].join('\n\n'),

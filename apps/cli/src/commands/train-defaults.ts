@@ -1,7 +1,8 @@
 /** The choices that `celeriac train` makes for the user, and its advice afterwards. */
 import type { Client } from '@celeriac/client'
 import type { DatasetView, TaskView } from '@celeriac/contracts/http'
-import { createHash } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
 import type { RemoteFlags } from '../cli.ts'
 import { findUploads, provideFile } from '../datasets/provide-file.ts'
 import { readingQuery } from '../datasets/reading-flags.ts'
@@ -37,16 +38,17 @@ export async function provideTrainingFile(
   flags: RemoteFlags,
   io: Io,
 ): Promise<DatasetView> {
-  const options = JSON.stringify(readingQuery(flags))
-  if (options === '{}') return provideFile(client, file, flags, io)
-  const { stem, sha256, namesakes } = await findUploads(client, file, flags)
-  const name = `${stem}-${createHash('sha256')
-    .update(sha256 + options)
-    .digest('hex')
-    .slice(0, 8)}`
+  const options = Object.entries(readingQuery(flags)).flatMap(([name, values = []]) =>
+    [values].flat().map((value) => ({ name, value })),
+  )
+  if (options.length === 0) return provideFile(client, file, flags, io)
+  const { name: usual, namesakes, same } = await findUploads(client, file)
+  const name =
+    namesakes.length === 0 ? usual : usual.replace(/(-[0-9a-f]{8})?$/, `-${randomUUID().slice(0, 8)}`)
   const dataset =
-    namesakes.find((each) => each.name === name) ??
-    (await uploadDataset(client, file, { ...flags, name }, io))
+    same !== undefined && isDeepStrictEqual(new Set(same.reading?.options), new Set(options))
+      ? same
+      : await uploadDataset(client, file, { ...flags, name }, io)
   for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
   return dataset
 }
