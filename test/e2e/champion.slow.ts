@@ -21,7 +21,6 @@ async function celeriac(...words: string[]): Promise<string> {
 
 async function init(template: string): Promise<string> {
   const made = JSON.parse(await celeriac('init', template, platform.dataDir, '--json'))
-  await celeriac('datasets', 'add', made.data, '--id', String(made.dataset_id))
   return readFile(made.document, 'utf8')
 }
 
@@ -65,7 +64,7 @@ test('only a better model is promoted, and the nightly scores follow it', async 
   expect(better.of.deploy.state).toBe('succeeded')
 
   // Full names share the cache with plain ones, but the scores of the old champion are not reused.
-  const inFullNames = nightly.replace('read_file\n', 'algo_local_read_file\n').replace('dataset:', 'data_id:')
+  const inFullNames = nightly.replace('read_file\n', 'algo_local_read_file\n').replace('path:', 'uri:')
   const after = await succeeded(await submit(inFullNames))
   expect([after.of.clients.reuse?.kind, after.of.score.reuse?.kind]).toEqual(['hit', 'miss'])
   expect(await celeriac('status', after.id)).toMatch(/model credit@champion is credit v2[^]* score +predict /)

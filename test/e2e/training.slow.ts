@@ -245,11 +245,10 @@ describe.each<Mode>(['embedded', 'distributed'])('%s', (mode) => {
     ['regression', 'r2', 0.25],
     ['clustering', 'silhouette', 0.4],
   ])(
-    'the template %s runs by the commands that init prints, and is not overwritten',
+    'the template %s runs by the command that init prints, and is not overwritten',
     async (name, metric, least) => {
       const { stdout } = await inProcessCli(platform, 'init', name, platform.dataDir)
-      const [upload, run] = [...stdout.matchAll(/^ {2}celeriac (.*)$/gm)].map(([, line]) => line!.split(' '))
-      expect(await inProcessCli(platform, ...upload!)).toMatchObject({ code: 0 })
+      const [run] = [...stdout.matchAll(/^ {2}celeriac (.*)$/gm)].map(([, line]) => line!.split(' '))
       expect(operatorOf(await runFile(run![1]!), 'evaluate').metrics[metric]).toBeGreaterThan(least)
       expect((await inProcessCli(platform, 'init', name, platform.dataDir)).stderr).toContain(
         'already exists',

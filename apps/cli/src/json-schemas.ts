@@ -36,7 +36,7 @@ export const downloadedModelSchema = z.object({
 export const templateSchema = z.object({
   document: z.string(),
   data: z.string(),
-  dataset_id: z.int().describe('The id under which the document expects the data.'),
+  dataset_id: z.int().describe('A suggested id, if you upload the data yourself.'),
 })
 
 export const templateDataSchema = templateSchema.omit({ document: true })

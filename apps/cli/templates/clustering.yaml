@@ -11,7 +11,7 @@ dag:
   operator_details:
     read:
       algo_name: read_file
-      params: { dataset: 1004 }
+      params: { path: clustering.csv }
     scale: # else the column with the largest numbers decides the distances
       algo_name: standardize
     train: # learns from the numeric columns

@@ -10,7 +10,7 @@ dag:
   operator_details:
     clients: # or read_sql, for the rows that are in your database tonight
       algo_name: read_file
-      params: { dataset: 1006 }
+      params: { path: nightly.csv }
     champion: # each run records the version that the alias names when it starts
       algo_name: load_model
       params: { model: credit@champion }

@@ -20,7 +20,7 @@ dag:
   operator_details:
     read:
       algo_name: read_file
-      params: { dataset: 1005 }
+      params: { path: promote.csv }
     split: # if your data grows, use `time: COLUMN`, or the champion is tested on rows that it was trained on
       algo_name: split
       params: { test: 0.2, stratify: next_month }

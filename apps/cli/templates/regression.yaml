@@ -14,7 +14,7 @@ dag:
   operator_details:
     read:
       algo_name: read_file
-      params: { dataset: 1003 }
+      params: { path: regression.csv }
     split:
       algo_name: split
       params: { test: 0.2 }

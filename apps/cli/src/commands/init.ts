@@ -10,7 +10,7 @@ import { refuseExisting, shellWord, writeNewFile } from './new-file.ts'
 
 const folder = join(import.meta.dirname, '../../templates')
 
-/** The sample data of each template, and the id under which its document reads it. */
+/** The sample data of each template. Only `--json` shows the id, because released scripts upload the data under it. */
 const templates = {
   credit: { sample: 'credit', id: 1001 },
   iris: { sample: 'iris', id: 1002 },
@@ -19,6 +19,8 @@ const templates = {
   promote: { sample: 'credit', id: 1005 },
   nightly: { sample: 'credit', id: 1006 },
 } as const
+
+const labelColumns = { credit: 'next_month', iris: 'category', wine: 'quality' }
 
 export const initCommand: AddCommands = (program, { io }) => {
   defineCommand(program, 'init', { group: 'Runs', json: 'template' })
@@ -62,23 +64,27 @@ export const initCommand: AddCommands = (program, { io }) => {
         if (!flags.dataOnly) refuseExisting(document)
         refuseExisting(data)
         await writeNewFile(data, gunzipSync(await readFile(join(folder, `${sample}.csv.gz`))))
-        const upload = [
-          '',
-          'Next, with a platform running (celeriac standalone, in another terminal):',
-          `  celeriac datasets add ${shellWord(data)} --id ${id}`,
-        ]
         if (flags.dataOnly)
-          return printResult(io, flags, { data, dataset_id: id }, () => [`wrote ${data}`, ...upload])
+          return printResult(io, flags, { data, dataset_id: id }, () => [
+            `wrote ${data}`,
+            '',
+            'Next:',
+            `  celeriac train ${shellWord(data)} --target ${labelColumns[sample]} --deploy ${sample}`,
+          ])
         await writeNewFile(document, await readFile(join(folder, `${name}.yaml`)))
         printResult(io, flags, { document, data, dataset_id: id }, () => [
           `wrote ${document} and ${data}`,
-          ...upload,
+          '',
+          'Next:',
           `  celeriac run ${shellWord(document)} --watch`,
           '',
           ...(name === 'nightly'
-            ? ['It needs the model credit@champion, which the template promote trains.']
+            ? [
+                'It needs the model credit@champion, which the template promote trains.',
+                'Its schedule fires only while a platform is running (celeriac standalone).',
+              ]
             : []),
-          'For your own data, change dataset and the column names in the document.',
+          'For your own data, change path and the column names in the document.',
         ])
       },
     )
