@@ -34,11 +34,13 @@ interface GenerateFlags {
 export const datasetCommands: AddCommands = (program, { io }) => {
   const datasets = defineCommand(program, 'datasets', { group: 'Data and models' })
     .description('upload, list and generate data sets')
+    .synonyms('upload', 'data')
     .examples('celeriac datasets list')
 
   const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
     .alias('upload')
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
+    .commonOptions('--name', '--replace', '--delimiter', '--encoding', '--null-tokens', '--sheet')
     .examples('celeriac datasets add credit.csv --rename default.payment.next.month:next_month')
     .argument('<file>')
     .option('--id <number>', 'a fixed id (default: the next free one)', wholeNumber)

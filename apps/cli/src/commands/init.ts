@@ -25,6 +25,8 @@ const labelColumns = { credit: 'next_month', iris: 'category', wine: 'quality' }
 export const initCommand: AddCommands = (program, { io }) => {
   defineCommand(program, 'init', { group: 'Runs', json: 'template' })
     .description('create a starter DAG document with sample data, or a project to deploy from git')
+    .firstScreen(4, 'write a DAG or a project to start from')
+    .synonyms('new', 'create')
     .examples('celeriac init credit', 'celeriac init clustering flowers', 'celeriac init project shop')
     .jsonWith('--data-only', 'templateData')
     .jsonWith('<project>', 'createdProject')

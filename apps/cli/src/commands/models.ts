@@ -60,6 +60,9 @@ export const modelCommands: AddCommands = (program, cli) => {
 
   const predict = defineClientCommand(program, 'predict', { group: 'Data and models', json: 'prediction' })
     .description('score a file or single rows with a deployed model')
+    .firstScreen(2, 'score rows with a deployed model')
+    .synonyms('score', 'infer')
+    .commonOptions('--file', '--output', '--row', '--version', '--alias', '--explain')
     .examples(
       'celeriac predict renew --file new.csv --output scored.csv',
       `celeriac predict breast-cancer-gbdt --row '{"mean_radius": 11.42, "mean_texture": 20.38}'`,

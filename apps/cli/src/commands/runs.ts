@@ -53,6 +53,9 @@ export const runCommands: AddCommands = (program, cli) => {
   const { io } = cli
   withSelection(withTarget(defineClientCommand(program, 'run', { group: 'Runs', json: 'submittedRun' })))
     .description('publish a DAG document and run it')
+    .firstScreen(5, 'run a DAG file')
+    .synonyms('submit', 'trigger')
+    .commonOptions('--watch', '--param', '--dry-run', '--no-cache')
     .examples(
       'celeriac run examples/demo.yaml --watch',
       'celeriac run examples/sales.yaml -p day=2026-01-31 -p region=us',
@@ -111,6 +114,8 @@ export const runCommands: AddCommands = (program, cli) => {
 
   defineClientCommand(program, 'runs', { group: 'Runs', json: 'runPage' })
     .description('list runs, newest first')
+    .firstScreen(6, 'list runs')
+    .synonyms('ls', 'list', 'ps', 'jobs')
     .examples('celeriac runs --state failed -n 5', 'celeriac runs --json')
     .addOption(new Option('--state <state>', 'only runs in this state').choices([...runStates]))
     .option('--dag <dag>', 'only runs of this DAG, by name or id')

@@ -34,6 +34,18 @@ export const serviceCommands: AddCommands = (program, cli) => {
     .description(
       'run the API, engine and a worker in one process, with an embedded database and broker by default',
     )
+    .firstScreen(7, 'start the whole platform on this machine')
+    .synonyms('start', 'serve', 'server', 'up', 'dev')
+    .commonOptions(
+      '--http-port',
+      '--http-host',
+      '--data-dir',
+      '--concurrency',
+      '--import',
+      '--python',
+      '--log-level',
+      '--config',
+    )
     .examples('celeriac standalone', 'celeriac standalone --http-port 9000 -c 4')
     .jsonNote(readyNote)
     .settings(standaloneConfigSchema)
@@ -71,6 +83,16 @@ export const serviceCommands: AddCommands = (program, cli) => {
 
   defineCommand(program, 'scheduler', { group: 'Services', jsonLines: 'ready' })
     .description('run a scheduler (API and engine) on RabbitMQ and PostgreSQL; you can run several')
+    .synonyms('beat')
+    .commonOptions(
+      '--amqp-url',
+      '--database-url',
+      '--artifact-url',
+      '--http-port',
+      '--http-host',
+      '--log-level',
+      '--config',
+    )
     .examples(
       'celeriac scheduler --amqp-url amqp://guest:guest@rabbit:5672 --database-url postgres://celeriac@postgres:5432/celeriac',
       'CELERIAC_CONFIG=/etc/celeriac.json celeriac scheduler',

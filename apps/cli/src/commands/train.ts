@@ -53,6 +53,9 @@ interface FollowFlags extends RemoteFlags {
 export const trainCommand: AddCommands = (program, cli) => {
   const train = defineClientCommand(program, 'train', { group: 'Data and models', json: 'submittedTask' })
     .description('train a model on a file or data set: split, preprocess, fit, evaluate, deploy')
+    .firstScreen(1, 'train a model on your data')
+    .synonyms('fit')
+    .commonOptions('--target', '--deploy', '--algorithm', '--feature', '--split', '--param')
     .examples(
       'celeriac train members.csv --target renewed --deploy renew',
       'celeriac train --algorithm gbdt --dataset tumours --target diagnosis --split 0.2 --watch',
