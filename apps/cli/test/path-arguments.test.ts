@@ -9,7 +9,10 @@ import { problem, recordedIo, runCli, stubServer } from './cli-harness.ts'
 /** Every argument or option whose name or description has such a word is tested, unless it is listed below. */
 const pathWords = /\b(files?|folders?|dir|director(y|ies)|paths?|modules?|interpreter)\b/i
 const notPaths =
-  /(-url|-token|--retention-.*|--code-role|--local-host|-size|--base-path|--format|--name|--escape|--member|<name>)$/
+  /(-url|-token|--retention-.*|--code-role|--local-host|-size|--base-path|--format|--name|--escape|--member|--dataset|<name>)$/
+
+/** These paths are written, so a command may accept them and go on until it finds the server or the database empty. */
+const isWritten = (title: string): boolean => /(--out|--output|--save|(backup|pull) <folder>)$/.test(title)
 
 interface PathArgument {
   readonly title: string
@@ -19,9 +22,12 @@ interface PathArgument {
 function* listPathArguments(name: string, command: Command, seen: Set<string>): Generator<PathArgument> {
   const words = name.split(' ')
   const example = commandHelp[name]!.examples[0]!.split(' ').slice(words.length + 1)
-  const required = command.options
-    .filter(({ mandatory }) => mandatory)
-    .flatMap(({ long }) => [long!, example[example.indexOf(long!) + 1]!])
+  // The first example supplies the options that the command needs. Its settings could name real servers.
+  const required = command.options.flatMap((option) => {
+    const at = example.indexOf(option.long!)
+    if (at === -1 || !option.required || 'setting' in option || isWritten(option.long!)) return []
+    return [option.long!, example[at + 1]!.replace(/.*\.csv$/, 'good.csv')]
+  })
   const operands = command.registeredArguments.map((argument, index) => {
     const title = `${name} <${argument.name()}>`
     const isPath = pathWords.test(`${argument.name()} ${argument.description}`) && !notPaths.test(title)
@@ -94,9 +100,6 @@ async function runUnprivileged(line: readonly string[]): ReturnType<typeof runCl
     if (isRoot) process.seteuid!(0)
   }
 }
-
-/** These paths are written, so a command may accept them and go on until it finds the server or the database empty. */
-const isWritten = (title: string): boolean => /(--out|--output|--save|(backup|pull) <folder>)$/.test(title)
 
 function expectHandled(title: string, { code, err }: Awaited<ReturnType<typeof runCli>>): void {
   expect(code, err).not.toBe(70)

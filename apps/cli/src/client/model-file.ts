@@ -2,6 +2,7 @@ import type { TarEntry } from '@celeriac/artifacts'
 import { constants, createReadStream } from 'node:fs'
 import { access, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { requireReadableFile } from '../check-paths.ts'
 import { CliFault } from '../cli-fault.ts'
 
 export interface ModelFile {
@@ -13,10 +14,11 @@ export interface ModelFile {
 
 /** What is sent for a path: a file as it is, and a model directory of MLflow as a tar archive. */
 export async function openModelFile(path: string): Promise<ModelFile> {
-  await access(path, constants.R_OK)
   const found = await stat(path)
-  if (!found.isDirectory())
+  if (!found.isDirectory()) {
+    await requireReadableFile(path)
     return { bytes: found.size, isSizeExact: found.isFile(), chunks: () => createReadStream(path) }
+  }
   // A mistyped path must not send a whole project to the server.
   if (!(await readdir(path)).includes('MLmodel'))
     throw new CliFault(

@@ -2,12 +2,12 @@ import type { BodyOf } from '@celeriac/client'
 import { stringifyDecoded } from '@celeriac/core'
 import { Option } from 'commander'
 import { resolve } from 'node:path'
+import { requireReadableFile } from '../check-paths.ts'
 import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { connect, loadTeam } from '../client/connect.ts'
 import { withPlatform, type PlatformWork } from '../client/with-platform.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
-import { requireReadable } from '../datasets/upload-dataset.ts'
 import { defineClientCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
@@ -92,7 +92,7 @@ export const modelCommands: AddCommands = (program, cli) => {
           throw usageFault('--file with --json requires --output')
         if (output !== undefined && resolve(output) === resolve(file))
           throw usageFault(`--output would overwrite ${file}; choose another path`)
-        await requireReadable(file)
+        await requireReadableFile(file)
         const { predictFile } = await import('./predict-file.ts')
         return withModels((client) => predictFile(client, name, { ...flags, file }, cli))
       }

@@ -2,12 +2,12 @@ import type { BodyOf, Client } from '@celeriac/client'
 import { trainTransforms, type SubmittedTaskView, type TaskView } from '@celeriac/contracts/http'
 import { decodeExact, parseExact, stringifyDecoded } from '@celeriac/core'
 import { Option } from 'commander'
+import { requireReadableFile } from '../check-paths.ts'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { usageFault } from '../cli-fault.ts'
 import { standaloneNote, withPlatform } from '../client/with-platform.ts'
 import { resolveDataset } from '../datasets/provide-file.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
-import { requireReadable } from '../datasets/upload-dataset.ts'
 import { defineClientCommand } from '../define-command.ts'
 import { heldVersionLines } from '../output/backfill-lines.ts'
 import { metricsTable } from '../output/metrics-table.ts'
@@ -104,7 +104,7 @@ export const trainCommand: AddCommands = (program, cli) => {
         )
       const given = trainBody(flags)
       if (flags.save !== undefined) refuseExisting(flags.save)
-      if (file !== undefined) await requireReadable(file)
+      if (file !== undefined) await requireReadableFile(file)
       const { io } = cli
       const isGuided = file !== undefined || flags.algorithm === undefined
       const isPlain = flags.json !== true

@@ -2,13 +2,14 @@ import type { Client } from '@celeriac/client'
 import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
+import { requireReadableFile } from '../check-paths.ts'
 import type { RemoteFlags } from '../cli.ts'
 import { aboutFile, toFault } from '../cli-fault.ts'
 import { shellWord } from '../commands/new-file.ts'
 import type { Io } from '../io.ts'
 import { oneLine } from '../output/legible.ts'
 import { describeOptions, readingLines } from './reading-lines.ts'
-import { requireReadable, uploadDataset } from './upload-dataset.ts'
+import { uploadDataset } from './upload-dataset.ts'
 
 /** Looks up a name or an id. The server refuses an ambiguous name, and lists the candidates. */
 export const resolveDataset = (client: Client, nameOrId: string | number): Promise<DatasetView> =>
@@ -44,7 +45,7 @@ export async function findUploads(
   client: Client,
   file: string,
 ): Promise<{ name: string; namesakes: DatasetView[]; same: DatasetView | undefined }> {
-  await requireReadable(file)
+  await requireReadableFile(file)
   const hash = createHash('sha256')
   for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer)
   const sha256 = hash.digest('hex')

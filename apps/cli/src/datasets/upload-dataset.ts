@@ -1,9 +1,8 @@
 import type { Client, QueryOf } from '@celeriac/client'
 import { datasetNameOf, type DatasetView } from '@celeriac/contracts/http'
 import { openAsBlob } from 'node:fs'
-import { access, constants, stat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { usageFault } from '../cli-fault.ts'
+import { requireReadableFile } from '../check-paths.ts'
 import type { Io } from '../io.ts'
 import { uploadProgress } from '../output/upload-progress.ts'
 import { readingQuery } from './reading-flags.ts'
@@ -18,12 +17,6 @@ export interface UploadFlags {
   readonly optionsFrom?: string | number
 }
 
-/** `openAsBlob` names neither the file nor the cause when it fails. */
-export async function requireReadable(file: string): Promise<void> {
-  await access(file, constants.R_OK)
-  if ((await stat(file)).isDirectory()) throw usageFault(`${file} is a folder; name a file in it`)
-}
-
 /** Streams a file to the server, with its progress on a terminal; nothing of it is held in memory. */
 export async function uploadDataset(
   client: Client,
@@ -31,7 +24,7 @@ export async function uploadDataset(
   flags: UploadFlags,
   io: Io,
 ): Promise<DatasetView> {
-  await requireReadable(file)
+  await requireReadableFile(file)
   const blob = await openAsBlob(file)
   const format = flags.format ?? formatOfName(file)
   const name = flags.name ?? (datasetNameOf(file) || undefined)
