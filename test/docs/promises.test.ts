@@ -48,12 +48,14 @@ function findTestFaults(reference) {
   return titles.includes(title) ? [] : [`is not a test: ${reference}`]
 }
 
-test.each(['docs/guarantees.md', 'docs/operations/security.md', 'docs/reference/task-behavior.md'])(
-  'promises.yaml covers all of %s',
-  (page) => {
-    expect(findPageFaults(read(page), pages[page])).toEqual([])
-  },
-)
+test.each([
+  'docs/guarantees.md',
+  'docs/reference/messages.md',
+  'docs/operations/security.md',
+  'docs/reference/task-behavior.md',
+])('promises.yaml covers all of %s', (page) => {
+  expect(findPageFaults(read(page), pages[page])).toEqual([])
+})
 
 test('every test in promises.yaml exists and runs in CI', () => {
   const entries = [...Object.values(pages).flatMap(({ promises }) => promises), ...elsewhere]

@@ -178,6 +178,13 @@ pages:
           - 'test/outage/outages.outage.ts > $name: refused with a time to come back, then all goes on'
           - packages/operators/tests/test_commit_races_unit.py > test_a_full_disk_is_named_and_may_be_tried_again
           - apps/worker/test/artifact-logs.test.ts > a disk that takes nothing costs the log, not the attempt, and is reported once per attempt
+    advice:
+      - Trigger rules decide
+      - Stock Celery workers
+      - The reference says
+
+  docs/reference/messages.md:
+    promises:
       - says: [A message that keeps coming back]
         tests:
           - test/e2e/task-faults.e2e.ts > a task that kills workers of the queue %s is parked after %i, and the others run
@@ -274,8 +281,7 @@ pages:
         tests:
           - packages/engine/test/lost/loss-watch.test.ts > %i workers that miss nothing are asked every %i seconds
     advice:
-      - Trigger rules decide
-      - Stock Celery workers
+      - These are the exact rules
       - An unread cancel
       - A task outside a DAG
       - A Celery worker in warm shutdown
