@@ -72,6 +72,27 @@ const externalVue = {
   resolveId: (id, _importer, { ssr }) => (ssr && /^vue($|\/)/.test(id) ? { id, external: true } : null),
 }
 
+/**
+ * Keeps names such as AUTH_TOKEN_MISSING whole. A page also indexes their endings, so that TOKEN_MISSING finds it. A
+ * query has no `field`. VitePress sends this function to the browser as text, so it cannot use anything around it.
+ *
+ * @param {string} text @param {string} [field]
+ */
+function splitSearchTerms(text, field) {
+  const words = text.match(/[\p{L}\p{N}_]+/gu) ?? []
+  if (field === undefined) return words
+  return words.flatMap((word) => word.split('_').map((_, index, parts) => parts.slice(index).join('_')))
+}
+
+/**
+ * Ranks the pages that explain an error code above the many routes that only list it. It is also sent as text.
+ *
+ * @param {string} id @param {string} term
+ */
+function weighPage(id, term) {
+  return /^(?!celeriac_)\w+_/.test(term) && /\/(troubleshooting|reference\/errors)\./.test(id) ? 3 : 1
+}
+
 export default defineConfig({
   title: 'Celeriac',
   description: 'A task queue and DAG engine that speaks Celery’s wire protocol',
@@ -87,7 +108,12 @@ export default defineConfig({
       { text: 'Changelog', link: '/CHANGELOG' },
     ],
     sidebar: readSidebar(),
-    search: { provider: 'local' },
+    search: {
+      provider: 'local',
+      options: {
+        miniSearch: { options: { tokenize: splitSearchTerms }, searchOptions: { boostDocument: weighPage } },
+      },
+    },
     outline: [2, 3],
   },
   vite: { plugins: [externalVue] },
