@@ -102,7 +102,16 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     })
     const again = await api.json<{ id: string }>('POST', `/api/v1/dags/${name}/runs`, '{}')
     await api.waitFor(again.id, ['succeeded'])
+    const named = await api.submit(`edition: 2027${document.replace('data_id: 7', 'dataset: kinds')}`)
+    await api.waitFor(named.id, ['succeeded'])
     await cacheOldData(api)
+    const replaced = await api.json<{ id: number }>(
+      'POST',
+      '/api/v1/datasets?name=kinds&replace=true',
+      table,
+      'text/csv',
+    )
+    deepStrictEqual(replaced.id, 7)
     await running.stop()
     deepStrictEqual(await openToOthers(moved), [])
     log('a moved data directory of the old version is whole, works and is closed to others')
