@@ -22,7 +22,7 @@ export const batchPredictCommand: AddCommands = (program, cli) => {
   defineClientCommand(program, 'batch-predict', { group: 'Data and models', json: 'submittedTask' })
     .description('score a whole data set with a deployed model, as a run')
     .examples(
-      'celeriac batch-predict breast-cancer-gbdt --dataset 570 --keep patient --format csv -o scored.csv',
+      'celeriac batch-predict breast-cancer-gbdt --dataset patients --keep patient --format csv -o scored.csv',
     )
     .jsonWith('--watch', 'task', 'The finished task.')
     .argument('<model>', 'name of the model', modelName)
