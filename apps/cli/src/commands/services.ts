@@ -64,7 +64,7 @@ export const serviceCommands: AddCommands = (program, cli) => {
       const { services, entrance } = await buildPlatform(config, logger)
       const endTurn = config.databaseUrl === null ? await waitForTurn(config.dataDir, io) : undefined
       const creation = describeCreation(config)
-      await runUntilStopped('standalone', services, logger, cli, () => {
+      const announce = (): void => {
         void endTurn?.()
         const { url, token, taskBroker } = entrance()
         if (flags['json'] === true)
@@ -77,7 +77,12 @@ export const serviceCommands: AddCommands = (program, cli) => {
         printToken(token, io)
         io.out('  stop with Ctrl-C')
         printConsole(createCheckedClient(url, token.token), io)
-      }).finally(endTurn)
+      }
+      try {
+        await runUntilStopped('standalone', services, logger, cli, announce)
+      } finally {
+        await endTurn?.()
+      }
       if (config.import.length > 0) endSoon()
     })
 

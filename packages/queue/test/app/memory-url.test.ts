@@ -19,8 +19,8 @@ test('results, retries, delays and canvas need no server, even if the environmen
   onTestFinished(() => void vi.unstubAllEnvs())
   const { app, add } = setup()
   const join = app.task('join', z.tuple([z.array(z.number())]), ([parts]) => parts.join())
-  const flaky = app.task('flaky', z.tuple([]), (_, { request, retry }) =>
-    request.retries === 0 ? retry({ countdown: 0.01 }) : request.retries,
+  const flaky = app.task('flaky', z.tuple([]), (_, ctx) =>
+    ctx.request.retries === 0 ? ctx.retry({ countdown: 0.01 }) : ctx.request.retries,
   )
   await app.worker()
   const results = [

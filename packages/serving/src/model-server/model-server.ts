@@ -109,8 +109,8 @@ export class ModelServer {
   #explainCalls = 0
   readonly #meter: ReturnType<typeof servingMeter> | null
   readonly #routed = new Map<string, readonly string[]>()
-  /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
   readonly #isLazy: boolean
+  /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
   #preloads: Promise<void> = Promise.resolve()
   /** Likewise for isolated models. Nothing waits for these, because they may take minutes. */
   #isolatedPreloads: Promise<void> = Promise.resolve()
