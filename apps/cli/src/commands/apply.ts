@@ -42,6 +42,7 @@ export const applyCommand: AddCommands = (program, { io, end }) => {
       const { applyFolder } = await import('../project/apply-folder.ts')
       const result = await applyFolder(folder, flags, {
         client: await connect(flags),
+        io,
         project,
         target,
         progress,

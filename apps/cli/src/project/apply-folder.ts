@@ -3,7 +3,9 @@ import type { ApplyResultView } from '@celeriac/contracts/http'
 import { existsSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { toFault, usageFault } from '../cli-fault.ts'
+import type { Io } from '../io.ts'
 import { legible } from '../output/legible.ts'
+import { bindDataFiles } from '../steps/data-files.ts'
 import { checkCode } from './check-code.ts'
 import { isExcluded, pathWithin } from './find-files.ts'
 import { identifyFolder, readCommit } from './git-source.ts'
@@ -27,7 +29,7 @@ const applyTimeoutMs = 15 * 60_000
 export async function applyFolder(
   folder: string,
   { dryRun = false, prune = false, strict = false, force = false, syntaxCheck }: ApplyFlags,
-  options: FolderOptions & { readonly client: Client },
+  options: FolderOptions & { readonly client: Client; readonly io: Io },
 ): Promise<ApplyResultView> {
   const { client, project, target, progress } = options
   const root = project?.root ?? resolve(folder)
@@ -37,7 +39,8 @@ export async function applyFolder(
       `--prune needs the whole project, and ${folder} is only a part of it; apply ${relative('.', root) || '.'}`,
     )
   const commit = await readCommit(root)
-  const { dags, problems: unloaded } = await loadFolder(folder, options)
+  const { dags: loaded, problems: unloaded } = await loadFolder(folder, options)
+  const dags = [...loaded]
   if (dags.length + unloaded.length === 0)
     throw usageFault(
       `${folder} holds no DAG, so nothing was changed; name the folder that has the DAGs or their ${projectFileName}, or remove a last DAG with celeriac dags archive`,
@@ -64,14 +67,17 @@ export async function applyFolder(
     project: project?.name ?? (await identifyFolder(root)),
     target: target?.name,
     commit,
-    documents: dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) })),
     prune,
     strict,
     force,
   }
   progress(`checking ${dags.length} DAG${dags.length === 1 ? '' : 's'} of ${request.project} on the server`)
-  const send = (more: { dry_run: boolean; force?: boolean }): Promise<ApplyResultView> =>
-    client.applyDags({ ...request, ...more }, { timeoutMs: applyTimeoutMs })
+  const send = async (more: { dry_run: boolean; force?: boolean }): Promise<ApplyResultView> => {
+    for (const [index, dag] of dags.entries())
+      dags[index] = await bindDataFiles(dag, client, { plan: more.dry_run }, options.io)
+    const documents = dags.map(({ text, file }) => ({ source: text, file: pathWithin(root, file) }))
+    return client.applyDags({ ...request, documents, ...more }, { timeoutMs: applyTimeoutMs })
+  }
   const plan = await send({ dry_run: true })
   const doubts = plan.valid ? findDoubtfulPruning(plan, shown, project) : []
   if (!force) local.push(...doubts)

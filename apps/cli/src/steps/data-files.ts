@@ -14,9 +14,11 @@ interface DataFile {
   readonly file: string
   /** Why it cannot be uploaded, as the end of a sentence about it. */
   readonly refusal: string | null
-  readonly toProblem: (reason: string) => ProblemView
+  readonly toProblem: (reason: string, remedy?: string) => ProblemView
   readonly toEdit: (id: number) => TextEdit
 }
+
+type DataFlags = { readonly json?: boolean; readonly plan?: boolean }
 
 /** These decide how a file is split into cells, which for a data set is settled at its upload. */
 const uploadOptions = [...readingOptionsSchema.keyof().options, 'keep_zones']
@@ -39,10 +41,10 @@ function findDataFiles({ text, file: document }: LoadedDag): DataFile[] {
           found === null || found.isFolder
             ? "is no file in the document's folder or below it"
             : (found.refusal ?? (option ? `needs ${option} as an option of its upload` : null)),
-        toProblem: (reason: string): ProblemView => ({
+        toProblem: (reason: string, remedy = advice): ProblemView => ({
           code: 'unpackable_file',
           severity: 'error',
-          message: `${path} ${reason}; ${advice}`,
+          message: `${path} ${reason}; ${remedy}`,
           suggestion: null,
           ...fileAt,
         }),
@@ -62,26 +64,43 @@ export const checkDataFiles = (dag: LoadedDag): readonly ProblemView[] =>
     findDataFiles(dag).flatMap(({ refusal, toProblem }) => (refusal === null ? [] : toProblem(refusal))),
   )
 
-/** Returns the document with a data set in place of each file. A plan stores nothing, so it needs an earlier upload. */
-export async function uploadDataFiles(
+/** Puts a data set in place of each file that can be uploaded. A plan stores nothing, so it finds only earlier uploads. */
+export async function bindDataFiles(
   dag: LoadedDag,
   client: Client,
-  flags: { readonly json?: boolean; readonly plan?: boolean },
+  flags: DataFlags,
   io: Io,
 ): Promise<LoadedDag> {
-  const problems = [...checkDataFiles(dag)]
   const edits: TextEdit[] = []
-  for (const { file, toEdit, toProblem } of problems.length > 0 ? [] : findDataFiles(dag)) {
+  for (const { file, toEdit } of findDataFiles(dag).filter(({ refusal }) => refusal === null)) {
     const dataset = flags.plan
       ? (await findUploads(client, file)).same
       : await provideFile(client, file, flags, io)
     if (dataset !== undefined) edits.push(toEdit(dataset.id))
-    else problems.push(...dag.relocate([toProblem('is not uploaded yet, and this command stores nothing')]))
   }
+  if (edits.length === 0) return dag
   return {
     ...dag,
     text: applyEdits(dag.text, edits),
-    problems: [...dag.problems, ...problems],
-    relocate: (found) => dag.relocate(edits.length === 0 ? found : moveProblems(found, dag.text, edits)),
+    relocate: (found) => dag.relocate(moveProblems(found, dag.text, edits)),
   }
+}
+
+/** Like `bindDataFiles`, but a file that gets no data set is an error of the document. */
+export async function uploadDataFiles(
+  dag: LoadedDag,
+  client: Client,
+  flags: DataFlags,
+  io: Io,
+): Promise<LoadedDag> {
+  const refused = checkDataFiles(dag)
+  if (refused.length > 0) return { ...dag, problems: [...dag.problems, ...refused] }
+  const bound = await bindDataFiles(dag, client, flags, io)
+  const pending = findDataFiles(bound).map(({ toProblem }) =>
+    toProblem(
+      'is not uploaded yet, and this command stores nothing',
+      'run the document once, or upload the file with celeriac datasets add',
+    ),
+  )
+  return { ...bound, problems: [...dag.problems, ...bound.relocate(pending)] }
 }
