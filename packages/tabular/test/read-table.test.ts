@@ -78,7 +78,7 @@ test.each(['12%', '$15', '"(1,250.00)"', '3.25-', '15 €', '１２'])(
   'for %s the cast operator is suggested',
   async (cell) => {
     expect((await uploaded(`a\n1\n${cell}\n`)).doubts).toMatchObject([
-      { code: 'amounts', column: 'a', line: 3, message: expect.stringContaining('algo_local_cast') },
+      { code: 'amounts', column: 'a', line: 3, message: expect.stringContaining('the operator cast') },
     ])
   },
 )

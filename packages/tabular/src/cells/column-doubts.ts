@@ -91,7 +91,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'written_numbers',
       value,
-      message: 'stays text until the decimal and thousands separators are set, here or in algo_local_cast',
+      message: 'stays text until the decimal and thousands separators are set, here or in the operator cast',
       choices: notations.map(({ decimal, thousands }) => [
         option('decimal', decimal),
         option('thousands', thousands),
@@ -103,7 +103,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'amounts',
       value,
-      message: 'stays text; the operator algo_local_cast converts amounts and percentages to numbers',
+      message: 'stays text; the operator cast converts amounts and percentages to numbers',
       choices: [],
     }
   if (texts.every(isFinerThanMicroseconds))
@@ -126,7 +126,7 @@ function otherSpelling(survey: ColumnSurvey): Finding | null {
     return {
       code: 'written_dates',
       value,
-      message: 'stays text until the date format is set, here or in algo_local_cast',
+      message: 'stays text until the date format is set, here or in the operator cast',
       choices,
     }
   const truths = new Set(examples.map(readBoolean))
@@ -150,7 +150,9 @@ function strayText({ tallies }: ColumnSurvey, { tokens }: Table): Finding | null
     stray.form === 'text' && texts.length <= 3 && texts.every((text) => /^#|^\P{Nd}*$/u.test(text))
   const others = tallies.reduce((sum, { count }) => sum + count, 0) - stray.count
   if (value === undefined || (!areTokens && stray.form === 'text' && stray.count > others)) return null
-  const advice = areTokens ? 'it may mean "missing"' : 'fix it, or use algo_local_cast with invalid: missing'
+  const advice = areTokens
+    ? 'it may mean "missing"'
+    : 'if that is wrong, fix such cells, or use the operator cast with invalid: missing'
   return {
     code: 'stray_text',
     value,

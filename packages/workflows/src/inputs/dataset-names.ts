@@ -82,7 +82,7 @@ export async function resolveWrittenId(name: string, scope: NameScope): Promise<
   )
 }
 
-const firstAllottedId = 1_000_000_000
+export const firstAllottedId = 1_000_000_000
 
 /**
  * Derives the id of a data set that has yet to be written from its team and name. Its writers and readers thus agree

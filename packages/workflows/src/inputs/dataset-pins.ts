@@ -7,6 +7,7 @@ import { AppError, type DagPlan, type DatasetSnapshot, type JsonObject, type Sto
 import { datasetUsesOf, type AlgorithmCatalog, type DatasetUse } from '@celeriac/dag'
 import { pinDags } from './dag-pins.ts'
 import { pinModels } from './model-pins.ts'
+import { firstAllottedId } from './dataset-names.ts'
 
 /** Data set id, as the parameter says it → how an operator reads it. Also holds the pins of `pinModels` and `pinDags`. */
 export type DatasetPins = Readonly<Record<string, JsonObject>>
@@ -90,7 +91,9 @@ function datasetsMissing(missing: readonly DatasetUse[]): AppError {
   })
 }
 
-const adviceFor = (datasetId: string | number): string =>
-  idOf(datasetId) === null
-    ? 'ids are whole numbers from 1'
-    : `upload it with celeriac datasets add FILE --id ${datasetId}`
+function adviceFor(datasetId: string | number): string {
+  const id = idOf(datasetId)
+  if (id === null) return 'ids are whole numbers from 1'
+  const upload = `upload it with celeriac datasets add FILE --id ${datasetId}`
+  return id < firstAllottedId ? upload : `run the DAG that writes it first, or ${upload}`
+}

@@ -130,7 +130,7 @@ export function findDataWarnings(
     const cell = JSON.stringify(value)
     const remedy =
       choice === undefined
-        ? 'correct that cell and upload the data set again'
+        ? 'if it should not be text, correct every such cell and upload the data set again'
         : `if it means a missing value, upload the data set again with ${cell} among null_tokens`
     const message = `${JSON.stringify(column)} is treated as text because of the cell ${cell}${line === null ? '' : ` in line ${line}`}; ${remedy}`
     return [warning('numbers_read_as_text', 'dataset', message)]

@@ -56,7 +56,7 @@ class StrayText:
                 shown = ", ".join(f'"{text}"' for text in suspect.examples)
                 messages.append(
                     f'Column "{name}" holds numbers but is read as text because of {shown} in {count} of its cells. '
-                    "If that means a missing value, add it to null_tokens, or convert the column with algo_local_cast."
+                    "If that means a missing value, add it to null_tokens, or convert the column with cast."
                 )
         return messages
 
