@@ -102,6 +102,31 @@ test('a replacement keeps the options that it is not given', async () => {
   })
 })
 
+test('a replacement finds its data set in any format, and refuses the options of another dialect', async () => {
+  const replace = (name, text) => cli('datasets', 'add', write(name, text), '--replace')
+  await json('datasets', 'add', write('comma.csv', 'k;v\na;1,5\n'), '--decimal', ',')
+  const { id } = await json('datasets', 'add', write('split.csv', 'k;v\na;1\n'), '--delimiter', ';')
+  for (const name of ['comma.tsv', 'split.tsv'])
+    expect(await replace(name, 'k\tv\na\t1.500\n')).toMatchObject({
+      code: 4,
+      err: expect.stringContaining('--options-from none'),
+    })
+  expect((await replace('comma.csv', 'k;v\na;1.002,5\n')).code).toBe(0)
+  await replace('split.json', '[{"k":"a","v":1},{"k":"b","v":2}]')
+  expect(await json('datasets', 'show', 'split')).toMatchObject({ id, name: 'split', rows: 2 })
+})
+
+test('apply uploads a data file too, but not in a dry run', async () => {
+  write('beside/near.csv', 'n\n7\n')
+  write('beside/near.yaml', reader('near', { path: 'near.csv' }))
+  const apply = (...flags) => json('apply', join(folder, 'beside'), '--no-syntax-check', ...flags)
+  await apply('--dry-run')
+  expect((await cli('datasets', 'show', 'near')).code).toBe(3)
+  expect((await apply()).problems).toEqual([])
+  expect(await idRead(start('near'))).toBe((await json('datasets', 'show', 'near')).id)
+  expect((await apply('--dry-run', '--strict')).dags).toMatchObject([{ change: 'unchanged' }])
+})
+
 test('a published DAG keeps its data set until it is published again', async () => {
   const document = reader('bound', { dataset: 'orders' })
   expect(await site.call('POST', 'dags/validate', document)).toMatchObject({
@@ -138,6 +163,7 @@ test('DAGs and schedules agree on a name before it is first written', async () =
   write('dags/b.yaml', writer('writes', { name: 'result' }))
   await json('apply', join(folder, 'dags'), '--no-syntax-check')
   await json('schedules', 'add', 'also', '--dag', 'follows', '--after', 'dataset:result')
+  await expect(start('follows')).rejects.toThrow('run the DAG that writes it')
   const run = start('writes')
   const { id } = await sentParams(run, 'save')
   expect(await json('datasets', 'show', 'result')).toMatchObject({ id, written_by: (await run).id })

@@ -87,22 +87,22 @@ export async function readTable(
     upload,
     staging,
     { ...inherited, ...given },
-    {
-      compression: null,
-      member: null,
-    },
+    { compression: null, member: null },
   )
   if (given.member !== undefined && packing.member === null)
     throw optionFault('member', 'the file is not a zip archive')
   const isParquet = kind === 'parquet' || (kind === 'text' && given.format === 'parquet')
-  const options = {
-    ...omitMeaningless(isParquet ? 'parquet' : zip === null ? 'csv' : 'xlsx', inherited),
-    ...given,
+  const chooseOptions = (format: DatasetReading['format']): TableOptions => {
+    const options = { ...omitMeaningless(format, inherited), ...given }
+    checkOptions(options)
+    return options
   }
-  checkOptions(options)
-  if (isParquet) return readParquet(file, rename, options, packing)
+  if (isParquet) return readParquet(file, rename, chooseOptions('parquet'), packing)
   const text =
-    zip === null ? await fromText(file, staging, rename, options) : await fromWorkbook(file, staging, options)
+    zip === null
+      ? await fromText(file, staging, rename, chooseOptions)
+      : await fromWorkbook(file, staging, chooseOptions('xlsx'))
+  const options = chooseOptions(text.origin.format)
   const { rows, columns, dialect, notation, doubts, plainCopy } = await checkCsv(
     text.file,
     rename,
@@ -180,17 +180,19 @@ async function fromText(
   raw: Spool,
   staging: Staging,
   rename: Rename,
-  options: TableOptions,
+  chooseOptions: (format: 'csv' | 'jsonl') => TableOptions,
 ): Promise<CsvText> {
-  if (options.format === 'xlsx')
+  const claimed = chooseOptions('csv')
+  if (claimed.format === 'xlsx')
     throw fileMalformed('the file is not an xlsx workbook', 'leave out the option format')
   const head = await headOf(raw, headBytes)
-  const encoding = encodingOf(head, options.encoding)
+  const encoding = encodingOf(head, claimed.encoding)
   const doubts = encodingDoubts(head, encoding)
   const file = encoding === 'utf-8' ? raw : await staging.spool(asUtf8(raw.chunks(), encoding))
   const found = kindOfText(await headOf(file, signatureBytes))
-  const format = options.format === 'jsonl' || found !== 'csv' ? 'jsonl' : 'csv'
+  const format = claimed.format === 'jsonl' || found !== 'csv' ? 'jsonl' : 'csv'
   const origin = { format, sheet: null, encoding } as const
+  const options = chooseOptions(format)
   checkOptionsFor(format, options)
   if (format === 'csv') return { file, origin, options, doubts }
   const json = await surveyJson(file, found === 'array', ['', ...(options.null_tokens ?? defaultNullTokens)])

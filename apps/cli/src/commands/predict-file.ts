@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
 import { z } from 'zod'
 import { printResult, type Cli, type RemoteFlags } from '../cli.ts'
+import { toFault, usageFault } from '../cli-fault.ts'
 import { writeWhole } from '../client/download-file.ts'
 import { readingFlags } from '../datasets/reading-flags.ts'
 import { doubtLines } from '../datasets/reading-lines.ts'
@@ -92,10 +93,21 @@ async function submitFile(
     file,
     { ...reading, rename, name: `predict-${randomUUID()}` },
     io,
-  )
+  ).catch((thrown: unknown) => {
+    const fault = toFault(thrown)
+    const hint = 'scoring a file uploads it and starts a run; --row needs only the role viewer'
+    throw fault.code === 'AUTH_FORBIDDEN' ? Object.assign(fault, { hint }) : thrown
+  })
   // Taking Ctrl-C over lets the data set be deleted.
   cli.signal()
   try {
+    const notation = inherited.find(
+      (each) => /^(decimal|thousands)$/.test(each.name) && !(each.name in flags),
+    )
+    if (notation !== undefined && dataset.reading?.delimiter !== trainedOn?.reading?.delimiter)
+      throw usageFault(
+        `${file} has another delimiter than the training data; say how it writes numbers with --${notation.name}`,
+      )
     for (const doubt of dataset.reading?.doubts ?? []) for (const line of doubtLines(doubt, io)) io.err(line)
     return await client.batchPredict(name, { dataset: dataset.id, version, alias, explain, format: 'csv' })
   } finally {

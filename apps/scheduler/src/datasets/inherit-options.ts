@@ -41,6 +41,22 @@ export function describeInheritance(
   }
 }
 
+/** In a file of another dialect, an inherited decimal comma would silently turn 1.500 into 1500. */
+export function requireSameDialect(
+  { options }: Inheritance,
+  earlier: DatasetRecord | undefined,
+  { reading, columns }: Pick<DatasetRecord, 'reading' | 'columns'>,
+): void {
+  if (earlier?.reading?.format !== 'csv' || reading?.format !== 'csv') return
+  const isUnsplit =
+    options.delimiter !== undefined &&
+    columns.length === 1 &&
+    !earlier.columns.some(({ name }) => name === columns[0]?.name)
+  const hasNotation = (options.decimal ?? options.thousands) !== undefined
+  if (isUnsplit || (hasNotation && reading.delimiter !== earlier.reading.delimiter))
+    throw new AppError('VALIDATION_DATASET_MALFORMED', 'the file seems to have another delimiter than before')
+}
+
 /** The sender may not know of the options that made the file unreadable. */
 export function mentionInheritance(error: unknown, { listed }: Inheritance): unknown {
   if (listed.length === 0 || !isAppError(error)) return error

@@ -8,6 +8,7 @@ import { type ArtifactLayout, receiveFile } from '@celeriac/artifacts'
 import {
   datasetNameOf,
   describeColumnChanges,
+  stripTableExtension,
   type ColumnChangesView,
   type DatasetView,
 } from '@celeriac/contracts'
@@ -27,7 +28,12 @@ import {
 } from '@celeriac/workflows'
 import { createHash, type Hash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
-import { describeInheritance, inheritOptions, mentionInheritance } from './inherit-options.ts'
+import {
+  describeInheritance,
+  inheritOptions,
+  mentionInheritance,
+  requireSameDialect,
+} from './inherit-options.ts'
 import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
@@ -92,6 +98,7 @@ export async function receiveDataset(
       options,
       inherited.options,
     )
+    requireSameDialect(inherited, earlier, { reading, columns })
     const sourceSha256 = hash.digest('hex')
     const columnChanges = await checkColumns(old, query, columns, deps)
     const { bytes } = file
@@ -101,7 +108,7 @@ export async function receiveDataset(
     })
     const created = deps.store.createDataset({
       ...(id === undefined ? {} : { id }),
-      name: name || `dataset-${sha256.slice(0, 12)}`,
+      name: (query.id === undefined && old?.name) || name || `dataset-${sha256.slice(0, 12)}`,
       format,
       uri,
       bytes,
@@ -131,7 +138,8 @@ async function chooseId(
 ): Promise<number | undefined> {
   const scope = scopeOfCaller(deps)
   if (!replace || name === '') return undefined
-  const replaced = await findReplacedId(name, scope)
+  const replaced =
+    (await findReplacedId(name, scope)) ?? (await findReplacedId(stripTableExtension(name), scope))
   if (replaced !== undefined) return replaced
   // The upload may be the first data under a name that a DAG is going to write.
   const allotted = await allotDatasetId(name, scope)
