@@ -1,4 +1,5 @@
 /** Checks of the paths that users give, for cases in which Node.js would not name the path, or only after long work. */
+import { hasFileModes } from '@celeriac/runtime/system'
 import type { Command } from 'commander'
 import type { Stats } from 'node:fs'
 import { open, stat } from 'node:fs/promises'
@@ -33,7 +34,7 @@ export async function checkPathOptions(command: Command): Promise<void> {
 
 async function checkInterpreter(path: string): Promise<void> {
   const found = await tryStat(path)
-  if (found?.isFile() === true && (process.platform === 'win32' || (found.mode & 0o111) !== 0)) return
+  if (found?.isFile() === true && (!hasFileModes || (found.mode & 0o111) !== 0)) return
   throw new CliFault('unavailable', `--python: ${path} is not a program`, {
     code: 'EXECUTOR_UNAVAILABLE',
     hint: 'pass the interpreter itself, such as .venv/bin/python',

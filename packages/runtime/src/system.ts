@@ -34,6 +34,9 @@ export function requireOperatorSystem(subject: string, alternative = ''): void {
 /** Windows has no user ids, so every file counts as this user's there. */
 export const isOwnFile = ({ uid }: { readonly uid: number }): boolean => uid === (process.getuid?.() ?? uid)
 
+/** Windows has no user ids. */
+export const readUserId = (): number | undefined => process.geteuid?.()
+
 export function browserCommand(url: string): [command: string, args: string[]] {
   if (isWindows) return ['rundll32', ['url.dll,FileProtocolHandler', url]]
   return [isMacOs ? 'open' : 'xdg-open', [url]]

@@ -1,4 +1,5 @@
 /** Finds the data directory of a command, and reads what its scheduler has recorded there. */
+import { readUserId } from '@celeriac/runtime/system'
 import { existsSync, lstatSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { readLocalServer } from './admin-token-file.ts'
@@ -12,7 +13,7 @@ export const manualStartFile = (dataDir: string): string => join(dataDir, 'manua
 export const startTurnPath = (dataDir: string): string => join(dataDir, 'pglite.lock.start')
 
 /** The nearest data directory in or above `from`. One in `from` itself, which may not exist yet, keeps its relative name. */
-export function findDataDir(from: string, user: number | undefined = process.geteuid?.()): string {
+export function findDataDir(from: string, user: number | undefined = readUserId()): string {
   for (let folder = from; ; folder = dirname(folder)) {
     const dataDir = join(folder, defaultDataDir)
     if (isDataDir(dataDir)) {
