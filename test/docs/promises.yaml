@@ -523,6 +523,14 @@ pages:
 
   docs/reference/task-behavior.md:
     promises:
+      # The memory broker
+      - says: [With broker, Nothing survives the process, An outbox is refused]
+        tests:
+          - packages/queue/test/app/memory-url.test.ts
+      - says: [app.stop() finishes the running tasks, Only app.worker() of the same]
+        tests:
+          - test/install/install.journey.ts > the tasks-only package is small, and its worker runs and reloads TypeScript tasks
+          - apps/worker/test/worker-broker.test.ts > memory:// is refused in the same words, whether the application or a setting names it
       # Calls
       - says: [Arguments |, Invalid arguments |]
         tests:
@@ -899,6 +907,7 @@ pages:
         tests:
           - packages/queue/test/limits/unique-and-debounce.test.ts > answers a late call that was made %i ms from the end of a run with run %i
     advice:
+      - Expired results stay in memory
       - The detailed rules
       - To monitor the outbox
       - Mark the receiving task
@@ -1125,6 +1134,9 @@ elsewhere:
       - test/e2e/console/runs.journey.ts > a notebook shows them, and no script runs in the notebook's origin
       - test/e2e/console/runs.journey.ts > a failed attempt keeps them, and only admins see those of a sensitive operator
       - test/e2e/console/editor-and-models.journey.ts > names and values full of HTML stay text
+  - says: [A command that starts the platform itself loses no run]
+    tests:
+      - test/install/install.journey.ts > commands in that folder take turns, and lose no run to Ctrl-C or kill -9
   - says: [The editor loses no unsaved change]
     tests:
       - test/e2e/console/editor-and-models.journey.ts > an unsaved change survives a reload, and is published with the settings made after it

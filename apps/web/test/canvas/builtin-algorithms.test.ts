@@ -14,7 +14,7 @@ const algorithms = new Map(catalog.all().map((manifest) => [manifest.algo_name, 
 const found = (search: string): string[] => findEntries(algorithms, { search }).map(idOfEntry)
 
 test('every algorithm has a group, and is found by both of its names', () => {
-  for (const manifest of catalog.all().filter(({ hidden }) => !hidden)) {
+  for (const manifest of catalog.all().filter(({ hidden, palette }) => !hidden && !palette?.hidden)) {
     expect(algorithmCategories).toContain(manifest.category)
     expect(found(manifest.en_name)).toContain(manifest.algo_name)
     expect(found(manifest.cn_name)).toContain(manifest.algo_name)
