@@ -8,7 +8,7 @@ import {
   teamSchema,
   type TeamView,
 } from '@celeriac/contracts'
-import { AppError, defaultTeam, mayUse, type Role } from '@celeriac/core'
+import { AppError, isAppError, defaultTeam, mayUse, type Role } from '@celeriac/core'
 import { jsonBody } from '@celeriac/runtime/http'
 import { moveObjects, resolveDatasetId, notFoundCodes, type UseDeps } from '@celeriac/workflows'
 import { z } from 'zod'
@@ -125,9 +125,15 @@ export const teamRoutes: readonly Route<TeamDeps>[] = [
       await deps.accounts.teams.require(team)
       // No team takes precedence, so a name must be unique in the installation.
       const scope = { store: deps.store, teams: [] }
+      // The move itself reports a name that does not exist.
+      const findId = (name: string): Promise<string> =>
+        resolveDatasetId(name, scope).then(String, (error: unknown) => {
+          if (isAppError(error) && error.code === 'NOT_FOUND_DATASET') return name
+          throw error
+        })
       const objects = []
       for (const { kind, name } of body.objects)
-        objects.push({ kind, name: kind === 'dataset' ? String(await resolveDatasetId(name, scope)) : name })
+        objects.push({ kind, name: kind === 'dataset' ? await findId(name) : name })
       return { status: 200, body: await moveObjects(team, objects, deps) }
     },
   }),
