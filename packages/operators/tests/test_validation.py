@@ -140,7 +140,11 @@ def test_a_step_before_a_split_is_named_and_the_test_rows_stay_out(
         ("model_knn", {"space": {"n_neighbors": {"min": 1, "max": 5}}}, "needs method random"),
         ("model_knn", {"space": {"n_neighbors": list(range(1, 1002))}}, "1001 combinations"),
         ("model_knn", {"space": {"n_neighbors": [1]}, "metric": "r2"}, "r2 is not defined .* accuracy"),
-        ("model_2c_l", {"space": {"C": [1]}}, "all 1 trials failed, the first in fold 1: .* exactly 2"),
+        (
+            "model_2c_l",
+            {"space": {"C": [1]}, "params": {"multi_class": "ovr", "class_weight": {"1": 2}}},
+            "all 1 trials failed, the first in fold 1: .* no weights",
+        ),
     ],
 )
 def test_a_refusal_has_its_cause(workspace: Workspace, trainer: str, params: dict, said: str) -> None:
