@@ -5,12 +5,12 @@ import type { Io } from './io.ts'
 import { resolveOutput, type JsonOutput } from './json-output.ts'
 import { buildProgram } from './program.ts'
 
-/** What the help says besides descriptions and options, by command. */
+/** The help group and the examples of each command. */
 export const commandHelp: Record<string, { readonly group: string; readonly examples: readonly string[] }> =
   {}
 
 /**
- * What each command prints with `--json`, also with each option or argument that changes the shape. It is the contract
+ * The `--json` output of each command, also with each option or argument that changes the shape. It is the contract
  * for programs, and a test holds the commands to it on a running platform.
  */
 export const jsonOutputs: Record<string, JsonOutput> = {}
