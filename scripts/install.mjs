@@ -27,6 +27,7 @@ export function build({ log = console.error } = {}) {
   if (!existsSync(join(root, 'apps', 'cli', 'dist'))) log('Compiling …')
   run(join(root, 'node_modules', 'typescript', 'bin', 'tsc'), '-b')
   run(join(root, 'scripts', 'bundle-cli.mjs'))
+  run(join(root, 'scripts', 'build-database.mjs'))
   run(join(root, 'scripts', 'build-console.mjs'))
   if (Date.now() - startedAt > 3_000) log(`Compiled in ${Math.round((Date.now() - startedAt) / 1_000)} s`)
 }

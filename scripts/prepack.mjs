@@ -14,7 +14,8 @@ if (isPacking) {
   const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
   if (!existsSync(compiler)) ensurePackages()
   execFileSync(process.execPath, [compiler, '-b', 'apps/cli'], { cwd: root, stdio: ['ignore', 2, 2] })
-  execFileSync(process.execPath, [join(root, 'scripts', 'build-console.mjs')], { stdio: ['ignore', 2, 2] })
+  for (const script of ['build-console.mjs', 'build-database.mjs'])
+    execFileSync(process.execPath, [join(root, 'scripts', script)], { stdio: ['ignore', 2, 2] })
   importByPath(root)
   execFileSync(process.execPath, [join(root, 'scripts', 'bundle-cli.mjs')], { stdio: ['ignore', 2, 2] })
   // It needs esbuild, which may have been installed only just now.

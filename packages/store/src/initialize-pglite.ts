@@ -1,9 +1,11 @@
 import { AppError, messageOf } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { execFile, type ExecFileException } from 'node:child_process'
+import { createReadStream, existsSync } from 'node:fs'
 import { mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { pipeline } from 'node:stream/promises'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 
@@ -16,11 +18,16 @@ import(library).then(({ PGlite }) => PGlite.create(dataDir)).then((database) => 
 const stopSignals: ReadonlySet<unknown> = new Set(['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
 
 /**
- * Creates the database in an empty folder, which the caller has locked. A child process does it, because initdb takes
- * hundreds of megabytes that a process never returns. If the child fails, the folder stays empty: PGlite then runs initdb
- * itself, and reports the cause. Returns whether it has created the database.
+ * Creates the database in an empty folder, which the caller has locked. It comes from the archive that
+ * `scripts/build-database.mjs` packs. Without that, a child process runs initdb, which takes hundreds of megabytes that a
+ * process never returns. If the child fails, the folder stays empty: PGlite then runs initdb itself, and reports the cause.
+ * Returns whether it has created the database.
  */
-export async function initializeInChild(dataDir: string, logger?: Logger): Promise<boolean> {
+export async function initializePglite(
+  dataDir: string,
+  logger?: Logger,
+  archive: string = join(import.meta.dirname, '../dist/empty-database.tar.br'),
+): Promise<boolean> {
   const names = await readdir(dataDir)
   const drafts = names.filter((name) => name.startsWith(draftPrefix))
   for (const name of drafts) await removeDraft(join(dataDir, name))
@@ -28,7 +35,8 @@ export async function initializeInChild(dataDir: string, logger?: Logger): Promi
   // The child outlives a parent that is killed, so it must not write where the next start opens the database.
   const draft = await mkdtemp(join(dataDir, draftPrefix))
   try {
-    if (!(await runInitdb(draft, logger))) return false
+    if (existsSync(archive)) await unpackDatabase(archive, draft)
+    else if (!(await runInitdb(draft, logger))) return false
     const made = (await readdir(draft)).filter((name) => name !== versionFile)
     for (const name of [...made, versionFile]) await rename(join(draft, name), join(dataDir, name))
     return true
@@ -40,6 +48,18 @@ export async function initializeInChild(dataDir: string, logger?: Logger): Promi
 /** The child of a killed process may still be writing. The next start then removes what is left. */
 const removeDraft = (draft: string): Promise<void> =>
   rm(draft, { recursive: true, force: true }).catch(() => undefined)
+
+async function unpackDatabase(archive: string, dataDir: string): Promise<void> {
+  const [{ unpackTar }, { createBrotliDecompress }] = await Promise.all([
+    import('modern-tar/fs'),
+    import('node:zlib'),
+  ])
+  await pipeline(
+    createReadStream(archive),
+    createBrotliDecompress({ chunkSize: 65_536 }),
+    unpackTar(dataDir, { dmode: 0o700, fmode: 0o600, concurrency: 8 }),
+  )
+}
 
 async function runInitdb(dataDir: string, logger?: Logger): Promise<boolean> {
   // The CommonJS build fails in a folder with # or % in its path.

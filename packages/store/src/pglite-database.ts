@@ -5,7 +5,7 @@ import { drizzle } from 'drizzle-orm/pglite'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { lockDataDir, type DataDirLock } from './data-dir-lock.ts'
 import type { Database, Queryable, RunScript, Statement } from './database.ts'
-import { initializeInChild } from './initialize-pglite.ts'
+import { initializePglite } from './initialize-pglite.ts'
 import { OwnerOnlyFs } from './owner-only-fs.ts'
 import { loadModuleOption } from './pglite-module.ts'
 
@@ -116,7 +116,7 @@ async function openClient(dataDir: string, onLoaded?: () => void, logger?: Logge
   // It compiles on other threads while the folder is prepared.
   const compiling = loadModuleOption(logger)
   await makeOwnDirectory(dataDir)
-  const isNew = await initializeInChild(dataDir, logger)
+  const isNew = await initializePglite(dataDir, logger)
   // Password hashes lie here. A database that was made with open files is closed to others before it is used.
   // Nobody else can enter a closed folder, so its thousand files are not checked at every start.
   await closeToOthers(dataDir, { skipsClosed: !isNew })

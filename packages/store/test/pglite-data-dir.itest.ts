@@ -7,7 +7,7 @@ import { processTree } from '@celeriac/runtime'
 import { createPgliteStore, migrate, migrationStatus } from '@celeriac/store'
 import { copyEmbeddedDatabase, needs } from '@celeriac/testkit'
 import { lockDataDir } from '../src/data-dir-lock.ts'
-import { initializeInChild } from '../src/initialize-pglite.ts'
+import { initializePglite } from '../src/initialize-pglite.ts'
 import { PgliteDatabase } from '../src/pglite-database.ts'
 import { loadModuleOption } from '../src/pglite-module.ts'
 
@@ -73,31 +73,34 @@ test('code that cannot be precompiled is left to PGlite, with a warning', async 
   expect(reasons).toEqual(['moved'])
 })
 
-test('a child process creates the database, and a folder with other files is left alone', async () => {
-  await initializeInChild(folder)
+test('without an archive a child process creates the database, and a folder with other files is left alone', async () => {
+  await initializePglite(folder, undefined, 'no-archive')
   const made = await readdir(folder)
   expect(made).toEqual(expect.arrayContaining(['PG_VERSION', 'base', 'global']))
   await rm(join(folder, 'PG_VERSION'))
-  await initializeInChild(folder)
+  await initializePglite(folder)
   expect(await readdir(folder)).toEqual(made.filter((name) => name !== 'PG_VERSION'))
 })
 
-test('a child that fails leaves the folder empty, with a warning', async () => {
+test('a child that fails leaves the folder empty, with a warning, and the archive needs no child', async () => {
   const { execPath } = process
   const warnings = []
   process.execPath = join(folder, 'missing')
   try {
-    expect(await initializeInChild(folder, { warn: (_, text) => warnings.push(text) })).toBe(false)
+    expect(await initializePglite(folder, { warn: (_, text) => warnings.push(text) }, 'no-archive')).toBe(
+      false,
+    )
+    expect(await readdir(folder)).toEqual([])
+    expect(await initializePglite(folder)).toBe(true)
   } finally {
     process.execPath = execPath
   }
   expect(warnings).toEqual([expect.stringContaining('could not create the database')])
-  expect(await readdir(folder)).toEqual([])
 })
 
 test('an interrupted creation is not started over, and leaves the folder empty', async () => {
   needs('ps')
-  const outcome = initializeInChild(folder).catch((error) => error)
+  const outcome = initializePglite(folder, undefined, 'no-archive').catch((error) => error)
   const findChildren = async () => {
     const pids = await processTree(process.pid)
     return pids.filter((pid) => spawnSync('ps', ['-ww', '-oargs=', `-p${pid}`]).stdout.includes(folder))
