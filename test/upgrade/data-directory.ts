@@ -107,7 +107,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     await cacheOldData(api)
     const replaced = await api.json<{ id: number }>(
       'POST',
-      '/api/v1/datasets?name=kinds&replace=true',
+      '/api/v1/datasets?id=kinds&replace=true',
       table,
       'text/csv',
     )

@@ -87,23 +87,33 @@ test('a name finds its data set, digits stay ids, and an ambiguous name lists th
   expect(await cli('datasets', 'show', 'nobody')).toMatchObject({ code: 3 })
 })
 
+test('only --id chooses the data set to replace, and it needs --replace', async () => {
+  const { id } = await add('daily.csv', '--id', 'today')
+  expect(await cli('datasets', 'add', join(folder, 'daily.csv'), '--id', 'today')).toMatchObject({
+    err: expect.stringContaining('--replace'),
+    out: '',
+  })
+  for (const step of [1, 2])
+    expect(await add('daily.csv', '--name', 'today', '--replace')).toMatchObject({ id: id + step })
+})
+
 test('a replacement keeps the options that it is not given', async () => {
   const { id } = await add('codes.csv', '--null-tokens=-999', '--rename', 'n:income')
-  expect(await add('codes.csv', '--replace', '--trim', 'true')).toMatchObject({
+  expect(await add('codes.csv', '--id', 'codes', '--replace', '--trim', 'true')).toMatchObject({
     id,
     columns: [{ name: 'income', nulls: 1 }],
   })
-  expect((await cli('datasets', 'add', write('codes.csv', 'm\n1\n'), '--replace')).err).toContain(
-    '--options-from none',
-  )
-  expect(await add('codes.csv', '--replace', '--options-from', 'none')).toMatchObject({
+  expect(
+    (await cli('datasets', 'add', write('codes.csv', 'm\n1\n'), '--id', 'codes', '--replace')).err,
+  ).toContain('--options-from none')
+  expect(await add('codes.csv', '--id', 'codes', '--replace', '--options-from', 'none')).toMatchObject({
     id,
     columns: [{ name: 'n', nulls: 0 }],
   })
 })
 
 test('a replacement finds its data set in any format, and refuses the options of another dialect', async () => {
-  const replace = (name, text) => cli('datasets', 'add', write(name, text), '--replace')
+  const replace = (name, text) => cli('datasets', 'add', write(name, text), '--id', name, '--replace')
   await json('datasets', 'add', write('comma.csv', 'k;v\na;1,5\n'), '--decimal', ',')
   const { id } = await json('datasets', 'add', write('split.csv', 'k;v\na;1\n'), '--delimiter', ';')
   for (const name of ['comma.tsv', 'split.tsv'])
@@ -211,7 +221,7 @@ test('each team has its own names', async () => {
   const own = await add('shared.csv')
   await register(reader('ours', { dataset: '${{ parameters.source }}' }, source))
   expect((await cli('datasets', 'remove', 'shared', '--team', 'risk')).err).toContain('default')
-  const theirs = await add('shared.csv', '--replace', '--team', 'risk')
+  const theirs = await add('shared.csv', '--id', 'shared', '--replace', '--team', 'risk')
   expect(theirs.id).not.toBe(own.id)
   expect((await json('datasets', 'show', 'shared', '--team', 'risk')).id).toBe(theirs.id)
   expect(await idRead(start('ours', { source: 'shared' }))).toBe(own.id)

@@ -40,19 +40,23 @@ export const datasetCommands: AddCommands = (program, { io }) => {
   const add = defineClientCommand(datasets, 'add', { json: 'dataset' })
     .alias('upload')
     .description('upload CSV, TSV, xlsx, JSON or Parquet, optionally compressed with gzip or zip')
-    .commonOptions('--name', '--replace', '--delimiter', '--encoding', '--null-tokens', '--sheet')
+    .commonOptions('--name', '--id', '--replace', '--delimiter', '--encoding', '--null-tokens', '--sheet')
     .examples('celeriac datasets add credit.csv --rename default.payment.next.month:next_month')
     .argument('<file>')
-    .option('--id <number>', 'a fixed id (default: the next free one)', wholeNumber)
+    .option(
+      '--id <dataset>',
+      'name or id of the data set to create or replace (default: a new one)',
+      (text) => (Number.isNaN(Number(text)) ? text : wholeNumber(text)),
+    )
     .option(
       '--name <name>',
-      'name that documents and commands use (default: the file name, also with --replace)',
+      'name that documents and commands use (default: the name in --id, else the file name)',
     )
     .option('--rename <old:new>', 'rename a column for all operators; repeatable', collect)
     .addOption(
       new Option('--format <format>', 'default: detected from the first bytes').choices(datasetSourceFormats),
     )
-    .option('--replace', 'replace the data set with this id or name; earlier runs keep the old data')
+    .option('--replace', 'replace the data set that --id names; earlier runs keep the old data')
     .option(
       '--options-from <dataset>',
       'inherit the reading options of this data set, or none (default: the replaced one)',
@@ -63,15 +67,16 @@ export const datasetCommands: AddCommands = (program, { io }) => {
       const mayRename = flags.replace === true && flags.name === undefined && flags.json !== true
       // The upload reports any fault, and its id may be new.
       const earlier =
-        mayRename && flags.id !== undefined ? await client.getDataset(flags.id).catch(() => null) : null
+        mayRename && typeof flags.id === 'number' ? await client.getDataset(flags.id).catch(() => null) : null
       const dataset = await aboutFile(file, uploadDataset(client, file, flags, io))
       if (flags.json === true) printJson(io, dataset)
       else {
         io.out(datasetTable([dataset], io))
-        const clash = flags.id === undefined ? await findNameClash(client, dataset) : null
-        const name = flags.id === undefined && clash === null ? dataset.name : undefined
+        const clash = await findNameClash(client, dataset)
+        const name = typeof flags.id !== 'number' && clash === null ? dataset.name : undefined
         for (const line of [...inheritanceLines(dataset), ...readingLines(dataset, io, name)]) io.err(line)
-        if (clash !== null) io.err(`warning: ${oneLine(clash)}. To update a data set, pass --replace`)
+        if (clash !== null)
+          io.err(`warning: ${oneLine(clash)}. To update a data set, pass --id and --replace`)
         if (earlier !== null && earlier.name !== dataset.name)
           io.err(`warning: the data set was named "${oneLine(earlier.name)}"; pass --name to keep a name`)
         if (dataset.column_changes)

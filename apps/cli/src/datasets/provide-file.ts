@@ -34,7 +34,9 @@ export async function provideFile(
   const stem = datasetNameOf(file)
   if (namesakes.some((each) => each.name === stem))
     io.err(
-      oneLine(`${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --replace`),
+      oneLine(
+        `${stem} keeps its data; to replace it: celeriac datasets add ${shellWord(file)} --id ${shellWord(stem)} --replace`,
+      ),
     )
   if (dataset.reading?.doubts.length) for (const line of readingLines(dataset, io, name)) io.err(line)
   return dataset

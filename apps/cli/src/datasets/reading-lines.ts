@@ -28,8 +28,8 @@ export function readingLines(
     ...reading.doubts.flatMap((doubt) => doubtLines(doubt, screen)),
   ]
   if (reading.doubts.every(({ choices }) => choices.length === 0)) return lines
-  const target = name === undefined ? `--id ${id}` : `--name ${shellWord(legible(name))}`
-  const again = `  celeriac datasets add FILE ${target} --replace ${flagsOf(reading.options)}`
+  const target = name === undefined ? id : shellWord(legible(name))
+  const again = `  celeriac datasets add FILE --id ${target} --replace ${flagsOf(reading.options)}`
   return [...lines, 'to read the file differently, add these flags to', again.trimEnd()]
 }
 

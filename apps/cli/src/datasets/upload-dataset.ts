@@ -8,7 +8,7 @@ import { uploadProgress } from '../output/upload-progress.ts'
 import { readingQuery } from './reading-flags.ts'
 
 export interface UploadFlags {
-  readonly id?: number
+  readonly id?: number | string
   readonly name?: string
   readonly rename?: readonly string[]
   readonly format?: string
@@ -27,7 +27,7 @@ export async function uploadDataset(
   await requireReadableFile(file)
   const blob = await openAsBlob(file)
   const format = flags.format ?? formatOfName(file)
-  const name = flags.name ?? (datasetNameOf(file) || undefined)
+  const name = flags.name ?? (typeof flags.id === 'string' ? undefined : datasetNameOf(file) || undefined)
   const { id, rename, replace } = flags
   const query = {
     id,

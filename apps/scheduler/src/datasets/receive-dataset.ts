@@ -38,7 +38,7 @@ import { requireFileOf, requireNoRemoval } from './remove-dataset.ts'
 import { openUpload, parquetTypes, type UploadedFile } from './upload-parts.ts'
 
 export interface UploadQuery extends TableOptions {
-  readonly id?: number | undefined
+  readonly id?: number | string | undefined
   readonly name?: string | undefined
   readonly rename?: readonly string[] | undefined
   readonly options_from?: number | string | undefined
@@ -70,18 +70,17 @@ export async function receiveDataset(
 ): Promise<ReceivedDataset> {
   const givenRename = parseRename(query.rename ?? [])
   checkOptions(query)
-  const team = await claimObject(
-    query.id === undefined ? null : { kind: 'dataset', name: String(query.id) },
-    deps,
-  )
-  await refuseTaken(query, deps.store)
+  const givenName = typeof query.id === 'string' ? query.id : undefined
+  const id = typeof query.id === 'string' ? await deps.intake.watch(findIdOfName(query.id, deps)) : query.id
+  const team = await claimObject(id === undefined ? null : { kind: 'dataset', name: String(id) }, deps)
+  if (id !== undefined && !query.replace) await refuseTaken(id, deps.store)
   // An upload may take as long as it likes, but not stand still.
   const { uploadStallMs: stallMs } = deps.times
   const upload = await inTime(openUpload(request), stallMs)
-  const name = query.name ?? datasetNameOf(upload.fileName ?? '')
-  const id = query.id ?? (await deps.intake.watch(chooseId(name, query, deps)))
   const [old] =
     id !== undefined && query.replace ? await deps.intake.watch(deps.store.findDatasets([id])) : []
+  const name =
+    query.name ?? (givenName === undefined ? datasetNameOf(upload.fileName ?? '') : (old?.name ?? givenName))
   const { options_from: from } = query
   const earlier = from === undefined ? old : from === 'none' ? undefined : await findDataset(from, deps)
   const inherited = inheritOptions(earlier, query)
@@ -108,7 +107,7 @@ export async function receiveDataset(
     })
     const created = deps.store.createDataset({
       ...(id === undefined ? {} : { id }),
-      name: (query.id === undefined && old?.name) || name || `dataset-${sha256.slice(0, 12)}`,
+      name: name || `dataset-${sha256.slice(0, 12)}`,
       format,
       uri,
       bytes,
@@ -131,13 +130,8 @@ export async function receiveDataset(
 }
 
 /** Undefined stands for the next free id. */
-async function chooseId(
-  name: string,
-  { replace }: UploadQuery,
-  deps: ReceiveDeps,
-): Promise<number | undefined> {
+async function findIdOfName(name: string, deps: ReceiveDeps): Promise<number | undefined> {
   const scope = scopeOfCaller(deps)
-  if (!replace || name === '') return undefined
   const replaced =
     (await findReplacedId(name, scope)) ?? (await findReplacedId(stripTableExtension(name), scope))
   if (replaced !== undefined) return replaced
@@ -180,8 +174,7 @@ async function checkColumns(
 }
 
 /** Saves the sender of a large file the upload; the store checks again when it counts. */
-async function refuseTaken({ id, replace }: UploadQuery, store: Store): Promise<void> {
-  if (id === undefined || replace) return
+async function refuseTaken(id: number, store: Store): Promise<void> {
   const [taken] = await store.findDatasets([id])
   if (taken === undefined) return
   throw new AppError(

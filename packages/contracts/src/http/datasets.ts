@@ -136,9 +136,11 @@ export const datasetPreviewQuerySchema = z.strictObject({
 const repeated = z.union([z.string(), z.array(z.string())]).transform((value) => [value].flat())
 
 export const uploadQuerySchema = z.strictObject({
-  id: countSchema(1)
+  id: z
+    .preprocess((value) => (Number.isNaN(Number(value)) ? value : Number(value)), datasetReferenceSchema)
+    .refine((id) => !/[/\\]/.test(String(id)), 'expected a name or an id, not a path')
     .optional()
-    .describe('Pins the id under which DAGs name the data set (`dataset`); the next free one by default.'),
+    .describe('Name or id of the data set to create or replace. Default: a new one with the next free id.'),
   name: textSchema(200).optional().describe("Default: the file's name, else `dataset-<id>`."),
   rename: repeated
     .optional()
@@ -155,9 +157,7 @@ export const uploadQuerySchema = z.strictObject({
     ),
   replace: flagSchema
     .default(false)
-    .describe(
-      'True: replace the data set with this id, or else with this name. Existing runs keep the old data.',
-    ),
+    .describe('True: replace the data set that `id` names. Existing runs keep the old data.'),
   keep_columns: flagSchema
     .default(false)
     .describe(
