@@ -80,6 +80,10 @@ export interface ConsumeOptions {
   readonly onPoison?: ((delivery: Delivery, error: AppError) => Promise<void>) | undefined
   /** Called after each (re)subscription of the consumer, and when it is lost. */
   readonly onState?: (state: 'active' | 'lost') => void
+  /** Called when a subscription fails because the queue does not exist. The next try waits for the promise. */
+  readonly onMissing?: (() => Promise<void>) | undefined
+  /** Called when the broker has taken back all deliveries because one stayed unacknowledged for this long. Must not throw. */
+  readonly onTimeout?: ((timeoutMs: number) => void) | undefined
   /**
    * Makes the consumers with this option take turns at the queue, on a broker with `canKeepOrder`. It is called after each
    * batch of deliveries, and none of them gets another batch until the promise settles. Settle the batch's ordered messages
