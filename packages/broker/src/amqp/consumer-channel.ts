@@ -33,6 +33,8 @@ const safeBurst = 16
 const settlingMs = 100
 
 export class ConsumerChannel {
+  /** Says why the broker ended it. It stays null after a lost connection, and after our own closing. */
+  endReason: string | null = null
   readonly #channel: Channel
   readonly #options: ConsumerChannelOptions
   readonly #ledger = new AckLedger()
@@ -47,6 +49,7 @@ export class ConsumerChannel {
   private constructor(channel: Channel, options: ConsumerChannelOptions) {
     this.#channel = channel
     this.#options = options
+    channel.once('error', (error: Error) => (this.endReason ??= error.message))
     channel.once('close', () => this.#end())
   }
 
@@ -123,7 +126,7 @@ export class ConsumerChannel {
 
   #receive(message: ConsumeMessage | null): void {
     if (message === null) {
-      // Cancelled by the server: the queue was deleted, its node went away, or a delivery was not acked in time.
+      this.endReason = 'the queue was deleted, its node is down, or a delivery exceeded consumer_timeout'
       this.#settleAll()
       this.#end()
       void closeQuietly(this.#channel)

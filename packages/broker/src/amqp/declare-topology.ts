@@ -111,7 +111,9 @@ async function named(what: Readonly<Record<string, string>>, declare: () => Prom
   } catch (cause) {
     const code = replyCodeOf(cause)
     if (code === undefined) throw cause
-    throw new AppError('BROKER_UNAVAILABLE', refusals[code] ?? 'the broker refused a declaration', {
+    // An argument that the queue's type does not take has the same code as a conflict.
+    const refusal = /- invalid /.test(messageOf(cause)) ? undefined : refusals[code]
+    throw new AppError('BROKER_UNAVAILABLE', refusal ?? 'the broker refused a declaration', {
       details: { ...what, reply_code: code, reason: messageOf(cause) },
       cause,
     })

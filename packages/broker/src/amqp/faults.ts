@@ -46,3 +46,9 @@ export function missingExchangeOf(error: unknown): string | undefined {
   if (replyCodeOf(error) !== replyCodes.notFound) return undefined
   return /no exchange '([^']*)'/.exec(messageOf(error))?.[1]
 }
+
+/** Reads the `consumer_timeout` from the words with which RabbitMQ closes a channel for it. */
+export function readConsumerTimeoutMs(reason: string): number | undefined {
+  const [, digits] = /Timeout value used: (\d+) ms/.exec(reason) ?? []
+  return digits === undefined ? undefined : Number(digits)
+}

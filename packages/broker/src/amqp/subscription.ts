@@ -10,7 +10,7 @@ import type { Logger } from '@celeriac/runtime'
 import { guardedConsumer } from '../guarded-consumer.ts'
 import { stoppedError } from '../state-cell.ts'
 import { ConsumerChannel } from './consumer-channel.ts'
-import { replyCodeOf } from './faults.ts'
+import { readConsumerTimeoutMs, replyCodeOf, replyCodes } from './faults.ts'
 import { pause } from './pause.ts'
 import type { Session } from './session.ts'
 import { answerOrStranded, stranded } from './stranded-queues.ts'
@@ -144,7 +144,7 @@ export class Subscription implements Consumer {
   }
 
   async #onFailed(session: Session, error: unknown, failures: number): Promise<void> {
-    const { queue } = this.#options
+    const { queue, onMissing } = this.#options
     const { logger, repair, backoff, onGone } = this.#deps
     logger.warn({ queue, err: messageOf(error) }, 'consumer not subscribed; it is tried again')
     if (!this.#isActivated && failures >= attemptsOnMissingQueue && replyCodeOf(error) !== undefined) {
@@ -159,6 +159,8 @@ export class Subscription implements Consumer {
       return
     }
     try {
+      if (onMissing !== undefined && replyCodeOf(error) === replyCodes.notFound)
+        await unlessAborted(onMissing(), this.#wake.signal)
       await repair(session, queue)
     } catch (fault) {
       logger.warn({ queue, err: messageOf(fault) }, 'queue not declared again')
@@ -167,7 +169,20 @@ export class Subscription implements Consumer {
     if (failures > 1) await pause(retryDelayMs(backoff, failures, Math.random()), this.#wake.signal)
   }
 
+  #reportEnd(reason: string): void {
+    const { queue, onTimeout } = this.#options
+    const timeoutMs = readConsumerTimeoutMs(reason)
+    this.#deps.logger.warn(
+      { queue, reason },
+      timeoutMs === undefined
+        ? 'the broker ended a subscription; its unacknowledged work may run twice'
+        : "a delivery exceeded RabbitMQ's consumer_timeout, so running work may run twice; raise the timeout",
+    )
+    if (timeoutMs !== undefined) onTimeout?.(timeoutMs)
+  }
+
   #onEnd(ended: ConsumerChannel, session: Session): void {
+    if (ended.endReason !== null) this.#reportEnd(ended.endReason)
     if (ended !== this.#current) return
     this.#current = null
     if (this.#isCancelled) {
