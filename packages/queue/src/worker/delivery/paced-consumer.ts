@@ -17,6 +17,8 @@ export interface PacedConsumerOptions {
   readonly onLost: () => void
   readonly whenFiled?: ConsumeOptions['whenFiled']
   readonly onPoison?: ConsumeOptions['onPoison']
+  readonly onMissing?: ConsumeOptions['onMissing']
+  readonly onTimeout?: ConsumeOptions['onTimeout']
   readonly logger: Logger
 }
 
@@ -95,6 +97,8 @@ export class PacedConsumer {
         prefetch: room.prefetch,
         ...(whenFiled && { whenFiled }),
         onPoison: this.#options.onPoison,
+        onMissing: this.#options.onMissing,
+        onTimeout: this.#options.onTimeout,
         onDelivery: (delivery) => {
           this.#taken += 1
           onDelivery(delivery)

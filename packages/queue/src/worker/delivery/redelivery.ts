@@ -2,6 +2,7 @@
  * This is everything that brings a task back to its queue, with what bounds it.
  * - A worker stops or loses its subscription. That is no fault of the task, and the next worker has it.
  *   The same goes for a task that the signal of that stop may have ended.
+ * - A plain task waits long for a slot. `prefetch-renewal.ts` returns it, which counts once at most.
  * - A worker dies. The broker delivers again up to the delivery limit of the queue, if it has one. The queue of predictions
  *   has none, so they are bounded by {@link mostLostWorkers}. Plain tasks are bounded by `plain/quarantine.ts`.
  * - A plain task rejects itself with `requeue`, {@link mostRejections} times at most and later each time. Then it has failed.
@@ -62,8 +63,12 @@ export async function returnUnstarted(
   canCopy: boolean,
 ): Promise<void> {
   if (delivery.giveBack !== undefined) return delivery.giveBack()
-  const returns = returnsOf(delivery, returnsHeader)
-  if (canCopy && (await publisher.offer(copyOf(delivery, returns === 0 ? {} : { [returnsHeader]: returns }))))
-    delivery.ack()
+  if (canCopy && (await offerCopy(delivery, publisher))) delivery.ack()
   else delivery.requeue()
+}
+
+/** Publishes a copy that keeps the count of returns, and tells whether the broker took it. */
+export function offerCopy(delivery: Delivery, publisher: ResultPublisher): Promise<boolean> {
+  const returns = returnsOf(delivery, returnsHeader)
+  return publisher.offer(copyOf(delivery, returns === 0 ? {} : { [returnsHeader]: returns }))
 }

@@ -48,6 +48,10 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
   protected abstract onMalformed(delivery: Delivery, error: AppError): void | Promise<void>
   /** The subscription was lost, so the broker delivers again what it has not seen acknowledged. */
   protected onLost?(queue: string): void
+  /** Declares a queue that has been deleted. The broker's adapter restores only those that this process created. */
+  protected onMissing?(queue: string): Promise<void>
+  /** The broker has named the time within which it expects an acknowledgement. */
+  protected onTimeout?(queue: string, timeoutMs: number): void
   /** Gives the queue's `whenFiled`, if its order must be kept across workers. */
   protected orderIntake?(queue: string): ConsumeOptions['whenFiled']
   /** The broker is about to park a message that was delivered too often. Must not reject. */
@@ -100,6 +104,8 @@ export abstract class TaskConsumer<Call, Options extends ConsumerOptions> {
       onDelivery: (delivery) => this.onDelivery(delivery),
       onPoison: async (delivery, error) => this.onPoison?.(delivery, error),
       onLost: () => this.onLost?.(queue),
+      onMissing: async () => this.onMissing?.(queue),
+      onTimeout: (timeoutMs) => this.onTimeout?.(queue, timeoutMs),
     })
     this.subscriptions.set(queue, subscription)
     await subscription.follow().catch((error: unknown) => {

@@ -168,7 +168,8 @@ function queueCommands({ consumers: { plain }, pauses, app }: ControlledNode): C
       const { queue } = queueSchema.parse(given)
       const count = (state: 'active' | 'reserved' | 'scheduled'): number =>
         plain.held.all(state).filter((task) => task.queue === queue).length
-      const held = { running: count('active'), waiting: count('reserved'), delayed: count('scheduled') }
+      const waiting = count('reserved') + plain.listUnread(queue).length
+      const held = { running: count('active'), waiting, delayed: count('scheduled') }
       return { ...held, limited: (await app?.limits?.countWaiting(queue).catch(() => null)) ?? null }
     },
     purge_limited: async (given) => {

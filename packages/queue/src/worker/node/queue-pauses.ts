@@ -7,6 +7,8 @@ import type { WorkerNode } from './worker-node.ts'
 const pollMs = 60_000
 /** RabbitMQ logs an error whenever it is asked for a missing marker, so running queues are polled less often. */
 const pollsPerFullRead = 15
+/** A policy or another program may have given a paused queue an expiry, whose length a client cannot ask for. */
+const renewalMs = 1_000
 
 /** Keeps a worker's paused queues in step with the markers in the broker. Commands only prompt it to read them. */
 export class QueuePauses {
@@ -15,6 +17,8 @@ export class QueuePauses {
   readonly #paused = new Set<string>()
   #last: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
+  #renewalTimer: NodeJS.Timeout | undefined
+  #isRenewing = false
 
   constructor(node: WorkerNode, plain: PlainWorker | undefined) {
     this.#node = node
@@ -27,10 +31,12 @@ export class QueuePauses {
     let polls = 0
     const poll = (): void => this.refresh(++polls % pollsPerFullRead === 0 ? undefined : [...this.#paused])
     this.#timer = setInterval(poll, pollMs).unref()
+    this.#renewalTimer = setInterval(() => void this.#renew(), renewalMs).unref()
   }
 
   stop(): void {
     clearInterval(this.#timer)
+    clearInterval(this.#renewalTimer)
   }
 
   /** Reads run one after another, so that an older answer never wins. */
@@ -45,6 +51,15 @@ export class QueuePauses {
     this.read(queues).catch((error: unknown) =>
       this.#node.logger.warn({ reason: messageOf(error) }, 'cannot read which queues are paused'),
     )
+  }
+
+  /** Asking for the depth of a classic queue restarts its expiry. */
+  async #renew(): Promise<void> {
+    if (this.#paused.size === 0 || this.#isRenewing) return
+    this.#isRenewing = true
+    // The broker's adapter logs an outage.
+    await this.#node.broker.depths([...this.#paused]).catch(() => undefined)
+    this.#isRenewing = false
   }
 
   async #read(queues: readonly string[]): Promise<void> {
