@@ -176,6 +176,10 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.adjusted()
   }
 
+  protected override onMissing(queue: string): Promise<void> {
+    return this.#deps.destinations.prepareQueue(queue)
+  }
+
   protected read(delivery: Delivery): TaskCall {
     return decodeTaskCall(delivery, this.options.app.codec)
   }

@@ -1,21 +1,50 @@
 import type { TaskCall } from '@celeriac/celery'
-import type { ConsumeOptions, Delivery } from '@celeriac/core'
+import type { ConsumeOptions, Delivery, QueueSpec } from '@celeriac/core'
 import type { Limiter } from '../../limits/limiter.ts'
+import { isSharedBackend } from '../../result/revocation-records.ts'
 import type { Room } from '../delivery/paced-consumer.ts'
+import { PrefetchRenewal } from '../delivery/prefetch-renewal.ts'
 import { SlotConsumer } from '../delivery/slot-consumer.ts'
-import type { ConsumerOptions } from '../delivery/task-consumer.ts'
+import type { WorkerNode } from '../node/worker-node.ts'
 import type { PlainTask } from './plain-task.ts'
 import type { PlainTasksOptions } from './plain-tasks-options.ts'
 
 /** Shares a worker's slots between its queues, which may be paused or have a concurrency of their own, and its limiter. */
 export abstract class QueueSlots<
-  Options extends ConsumerOptions & PlainTasksOptions & { readonly concurrency: number },
+  Options extends WorkerNode & PlainTasksOptions & { readonly concurrency: number },
 > extends SlotConsumer<TaskCall, PlainTask, Options> {
   abstract readonly limiter: Limiter | undefined
   readonly #capped = new Map(
     Object.entries(this.options.queueConcurrency ?? {}).map(([queue, limit]) => [queue, { limit, busy: 0 }]),
   )
   readonly #pausedQueues = new Set<string>()
+  /** A paused queue that would delete itself keeps a consumer. AMQP's smallest prefetch is one, which waits here unread. */
+  readonly #unread = new Set<Delivery>()
+  readonly #renewal = new PrefetchRenewal(this.options, {
+    findSpec: (queue) => this.#findSpec(queue),
+    listWaiting: (queue) => [
+      ...this.held
+        .all()
+        .filter((task) => task.isWaiting && task.queue === queue)
+        // Calls from the limit store have `giveBack`, and no timeout.
+        .flatMap(({ deliveries }) =>
+          deliveries.some((each) => each.giveBack !== undefined) ? [] : deliveries,
+        ),
+      ...this.listUnread(queue),
+    ],
+    mindsRedelivery: ({ headers }) => {
+      const { app, quarantine } = this.options
+      const name = headers?.['task']
+      if (typeof name !== 'string' || (quarantine !== undefined && !isSharedBackend(app.backend))) return true
+      return app.tasks.find(name)?.options.rejectOnWorkerLost === true
+    },
+    release: (deliveries) => {
+      for (const delivery of deliveries) this.#unread.delete(delivery)
+      for (const task of this.held.all()) if (deliveries.has(task.deliveries[0])) this.held.release(task)
+    },
+    keep: (delivery) => this.onDelivery(delivery),
+    track: (work) => this.track(work),
+  })
   #isLimitersTurn = false
 
   get startable(): number {
@@ -34,12 +63,39 @@ export abstract class QueueSlots<
     else this.#pausedQueues.delete(queue)
     const adjusted = this.adjusted()
     if (isPaused) this.giveBackWaiting((task) => task.queue === queue)
+    else for (const delivery of this.#takeUnread(queue)) this.onDelivery(delivery)
     this.limiter?.poll()
     await adjusted
   }
 
+  /** Lists the deliveries that wait here for the end of a pause. */
+  listUnread(queue?: string): readonly Delivery[] {
+    return [...this.#unread].filter((delivery) => queue === undefined || delivery.queue === queue)
+  }
+
+  override async cancel(queue: string): Promise<void> {
+    await super.cancel(queue)
+    for (const delivery of this.#takeUnread(queue)) this.giveBack(delivery, false)
+  }
+
   override async stopTaking(): Promise<void> {
+    this.#renewal.stop()
     await Promise.all([super.stopTaking(), this.limiter?.stopTaking()])
+    for (const delivery of this.#takeUnread()) this.giveBack(delivery, false)
+  }
+
+  protected override async consume(queue: string): Promise<void> {
+    await super.consume(queue)
+    if (!this.isStopping) this.#renewal.watch(queue)
+  }
+
+  protected override onTimeout(queue: string, timeoutMs: number): void {
+    if (!this.isStopping) this.#renewal.watch(queue, timeoutMs)
+  }
+
+  protected override onLost(queue: string): void {
+    super.onLost(queue)
+    for (const delivery of this.#takeUnread(queue)) this.giveBack(delivery, true)
   }
 
   protected isServing(queue: string): boolean {
@@ -47,7 +103,8 @@ export abstract class QueueSlots<
   }
 
   protected room(queue: string): Room {
-    if (this.#pausedQueues.has(queue)) return null
+    if (this.#pausedQueues.has(queue))
+      return this.#needsConsumer(queue) ? { kind: 'steady', prefetch: 1 } : null
     const slots = Math.min(this.concurrency, this.#capped.get(queue)?.limit ?? Infinity)
     return { kind: 'steady', prefetch: slots * (this.options.prefetchMultiplier ?? 4) }
   }
@@ -57,7 +114,9 @@ export abstract class QueueSlots<
   }
 
   protected override onDelivery(delivery: Delivery): void {
-    if (!this.isTaking || this.#pausedQueues.has(delivery.queue)) this.giveBack(delivery, false)
+    const isPaused = this.#pausedQueues.has(delivery.queue)
+    if (!this.isTaking || (isPaused && !this.#needsConsumer(delivery.queue))) this.giveBack(delivery, false)
+    else if (isPaused) this.#unread.add(delivery)
     else if (this.limiter?.intercept(delivery) !== true) this.receive(delivery)
   }
 
@@ -93,6 +152,21 @@ export abstract class QueueSlots<
   protected override free(task: PlainTask): void {
     if (this.#capped.size > 0 && this.executing.get(task) !== undefined) this.#count(task.queue, -1)
     super.free(task)
+  }
+
+  #findSpec(queue: string): QueueSpec | undefined {
+    return this.options.app.queueDeclarations?.get(queue)?.queues?.[0]
+  }
+
+  #needsConsumer(queue: string): boolean {
+    const spec = this.#findSpec(queue)
+    return spec?.isAutoDelete === true || (spec?.expiresMs ?? spec?.arguments?.['x-expires']) !== undefined
+  }
+
+  #takeUnread(queue?: string): readonly Delivery[] {
+    const deliveries = this.listUnread(queue)
+    for (const delivery of deliveries) this.#unread.delete(delivery)
+    return deliveries
   }
 
   readonly #hasRoom = (queue: string): boolean => {
