@@ -14,6 +14,8 @@ import celeriac
 # The manual tells users to import these.
 DOCUMENTED = [
     "celeriac.connections.find_connection",
+    "celeriac.errbacks.ErrorCallback",
+    "celeriac.errbacks.RemoteErrorCallback",
     "celeriac.errors.InvalidInput",
     "celeriac.errors.InvalidParams",
     "celeriac.errors.OperatorError",
