@@ -83,7 +83,8 @@ export function afterFailure(
 ): readonly CanvasStep[] {
   const draft = new PlanDraft({ ...context, current: currentTask(ended) })
   const { id: taskId, rootId, errbacks } = ended.call
-  applyErrbacks({ taskId, rootId, errbacks: errbacks ?? [], ...failure }, isInline, draft)
+  const origin = { task: ended.call.task, parentId: ended.call.parentId }
+  applyErrbacks({ ...origin, taskId, rootId, errbacks: errbacks ?? [], ...failure }, isInline, draft)
   return [...endedBadly(ended, 'FAILURE', failure), ...draft.steps]
 }
 

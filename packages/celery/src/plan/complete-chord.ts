@@ -141,7 +141,8 @@ function callErrbacks(
 ): void {
   const taskId = resultId(node)
   const rootId = node.options.root_id ?? taskId
-  applyErrbacks({ taskId, rootId, errbacks, exception, traceback: null }, isInline, draft)
+  const task = node.kind === 'task' ? node.task : `celery.${node.kind}`
+  applyErrbacks({ task, taskId, rootId, errbacks, exception, traceback: null }, isInline, draft)
 }
 
 /** Gives the id under which the result of a frozen node is asked for. */

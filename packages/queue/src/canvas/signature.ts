@@ -15,6 +15,7 @@ import {
   link,
   linkError,
   linkErrorWithHeader,
+  markTakesFailure,
   mergedOptions,
   nodeFromDict,
   nodeToDict,
@@ -131,10 +132,12 @@ export class Signature<in Args extends readonly unknown[] = readonly [], out Res
 
   /**
    * Calls `errback` when this fails, with the id of the task that failed. For a chord: when the body fails, or does not
-   * run because of its header; with `header`, also for each header member that fails.
+   * run because of its header; with `header`, also for each header member that fails. With `takesFailure`, an errback that
+   * this program does not declare gets `(request, exception, traceback)` instead of the id.
    */
-  onError(errback: AnySignature, { header = false } = {}): this {
-    return this.#with((header ? linkErrorWithHeader : linkError)(this.#node, errback.toJSON()))
+  onError(errback: AnySignature, { header = false, takesFailure = false } = {}): this {
+    const dict = takesFailure ? nodeToDict(markTakesFailure(errback.node)) : errback.toJSON()
+    return this.#with((header ? linkErrorWithHeader : linkError)(this.#node, dict))
   }
 
   /** Celery's `|`: `next` is called with the result. A group before `next` makes a chord of both. */

@@ -40,3 +40,19 @@ test('the task that replaces a sensitive one is sensitive', async () => {
   await until(call, 'succeeded')
   expect(heard.text).not.toContain(secret)
 })
+
+test('an errback that is sent the failure of a sensitive task is sensitive', async () => {
+  const { app, echo, until, heard } = await sensitiveApp()
+  const fail = app.task('fail', anything, () => Promise.reject(new Error(secret)), { sensitive: true })
+  const { id } = await app.apply(
+    fail.s().onError(echo.s().set({ taskId: 'errback' }), { takesFailure: true }),
+  )
+  const errback = app.result('errback')
+  expect(await errback.get()).toMatchObject([
+    { id, task: 'fail' },
+    { exc_message: [secret] },
+    expect.any(String),
+  ])
+  await until(errback, 'succeeded')
+  expect(heard.text).not.toContain(secret)
+})

@@ -1,5 +1,6 @@
 /** Marks whatever carries the outcome of a sensitive call, so that other workers and the scheduler hide it too. */
 import {
+  takesFailure,
   taskFailedName,
   type CanvasStep,
   type PublishStep,
@@ -16,7 +17,9 @@ export const markSensitive = (
   steps.map((step) => {
     if (step.kind === 'store' || step.kind === 'return_part' || step.kind === 'call_errback')
       return { ...step, isSensitive: true }
-    if (step.kind !== 'publish' || !(step.call.task === taskFailedName || getsOutcome(step.call))) return step
+    if (step.kind !== 'publish') return step
+    const getsFailure = step.call.task === taskFailedName || takesFailure(step.call.headers)
+    if (!getsFailure && !getsOutcome(step.call)) return step
     return { ...step, call: { ...step.call, argsrepr: '(...)', kwargsrepr: '{...}' } }
   })
 
