@@ -80,16 +80,12 @@ export class StockCelery {
   readonly #child: ChildProcess
   #output = ''
 
-  private constructor(options: readonly string[], env: Readonly<Record<string, string>>) {
-    this.#child = spawn(
-      python,
-      ['-m', 'celery', '-A', 'client_tasks', 'worker', '--loglevel=INFO', ...options],
-      {
-        cwd: join(root, 'test', 'interop', 'python'),
-        env: { ...process.env, ...env },
-        stdio: ['ignore', 'pipe', 'pipe'],
-      },
-    )
+  private constructor(options: readonly string[], env: Readonly<Record<string, string>>, app: string) {
+    this.#child = spawn(python, ['-m', 'celery', '-A', app, 'worker', '--loglevel=INFO', ...options], {
+      cwd: join(root, 'test', 'interop', 'python'),
+      env: { ...process.env, ...env },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.setEncoding('utf8').on('data', (text: string) => (this.#output += text))
   }
@@ -97,8 +93,9 @@ export class StockCelery {
   static async start(
     options: readonly string[],
     env: Readonly<Record<string, string>>,
+    app = 'client_tasks',
   ): Promise<StockCelery> {
-    const worker = new StockCelery(options, env)
+    const worker = new StockCelery(options, env, app)
     try {
       await vi.waitFor(() => expect(worker.#output).toContain(' ready.'), { timeout: 180_000, interval: 100 })
     } catch (error) {

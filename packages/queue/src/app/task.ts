@@ -1,6 +1,7 @@
 import type { z } from 'zod'
 import {
   isTaskObject,
+  markTakesFailure,
   taskNode,
   type SignatureOptions,
   type TaskObject,
@@ -35,6 +36,7 @@ export type LastArguments<Schema extends TaskSchema> = Schema extends z.ZodTuple
   ? Suffixes<Readonly<z.input<Schema>>>
   : readonly [kwargs?: Partial<z.input<Schema>>]
 
+/** Every suffix is readonly, as the arguments that `s` infers are. Otherwise the compiler falls back to the whole union. */
 type Suffixes<All extends readonly unknown[]> =
   | All
   | (All extends readonly [unknown?, ...infer Rest]
@@ -42,7 +44,7 @@ type Suffixes<All extends readonly unknown[]> =
         ? never
         : All extends readonly []
           ? never
-          : Suffixes<Rest>
+          : Suffixes<Readonly<Rest>>
       : never)
 
 /** What is still to be given when the last arguments are. */
@@ -50,14 +52,15 @@ export type Remaining<Schema extends TaskSchema, Given extends readonly unknown[
   ? WithoutLast<Readonly<z.input<Schema>>, Given>
   : readonly unknown[]
 
-type WithoutLast<
-  All extends readonly unknown[],
-  Given extends readonly unknown[],
-> = Given['length'] extends All['length']
+type WithoutLast<All extends readonly unknown[], Given extends readonly unknown[]> = [Given] extends [
+  Readonly<All>,
+]
   ? readonly []
-  : All extends readonly [infer First, ...infer Rest]
-    ? readonly [First, ...WithoutLast<Rest, Given>]
-    : All
+  : [Given] extends [readonly []]
+    ? All
+    : All extends readonly [infer First, ...infer Rest]
+      ? readonly [First, ...WithoutLast<Rest, Given>]
+      : All
 
 /** How a task reaches its application. */
 export interface TaskCaller {
@@ -121,9 +124,8 @@ export class Task<Schema extends TaskSchema = TaskSchema, Result = unknown> {
   ): Signature<Args, Result> {
     refuseArgumentList(call, 'signature({ args, kwargs, ...options })')
     const { args = [], kwargs = {}, ...options } = call
-    return Signature.ofNode(
-      taskNode(this.name, { ...asArguments(args, kwargs), options: signatureOptionsOf(options) }),
-    )
+    const node = taskNode(this.name, { ...asArguments(args, kwargs), options: signatureOptionsOf(options) })
+    return Signature.ofNode(this.declaration.takesFailure ? markTakesFailure(node) : node)
   }
 
   #argumentsOf(given: readonly unknown[]): {
