@@ -1,10 +1,11 @@
-// `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, in full, for tasks only, and as a wheel.
+// `npm run pack [-- DIRECTORY]`: the package `celeriac` as a file to install anywhere, in full, for tasks only, and as two wheels.
 // Its manifest leaves out what only a checkout needs: npm warns of a `prepare` script in every package that does not come from a registry, though it would never run here.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { bundleCommonJs } from './bundle-library.mjs'
+import { writeCeleryWheel } from './celery-wheel.mjs'
 import { root } from './install.mjs'
 import { npmCommand } from './system.mjs'
 import { writeTasksPackage } from './tasks-package.mjs'
@@ -35,11 +36,14 @@ try {
   // It comes first, because npm leaves its archive in the same folder.
   const wheel = writeWheel(directory, manifest, destination)
   printSize(basename(wheel.file), wheel)
+  const plugins = writeCeleryWheel(manifest, destination)
+  printSize(basename(plugins.file), plugins)
   const full = pack(directory, `celeriac-${manifest.version}.tgz`)
   const tasks = pack(tasksOnly, `celeriac-tasks-${manifest.version}.tgz`)
   console.log(`next, in your project: npm install ${full}`)
   console.log(`or, for tasks only:    npm install ${tasks}`)
   console.log(`or, for Python:        pip install ${wheel.file}`)
+  console.log(`or, beside Celery:     pip install ${plugins.file}`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
 }

@@ -35,8 +35,19 @@ export function writeWheel(directory, manifest, destination) {
   if (native !== undefined)
     throw new Error(`${native} is native code, so the wheel cannot have the tag ${tag}`)
 
-  const info = `celeriac-${manifest.version}.dist-info`
-  for (const [name, lines] of Object.entries(describeWheel(manifest)))
+  return zipWheel(`celeriac-${manifest.version}`, files, describeWheel(manifest), destination)
+}
+
+/**
+ * @param {string} stem the name and version, as the file's name has them
+ * @param {Map<string, Buffer>} files
+ * @param {Record<string, string[]>} metadata the lines of each file in `.dist-info`
+ * @param {string} destination
+ */
+export function zipWheel(stem, files, metadata, destination) {
+  const info = `${stem}.dist-info`
+  const WHEEL = ['Wheel-Version: 1.0', 'Generator: celeriac', 'Root-Is-Purelib: true', `Tag: ${tag}`]
+  for (const [name, lines] of Object.entries({ ...metadata, WHEEL }))
     files.set(`${info}/${name}`, Buffer.from(`${lines.join('\n')}\n`))
   files.set(`${info}/LICENSE`, readFileSync(join(root, 'LICENSE')))
   const record = [...files].map(
@@ -47,7 +58,7 @@ export function writeWheel(directory, manifest, destination) {
 
   // With a fixed time, the same files give the same wheel.
   const zipped = zipSync(Object.fromEntries(files), { mtime: new Date(2020, 0, 1) })
-  const file = join(destination, `celeriac-${manifest.version}-${tag}.whl`)
+  const file = join(destination, `${stem}-${tag}.whl`)
   writeFileSync(file, zipped)
   const unpackedSize = [...files.values()].reduce((sum, bytes) => sum + bytes.length, 0)
   return { file, size: zipped.length, unpackedSize, entryCount: files.size }
@@ -85,13 +96,12 @@ function describeWheel({ version, description, license }) {
         }),
       ]),
     ],
-    WHEEL: ['Wheel-Version: 1.0', 'Generator: celeriac', 'Root-Is-Purelib: true', `Tag: ${tag}`],
     'entry_points.txt': ['[console_scripts]', ...Object.entries(commands).map((pair) => pair.join(' = '))],
   }
 }
 
 /** The texts and lists of texts in a table of pyproject.toml. A test compares the result with Python's own parser. */
-function readProjectTable(name) {
+export function readProjectTable(name) {
   const text = readFileSync(join(root, 'packages/operators/pyproject.toml'), 'utf8').replaceAll(
     /(^| )# .*/gm,
     '',

@@ -83,6 +83,6 @@ export async function packCheckout(
   return {
     full: find(/^celeriac-\d.*\.tgz$/),
     tasks: find(/^celeriac-tasks-.*\.tgz$/),
-    wheel: find(/-py3-none-any\.whl$/),
+    wheel: find(/^celeriac-.*-py3-none-any\.whl$/),
   }
 }
