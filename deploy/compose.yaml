@@ -96,8 +96,7 @@ services:
 
   rabbitmq:
     <<: *service
-    # The project's tests run on RabbitMQ 3.10; this is the last release of the same major version.
-    image: rabbitmq:3.13-management
+    image: rabbitmq:4.2-management
     hostname: rabbitmq # the data belongs to the node name, which has this in it
     environment:
       RABBITMQ_DEFAULT_USER: celeriac
@@ -105,13 +104,14 @@ services:
     volumes:
       - rabbitmq:/var/lib/rabbitmq
       - ./rabbitmq/rabbitmq.conf:/etc/rabbitmq/conf.d/20-celeriac.conf:ro
+      - ./rabbitmq/ready.sh:/etc/rabbitmq/ready.sh:ro
     networks: [services]
     stop_grace_period: 60s
     healthcheck:
       # As root, an early check would create an Erlang cookie that the server cannot read.
-      test: [CMD, gosu, rabbitmq, rabbitmq-diagnostics, --quiet, check_port_connectivity]
+      test: [CMD, gosu, rabbitmq, sh, /etc/rabbitmq/ready.sh]
       interval: 10s
-      timeout: 10s
+      timeout: 20s
       retries: 6
       start_period: 30s
     deploy:

@@ -28,3 +28,10 @@ test('schedulers and workers share the optional settings of the object store', (
     expect(environment.CELERIAC_ARTIFACT_URL).toMatch(/^\$\{ARTIFACT_URL:-file:/)
   }
 })
+
+test('the Compose file and the tutorial name the release of RabbitMQ that the tests install', () => {
+  const read = (path) => readFileSync(join(root, path), 'utf8')
+  const [, tested] = /rabbitmq-server=(\d+\.\d+)/.exec(read('scripts/conda-packages.mjs'))
+  expect(services.rabbitmq.image).toBe(`rabbitmq:${tested}-management`)
+  expect(read('docs/getting-started/tasks.md').match(/rabbitmq:[\d.]+/g)).toEqual([`rabbitmq:${tested}`])
+})
