@@ -26,6 +26,8 @@ export abstract class QueueSlots<
       ...this.held
         .all()
         .filter((task) => task.isWaiting && task.queue === queue)
+        // A limited call waits here only while its store is unreachable, to keep its order.
+        .filter(({ name }) => this.options.app.limits?.has(name) !== true)
         // Calls from the limit store have `giveBack`, and no timeout.
         .flatMap(({ deliveries }) =>
           deliveries.some((each) => each.giveBack !== undefined) ? [] : deliveries,
