@@ -1,3 +1,4 @@
+export * from './call/call-identity.ts'
 export * from './call/call-message.ts'
 export * from './call/message-codec.ts'
 export * from './call/python-repr.ts'

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { inspect } from 'node:util'
-import type { TaskCall } from './task-call.ts'
+import type { TaskCall } from '../protocol/task-call.ts'
 
 /** Holds `TIME` or `TIME TOKEN`. The token is left out where it is the task id. */
 export const callHeader = 'celeriac_call'
