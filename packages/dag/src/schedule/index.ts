@@ -1,0 +1,4 @@
+/** Due times without the rest of the package, for the task queue. */
+export { cronProblem, cronTimes } from './cron-times.ts'
+export { intervalTimes } from './due-times.ts'
+export { timeZoneProblem, timeZoneWarning } from './time-zone-name.ts'

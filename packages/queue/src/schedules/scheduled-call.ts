@@ -1,0 +1,42 @@
+import { callHeader, planApply, writeIdentity } from '@celeriac/celery'
+import { AppError, type Instant } from '@celeriac/core'
+import { derivedId, isoOf } from '@celeriac/runtime'
+import { signature } from '../canvas/signature.ts'
+import type { Destinations } from '../destinations.ts'
+import type { WorkerNode } from '../worker/node/worker-node.ts'
+import type { TaskApp } from '../worker/plain/task-app.ts'
+
+export interface ScheduledCallDeps extends WorkerNode {
+  readonly app: TaskApp
+  readonly destinations: Destinations
+}
+
+/** Holds the due time in ISO 8601, for the handler. */
+const dueHeader = 'celeriac_due'
+const idNamespace = '6f1d5c0e-8a47-4b39-9d52-3c7e0b6a41f8'
+
+/**
+ * Publishes the call of one due time. Its id, token and time are the same whichever worker sends it.
+ * @throws AppError BROKER_UNROUTABLE, BROKER_UNAVAILABLE
+ */
+export async function publishScheduledCall(
+  { key, task, dueAt }: { readonly key: string; readonly task: string; readonly dueAt: Instant },
+  { app, destinations, publisher, clock }: ScheduledCallDeps,
+): Promise<void> {
+  const newId = (): string => derivedId(`${key} ${dueAt}`, idNamespace)
+  const [step] = planApply(
+    signature(task, [], {}).toJSON(),
+    {},
+    { newId, replyTo: null, current: null },
+  ).steps
+  if (step?.kind !== 'publish') throw new TypeError('the call of one task is one publication')
+  const headers = { [dueHeader]: isoOf(dueAt), [callHeader]: writeIdentity(dueAt) }
+  const message = app.messageOf({ ...step, call: { ...step.call, headers } }, clock.now())
+  let outcome = await publisher.send(message)
+  if (outcome === 'unroutable' && (await destinations.createQueuesFor(message)))
+    outcome = await publisher.send(message)
+  if (outcome === 'unroutable')
+    throw new AppError('BROKER_UNROUTABLE', "the call reaches no queue; check the task's route")
+  if (outcome !== 'confirmed')
+    throw new AppError('BROKER_UNAVAILABLE', 'the broker did not confirm the call', { details: { outcome } })
+}
