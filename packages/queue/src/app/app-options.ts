@@ -17,6 +17,7 @@ import { outboxSchema, type OutboxOptions } from '../outbox/outbox.ts'
 import type { OpenResultStore } from '../result/backend-from-url.ts'
 import { limitStoreSchemas, taskLimitSchemas, type LimitStoreOptions } from '../limits/limit-options.ts'
 import type { ResultBackend } from '../result/result-backend.ts'
+import { taskScheduleSchema } from '../schedules/task-schedule.ts'
 import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
 import type { UserControlCommand } from '../worker/plain/task-app.ts'
 import { compileRoutes, type Routes } from './routes.ts'
@@ -174,6 +175,8 @@ const taskDefaults = z.strictObject({
   ...taskLimitSchemas,
 })
 
+const taskOptions = taskDefaults.extend({ schedule: taskScheduleSchema.optional() })
+
 const positive = z.int().positive()
 
 const queue = z.strictObject({
@@ -219,7 +222,7 @@ const optionsSchema = z.strictObject({
   compression: compression.optional(),
   resultExpires: seconds.nullish(),
   revocationExpires: seconds.nullish(),
-  waitForNewerWorker: seconds.optional(),
+  waitForNewerWorker: z.number().nonnegative().optional(),
   keyPrefix: z.string().optional(),
   publishTimeout: seconds.optional(),
   prefix: z.string().optional(),
@@ -258,7 +261,7 @@ export function checkOptions(options: CeleriacOptions): void {
 
 /** @throws AppError CONFIG_INVALID */
 export function checkTaskOptions(task: string, options: TaskDeclarationOptions): void {
-  check(taskDefaults, options, `the options of the task ${task} are invalid`)
+  check(taskOptions, options, `the options of the task ${task} are invalid`)
 }
 
 export function check(schema: z.ZodType, value: unknown, message: string): void {

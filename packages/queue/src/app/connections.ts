@@ -105,6 +105,11 @@ export class Connections {
         createOwnBackend: this.revocations.createOwnBackend,
       },
       historySettings: { history: this.options.history, taskDefaults: this.options.taskDefaults },
+      schedules: {
+        scope: `${prefix}:${this.defaultQueue}`,
+        isAlone: this.substitutes !== null,
+        watchTasks: (onTask) => this.#tasks.watch(onTask),
+      },
       queueDeclarations: declarations,
       delayQueueType,
       controlCommands: new Map(Object.entries(controlCommands)),

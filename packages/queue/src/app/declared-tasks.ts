@@ -5,6 +5,7 @@ import type { TaskDeclaration } from './task-declaration.ts'
 /** The tasks that a program has declared. */
 export class DeclaredTasks implements TaskRegistry {
   readonly #tasks = new Map<string, TaskDeclaration>()
+  readonly #watchers = new Set<(name: string) => void>()
 
   /** @throws AppError CONFIG_INVALID for a name that is taken, empty, or Celery's own */
   add(task: TaskDeclaration): void {
@@ -18,6 +19,12 @@ export class DeclaredTasks implements TaskRegistry {
           : null
     if (fault !== null) throw new AppError('CONFIG_INVALID', fault, { details: { task: name } })
     this.#tasks.set(name, task)
+    for (const onTask of this.#watchers) onTask(name)
+  }
+
+  watch(onTask: (name: string) => void): () => void {
+    this.#watchers.add(onTask)
+    return () => void this.#watchers.delete(onTask)
   }
 
   find(name: string): TaskDeclaration | null {

@@ -89,6 +89,10 @@ export class AppLimits {
     return resolveLimits(task, call, this.#options().prefix ?? '', heldKey)
   }
 
+  get hasStore(): boolean {
+    return chooseStore(this.#options()) !== null
+  }
+
   /** The server of the store. It is null for a store in memory, or one that the application was given. */
   get address(): StoreAddress | null {
     const options = this.#options()

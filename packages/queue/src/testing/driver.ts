@@ -114,7 +114,7 @@ export class Driver {
       if (goal.waitsForHandlers === false && ++progress.turns > busyTurns) return
       const working = goal.waitsForHandlers === false ? [] : this.#findWorking()
       const [isQuiet, isWaiting] = [
-        this.#activity === before && worker.limiter?.isBusy !== true,
+        this.#activity === before && worker.limiter?.isBusy !== true && !worker.schedules.isBusy,
         working.length > 0,
       ]
       if (isWaiting && realNow() - progress.at > timeoutMs) throw stillRunning(working, timeoutMs)

@@ -34,6 +34,7 @@ const optionsSchema = z.strictObject({
   concurrency: z.int().positive().optional(),
   maxAttempts: z.int().positive().optional(),
   timeout: z.number().positive().max(86_400).optional(),
+  schedules: z.boolean().optional(),
   hooks: z.boolean().optional(),
   logger: z.unknown().optional(),
 })

@@ -33,6 +33,8 @@ export interface TestQueueOptions {
   readonly timeout?: number
   /** Run the middleware's `onWorkerStart` and `onWorkerStop`. @default true */
   readonly hooks?: boolean
+  /** Fire the tasks' schedules as the clock moves. @default true */
+  readonly schedules?: boolean
   /** @default the application's */
   readonly logger?: Logger
 }
@@ -144,6 +146,7 @@ export async function startRig(
   )
 
   const { hooks: appHooks, ...taskApp } = await app.forWorker()
+  if (options.schedules === false) delete taskApp.schedules
   const stubs = new Map<string, RegisteredTask>()
   const tasks: TaskRegistry = {
     find: (name) => stubs.get(name) ?? taskApp.tasks.find(name),

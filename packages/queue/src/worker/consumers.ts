@@ -96,14 +96,16 @@ export class Consumers {
   }
 
   async start(): Promise<void> {
+    await this.plain?.schedules.prepare()
     for (const consumer of this.#all) await consumer.start()
     for (const extension of this.extensions) await extension.start?.()
+    await this.plain?.schedules.start()
   }
 
   /** Takes no more tasks, and gives back those that have not started. */
   async stopTaking(): Promise<void> {
     this.plain?.autoscaler?.stop()
-    await Promise.all(this.#all.map((consumer) => consumer.stopTaking()))
+    await Promise.all([this.plain?.schedules.stop(), ...this.#all.map((consumer) => consumer.stopTaking())])
   }
 
   /** Stops taking, waits for the tasks that have started, and sends the rest of their history. */

@@ -3,6 +3,7 @@ import { defined, pythonRepr, type TaskValue } from '@celeriac/celery'
 import type { JsonObject, JsonValue } from '@celeriac/core'
 import { z } from 'zod'
 import { systemName } from '@celeriac/runtime/system'
+import { describeSchedule } from '../../schedules/task-schedule.ts'
 import type { Consumers } from '../consumers.ts'
 import type { TaskOptions } from '../plain/registered-task.ts'
 import { flag, idsSchema, nok, ok, type Commands, type ControlledNode } from './controlled-node.ts'
@@ -68,7 +69,7 @@ function registeredTasks(
   { plain, extensions }: Consumers,
   { taskinfoitems, builtins }: z.output<typeof registeredSchema>,
 ): JsonValue {
-  const items = taskinfoitems ?? ['rate_limit']
+  const items = taskinfoitems ?? ['rate_limit', 'schedule']
   const names = (plain?.tasks.names() ?? []).filter((name) => builtins || !name.startsWith('celery.'))
   const info = (name: string): string => {
     const [rate, times] = [plain?.rates.texts.get(name), plain?.timeLimits.get(name)]
@@ -96,6 +97,7 @@ const attributesOf = (
 ): Readonly<Record<string, TaskValue | undefined>> => ({
   name,
   rate_limit: options.rateLimit,
+  schedule: options.schedule && describeSchedule(options.schedule),
   max_retries: options.maxRetries,
   default_retry_delay: options.defaultRetryDelay,
   acks_late: options.acksLate,

@@ -8,6 +8,7 @@ import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { StoredRevocations } from '../../revocation/stored-revocations.ts'
+import { WorkerSchedules } from '../../schedules/worker-schedules.ts'
 import { isExpired } from '../delivery/received-task.ts'
 import { returnUnstarted } from '../delivery/redelivery.ts'
 import { RevokedStamps } from '../node/revoked-stamps.ts'
@@ -116,6 +117,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       answer: (received, outcome) => this.#endUnrun(received, outcome),
       track: (work) => this.track(work),
     })
+  readonly schedules = new WorkerSchedules({ ...this.options, destinations: this.#deps.destinations })
 
   get queues(): readonly string[] {
     return this.isStopping ? [] : [...this.subscriptions.keys()]

@@ -1,5 +1,6 @@
 import type { TaskObject, TaskValue } from '@celeriac/celery'
 import type { HistoryOptions } from '../../history/history-options.ts'
+import type { TaskSchedule } from '../../schedules/task-schedule.ts'
 import type { TaskContext } from './task-context.ts'
 
 /** Where handlers run. `inline`: in the worker's own event loop; the others can be killed. */
@@ -27,6 +28,8 @@ export interface TaskOptions {
   readonly timeLimit?: number | null
   /** For compatibility with Celery's `rate_limit`, which each worker counts separately. Use `rate` in new code. */
   readonly rateLimit?: string | number | null
+  /** The workers that declare the task call it at these times. It needs a limit store. @default none */
+  readonly schedule?: TaskSchedule | undefined
   readonly ignoreResult?: boolean
   /** Store failures even so. @default false */
   readonly storeErrorsEvenIfIgnored?: boolean

@@ -37,6 +37,15 @@ export interface TaskApp {
   }
   /** A call that is unknown or invalid here goes back to its queue for this long before it fails. */
   readonly waitForNewerWorkerMs?: number
+  /** Without this, the worker fires no schedules. */
+  readonly schedules?: {
+    /** Keeps apart the applications that share a store. */
+    readonly scope: string
+    /** The test kit's worker has no peers, so it needs no heartbeats. */
+    readonly isAlone: boolean
+    /** Reports each task that is declared later, until the returned function is called. */
+    watchTasks(onTask: (name: string) => void): () => void
+  }
   readonly hooks?: WorkerHooks
   readonly limits?: AppLimits
   readonly historySettings?: HistorySettings
