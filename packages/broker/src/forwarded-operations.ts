@@ -17,5 +17,6 @@ export const forwardedOperations = (target: () => Broker): Operations => ({
   deleteQueue: async (queue) => target().deleteQueue(queue),
   depths: async (queues) => target().depths(queues),
   countDelayed: async (queue) => target().countDelayed?.(queue),
+  peekHeaders: async (queue) => target().peekHeaders?.(queue),
   endDelay: async (queue, correlationId) => target().endDelay?.(queue, correlationId),
 })

@@ -28,6 +28,7 @@ import { assertPublishable } from '../message-limits.ts'
 import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { LeaseThread } from './lease-thread.ts'
+import { peekHeaders } from './peek-headers.ts'
 import { deleteQueueScript, depthsScript, purgeScript, scanDelayedScript } from './queue-scripts.ts'
 import { RedisConsumers } from './redis-consumers.ts'
 import { RedisDeclarations } from './redis-declarations.ts'
@@ -205,6 +206,10 @@ class RedisBroker implements Broker {
 
   countDelayed(queue: string): Promise<number> {
     return this.#scanDelayed(scanDelayedScript, queue)
+  }
+
+  async peekHeaders(queue: string): ReturnType<typeof peekHeaders> {
+    return peekHeaders(this.#openLink(), queue)
   }
 
   async endDelay(queue: string, correlationId: string): Promise<void> {

@@ -227,6 +227,9 @@ export interface Broker {
   depths(queues: readonly string[]): Promise<readonly QueueDepth[]>
   /** Counts the messages that wait for their `delayMs` before they enter the queue. Only with `canDelay`. */
   countDelayed?: ((queue: string) => Promise<number | undefined>) | undefined
+  /** Gives the headers of the next message of each priority, without taking it. Undefined where the broker cannot tell. */
+  peekHeaders?:
+    ((queue: string) => Promise<readonly NonNullable<Delivery['headers']>[] | undefined>) | undefined
   /** Moves the queue's delayed messages with this correlation id to its head. Only with `canDelay`. */
   endDelay?: ((queue: string, correlationId: string) => Promise<void>) | undefined
   /** Registers a listener of state changes; returns its removal. */
