@@ -1,5 +1,6 @@
 import { hasNone, type ResultTuple, type TaskObject, type TaskValue } from '@celeriac/celery'
 import type { z } from 'zod'
+import { exposeBacklog } from '../backlog/app-backlog.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { QueueHandle } from '../control/queue-handle.ts'
@@ -201,6 +202,12 @@ export class Celeriac {
     )
     await reportPurge(broker, this.#options.prefix ?? '', queues)
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  /** Measures the backlog of queues (default: all that the application names), in Prometheus's text format. It needs no worker. */
+  metrics(queues: readonly string[] = this.#connections.listQueues()): Promise<string> {
+    const mayBeLimited = this.#limits.isUsed || this.taskNames.length === 0
+    return exposeBacklog(queues, this.#connections, mayBeLimited ? this.#limits : null)
   }
 
   /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */

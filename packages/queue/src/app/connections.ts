@@ -2,6 +2,7 @@ import { createMessageCodec, defined, type MessageCodec } from '@celeriac/celery
 import type { Broker, Clock } from '@celeriac/core'
 import { silentLogger, systemClock, type Logger } from '@celeriac/runtime'
 import { hostname } from 'node:os'
+import { listAppQueues } from '../backlog/app-backlog.ts'
 import type { DestinationsOptions } from '../destinations.ts'
 import { CallerHistory } from '../history/caller-history.ts'
 import { Outbox } from '../outbox/outbox.ts'
@@ -68,6 +69,10 @@ export class Connections {
     )
   }
 
+  listQueues(): readonly string[] {
+    return listAppQueues(this.options, this.defaultQueue, this.#tasks)
+  }
+
   async connectBroker(): Promise<Broker> {
     if (typeof this.options.broker !== 'string') return this.#broker
     this.#hasConnected = true
@@ -110,6 +115,7 @@ export class Connections {
         isAlone: this.substitutes !== null,
         watchTasks: (onTask) => this.#tasks.watch(onTask),
       },
+      listQueues: () => this.listQueues(),
       queueDeclarations: declarations,
       delayQueueType,
       controlCommands: new Map(Object.entries(controlCommands)),

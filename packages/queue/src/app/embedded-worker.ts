@@ -11,6 +11,7 @@ import type { PlainTasksOptions } from '../worker/plain/plain-tasks-options.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { ChildPool } from '../worker/pool/child-pool.ts'
 import { canSpawnChildren, isPoolChild, spawnProcess, spawnThread } from '../worker/pool/spawn-child.ts'
+import { reportReadiness } from '../worker/readiness-metrics.ts'
 import { createWorkerNode, Worker } from '../worker/worker.ts'
 import type { WorkerOptions } from '../worker/worker-options.ts'
 import { check } from './app-options.ts'
@@ -96,6 +97,12 @@ export async function startEmbeddedWorker(
     ...defined({ clock }),
   }
   const worker = new Worker(createWorkerNode(workerOptions), workerOptions, [])
+  const checks = (): Record<string, boolean> => ({
+    worker: worker.state === 'running',
+    broker: broker.state === 'open',
+    tasks: worker.isConsuming,
+  })
+  reportReadiness(metrics, checks)
   let onStopped = (): void => {}
   const stopped = new Promise<void>((resolve) => (onStopped = resolve))
   const end = async (how: 'stop' | 'abort'): Promise<void> => {
@@ -116,7 +123,7 @@ export async function startEmbeddedWorker(
   return {
     name,
     get isReady() {
-      return worker.state === 'running' && broker.state === 'open' && worker.isConsuming
+      return Object.values(checks()).every(Boolean)
     },
     stopped,
     counts: () => worker.counts(),

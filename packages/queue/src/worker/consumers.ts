@@ -1,4 +1,6 @@
 import { createMetrics } from '@celeriac/runtime'
+import { backlogMetricTable, reportBacklog } from '../backlog/metrics.ts'
+import { createWorkerBacklog } from '../backlog/worker-backlog.ts'
 import { WorkerHistory } from '../history/worker-history.ts'
 import { taskLimitMetricTable } from '../limits/metrics.ts'
 import type { ReceivedTask } from './delivery/received-task.ts'
@@ -30,9 +32,12 @@ export class Consumers {
     // The tables are always registered, so that every worker exposes the same series.
     const metrics = registry.register(plainTaskMetricTable)
     const limitMetrics = registry.register(taskLimitMetricTable)
+    registry.register(backlogMetricTable)
     this.events = new TaskEvents(node, plain?.sendsEvents ?? false)
     const meters = new TaskMeters(metrics, (name) => Boolean(this.plain?.tasks.find(name)))
     if (plain !== undefined) {
+      const served = (): readonly string[] => this.plain?.queues ?? []
+      reportBacklog(registry, createWorkerBacklog({ ...node, app: plain.app, served }))
       this.#history = this.#createHistory(node, plain.app)
       this.plain = new PlainWorker({
         ...plain,

@@ -54,6 +54,8 @@ export interface TaskApp {
   readonly messageOf: (step: PublishStep, now: Instant) => OutgoingMessage
   /** Queues that are more than a name, by their names: declared so where they do not exist. */
   readonly queueDeclarations?: ReadonlyMap<string, Declaration>
+  /** Lists the queues that the application names, whose backlog its workers report. */
+  readonly listQueues?: () => readonly string[]
   /** Type of the queues that tasks wait in until they are due. @default `quorum` */
   readonly delayQueueType?: QueueSpec['type']
   readonly controlCommands?: ReadonlyMap<string, UserControlCommand>
