@@ -34,6 +34,12 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
   const countMessages = async (queue: string) =>
     (await fleet.broker.depths([fleet.prefix + queue]))[0]?.messages
 
+  test("the scheduler's metrics count the consumers of both kinds of worker", async () => {
+    const scrape = async () => (await fetch(`${fleet.platform.api.url}/metrics`)).text()
+    for (const queue of ['py', 'js'])
+      await expect.poll(scrape).toContain(`celeriac_task_queue_consumers{queue="${fleet.prefix}${queue}"} 1`)
+  })
+
   test('both kinds of worker are listed with their queues', async () => {
     await expect
       .poll(() => findWorker('py@test'))
@@ -49,6 +55,9 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
       .poll(() => findQueue('orphan'))
       .toMatchObject({ messages: 3, consumers: 0, warning: 'no_consumer', has_calls: true })
     expect((await fleet.platform.cli('queues')).stderr).toContain(`messages wait in ${fleet.prefix}orphan`)
+    expect(await (await fetch(`${fleet.platform.api.url}/metrics`)).text()).toContain(
+      `celeriac_task_queue_messages{queue="${fleet.prefix}orphan"} 3`,
+    )
 
     const queue = `${fleet.prefix}orphan`
     expect(await api.purgeQueue({ queue, broker: role })).toMatchObject({ messages: 3 })

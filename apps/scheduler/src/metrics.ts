@@ -1,5 +1,6 @@
 import { brokerMetricTable } from '@celeriac/broker'
 import { demandMetricTable, engineMetricTable } from '@celeriac/engine'
+import { backlogMetricTable } from '@celeriac/queue'
 import {
   clockMetricTable,
   diskMetricTable,
@@ -25,6 +26,7 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   beatMetricTable,
   historyMetricTable,
   platformMetricTable,
+  backlogMetricTable,
   poolMetricTable,
   retentionMetricTable,
   passMetricTable,

@@ -46,7 +46,7 @@ export const platformMetricTable = {
   queueMessages: {
     type: 'gauge',
     name: 'queue_messages',
-    help: 'Messages waiting in the queue, excluding those delivered to a consumer. The same on every scheduler: use max.',
+    help: "Messages waiting in a queue of the engine's broker, excluding those delivered to a consumer. For tasks, see task_queue_messages. The same on every scheduler: use max.",
     labels: { queue: 'open' },
   },
   queueConsumers: {

@@ -27,7 +27,7 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
-import { Fleet } from '@celeriac/fleet'
+import { Fleet, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
   historyMetricTable,
@@ -177,14 +177,11 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'predict' }),
   })
   reportBuild(metrics, { service: 'scheduler', version: parts.version })
-  reportPools(metrics, {
-    executors: topology.operatorExecutors,
-    defined: pools.defined,
-    usage: engine.poolUsage,
-  })
+  const executors = topology.operatorExecutors
+  reportPools(metrics, { executors, defined: pools.defined, usage: engine.poolUsage })
   reportEngine(metrics, engine, clock)
   const groups = parts.workerGroups ?? []
-  reportDemand(metrics, { engine, executors: topology.operatorExecutors, groups })
+  reportDemand(metrics, { engine, executors, groups })
   const servedPartitions = (): readonly number[] => engine.servedPartitions
   const fleet = () => workers.counts()
   const fleetView = new Fleet({
@@ -204,6 +201,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     metrics: metrics.register(historyMetricTable),
   })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
+  reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
     policy: parts.retention,

@@ -7,7 +7,13 @@ import {
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
-import { plainTaskMetricTable, taskLimitMetricTable, taskWorkerMetricTable } from '@celeriac/tasks'
+import {
+  backlogMetricTable,
+  plainTaskMetricTable,
+  readinessMetricTable,
+  taskLimitMetricTable,
+  taskWorkerMetricTable,
+} from '@celeriac/tasks'
 import { memoryMetricTable } from './memory-metrics.ts'
 
 /** All that a worker reports, beside Node's process metrics. */
@@ -15,6 +21,8 @@ export const workerMetrics: readonly MetricDefinition[] = [
   taskWorkerMetricTable,
   plainTaskMetricTable,
   taskLimitMetricTable,
+  backlogMetricTable,
+  readinessMetricTable,
   executorMetricTable,
   dcMetricTable,
   servingMetricTable,

@@ -19,7 +19,7 @@ import {
   type SteadyClock,
   systemClock,
 } from '@celeriac/runtime'
-import { containHandlerErrors, createTaskWorker, loadTaskApp } from '@celeriac/tasks'
+import { containHandlerErrors, createTaskWorker, reportReadiness, loadTaskApp } from '@celeriac/tasks'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
@@ -156,22 +156,24 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     stopContaining?.()
     await server?.stop()
   }
+  const checks = (): Record<string, string> => ({
+    broker: broker.state === 'open' ? 'ok' : broker.state,
+    ...(pool === null ? {} : { executor: hasProcess(pool) ? 'ok' : 'no Python process' }),
+    ...(plain === null ? {} : { tasks: worker.isConsuming ? 'ok' : 'a queue has no consumer' }),
+    ...(operators.byQueue.size === 0 ? {} : { disk: diskReport(disk.state) }),
+    ...(storeGuard?.outage === undefined || operators.byQueue.size === 0
+      ? {}
+      : { artifacts: storeGuard.outage }),
+    ...(storeGuard?.problem === undefined ? {} : { artifacts: storeGuard.problem }),
+    worker: worker.state === 'running' ? 'ok' : worker.state,
+  })
+  reportReadiness(metrics, checks)
   if (parts.http !== null) {
     const app = createHealthApp({
       version: parts.version,
       contentType: metrics.contentType,
       metrics: () => metrics.expose(),
-      checks: () => ({
-        broker: broker.state === 'open' ? 'ok' : broker.state,
-        ...(pool === null ? {} : { executor: hasProcess(pool) ? 'ok' : 'no Python process' }),
-        ...(plain === null ? {} : { tasks: worker.isConsuming ? 'ok' : 'a queue has no consumer' }),
-        ...(operators.byQueue.size === 0 ? {} : { disk: diskReport(disk.state) }),
-        ...(storeGuard?.outage === undefined || operators.byQueue.size === 0
-          ? {}
-          : { artifacts: storeGuard.outage }),
-        ...(storeGuard?.problem === undefined ? {} : { artifacts: storeGuard.problem }),
-        worker: worker.state === 'running' ? 'ok' : worker.state,
-      }),
+      checks,
     })
     try {
       server = await startHttpServer(app, { ...parts.http, ...httpLimits })

@@ -203,6 +203,8 @@ test('plain tasks of an imported module run beside operators', async () => {
   await expect.poll(() => heard.at(-1)?.event.status).toBe('SUCCESS')
   const metrics = await (await fetch(`${worker.url}/metrics`)).text()
   expect(metrics).toContain('celeriac_plain_tasks_finished_total{queue="celery",outcome="succeeded"} 1')
+  expect(metrics).toContain('celeriac_worker_ready{check="tasks"} 1')
+  expect(metrics).toContain('celeriac_task_queue_consumers{queue="celery"} 1')
   expect(await (await fetch(`${worker.url}/readyz`)).json()).toMatchObject({
     ready: true,
     checks: { executor: 'ok', tasks: 'ok' },

@@ -6,7 +6,7 @@ import { QueueHandle, reportPurge } from '@celeriac/queue'
 import type { Fleet, Site } from './fleet.ts'
 
 /** RabbitMQ is asked for one queue at a time. */
-const maxQueuesPerBroker = 500
+export const maxQueuesPerBroker = 500
 const shownNames = 5
 
 interface QueueUsers {
@@ -87,7 +87,7 @@ async function readSite(site: Site, uses: QueueUses | null, fleet: Fleet) {
 }
 
 /** The most important names come first, in case the list must be cut. */
-function collectUsers(
+export function collectUsers(
   site: Site,
   workers: readonly WorkerInfo[],
   uses: QueueUses | null,

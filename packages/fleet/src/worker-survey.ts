@@ -50,6 +50,24 @@ export class WorkerSurvey {
   /** Lists live and silent workers by name. Never rejects. */
   async list(): Promise<WorkerInfo[]> {
     await this.#refresh()
+    return this.#merge()
+  }
+
+  /** As `list`, for a caller that never pauses. It does not wait, and asks rarely, and only if Python workers are known. */
+  listKnown(): WorkerInfo[] {
+    const processes = this.#deps.heartbeats.live().filter(isPython).map(processKey)
+    const isOld = this.#deps.clock.now() - this.#askedAt > forgetAfterMs / 2
+    const isNew = processes.some((key) => !this.#asked.has(key))
+    if (isNew || (isOld && processes.length + this.#answers.size > 0)) void this.#refresh()
+    return this.#merge()
+  }
+
+  /** Tells whether this is a Python worker that has answered. */
+  hasSurveyed(name: string): boolean {
+    return this.#answers.has(name)
+  }
+
+  #merge(): WorkerInfo[] {
     const { heartbeats } = this.#deps
     const heard = [...heartbeats.live(), ...heartbeats.lost()]
     const workers = heard.map((worker): WorkerInfo => {
