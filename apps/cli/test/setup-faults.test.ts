@@ -63,6 +63,13 @@ test('queues lists those of tasks first, and leaves out empty ones of the engine
     { queue: 'idle', messages: 0, consumers: 1 },
     { queue: 'busy', messages: 2, consumers: 1 },
     { queue: 'mail', messages: 0, consumers: 1, broker: 'tasks', use: 'tasks' },
+    ...['engine', 'tasks'].map((broker) => ({
+      queue: 'celery',
+      messages: 0,
+      consumers: 0,
+      broker,
+      use: 'tasks',
+    })),
   ]
   const brokers = ['engine', 'tasks'].map((broker) => ({ broker, kind: 'rabbitmq', reachable: true }))
   const server = await stubServer(() => ({ body: { items, brokers, complete: true } }))
@@ -70,6 +77,7 @@ test('queues lists those of tasks first, and leaves out empty ones of the engine
   const list = async (...flags: string[]) =>
     (await server.run('queues', ...flags)).out.match(/idle|busy|mail/g)
   expect(await list()).toEqual(['mail', 'busy'])
+  expect((await server.run('queues')).out.match(/celery/g)).toHaveLength(1)
   expect(await list('--all')).toEqual(['mail', 'idle', 'busy'])
   expect(await list('--json')).toEqual(['idle', 'busy', 'mail'])
 })

@@ -11,8 +11,9 @@ import { renderTable } from '../output/table.ts'
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
   paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
 
-const isNotable = ({ use, messages, warning }: QueueView): boolean =>
-  use === 'tasks' || messages > 0 || warning !== null
+/** The engine declares its own `celery`, which would look like a second row for the task broker's. */
+const isNotable = ({ use, broker, messages, consumers, warning }: QueueView): boolean =>
+  (use === 'tasks' && (broker !== 'engine' || consumers > 0)) || messages > 0 || warning !== null
 
 function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView): Iterable<string> {
   for (const { queue, warning } of items) {
