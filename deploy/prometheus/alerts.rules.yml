@@ -24,6 +24,18 @@ groups:
           description: The process is down, hangs, or rejects the token. Other instances, if any, take over its work.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacTargetDown.md'
 
+      - alert: CeleriacWorkerNotReady
+        # A worker may drain for a day. Other alerts name a lost broker, a full disk and an unreachable object store.
+        expr: |
+          celeriac_worker_ready{check!~"worker|broker|disk"} == 0
+            unless on (installation, instance) (celeriac_worker_ready{check=~"worker|broker"} == 0 or celeriac_artifact_store_up == 0)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The worker on {{ $labels.instance }} fails its check {{ $labels.check }}'
+          description: It is alive, but does not take all of its work. Its /readyz gives the reason.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerNotReady.md'
+
       - alert: CeleriacPartitionWithoutOwner
         expr: partition:celeriac_scheduler_is_leader:sum == 0
         for: 1m
@@ -254,6 +266,25 @@ groups:
           summary: The last complete retention pass was {{ $value | humanizeDuration }} ago
           description: Files or old runs cannot be deleted. Work continues, but the disks are filling up.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRetentionStale.md'
+
+      - alert: CeleriacTaskBacklog
+        # The last condition stands in for the age, which RabbitMQ does not report.
+        expr: |
+          queue:celeriac_task_queue_messages:max > 0 and on (installation, queue) (
+            max by (installation, queue) (celeriac_task_queue_consumers) == 0
+              or max by (installation, queue) (celeriac_task_queue_oldest_age_seconds) > 300
+              or (
+                min_over_time(queue:celeriac_task_queue_messages:max[15m]) > 0
+                  and queue:celeriac_task_queue_messages:max >= queue:celeriac_task_queue_messages:max offset 15m
+                  unless on (installation, queue) celeriac_task_queue_oldest_age_seconds
+              )
+          )
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Calls pile up in the task queue {{ $labels.queue }}'
+          description: The queue is paused, has no worker, or gets calls faster than its workers finish them.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacTaskBacklog.md'
 
       - alert: CeleriacPlainTaskFailureRatioHigh
         expr: |

@@ -12,6 +12,8 @@ groups:
         expr: |
           group by (installation) (last_over_time(up{job=~"celeriac-.*"}[1d]))
             or absent(last_over_time(up{job=~"celeriac-.*"}[1d]))
+      - record: queue:celeriac_task_queue_messages:max
+        expr: max by (installation, queue) (celeriac_task_queue_messages)
       - record: state:celeriac_dag_runs:max
         expr: max by (installation, state) (celeriac_dag_runs)
       - record: state:celeriac_operator_tasks:max

@@ -1,3 +1,4 @@
+import { backlogRow } from './backlog-row.ts'
 import type { DashboardSpec, Variable } from './build-dashboard.ts'
 import { computeRow } from './compute-row.ts'
 import { driftRow } from './drift-row.ts'
@@ -41,6 +42,7 @@ export const dashboards: readonly DashboardSpec[] = [
       waitsRow,
       queuesRow,
       tasksRow,
+      backlogRow,
       plainTasksRow,
       fleetRow,
       computeRow,

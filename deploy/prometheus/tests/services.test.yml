@@ -281,3 +281,40 @@ tests:
         values: '0x90'
     alert_rule_test:
       - { alertname: CeleriacDiskFilling, eval_time: 80m }
+
+  - name: 'CeleriacWorkerNotReady fires: a queue stays without its consumer'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="tasks"}'
+        values: '0x20'
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="worker"}'
+        values: '1x20'
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="broker"}'
+        values: '1x20'
+    alert_rule_test:
+      - alertname: CeleriacWorkerNotReady
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: 'w1:8781', check: tasks }
+            exp_annotations:
+              summary: The worker on w1:8781 fails its check tasks
+              description: It is alive, but does not take all of its work. Its /readyz gives the reason.
+              runbook_url: docs/operations/runbooks/CeleriacWorkerNotReady.md
+
+  - name: 'CeleriacWorkerNotReady is quiet: the worker is draining'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="tasks"}'
+        values: '0x20'
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="worker"}'
+        values: '0x20'
+    alert_rule_test:
+      - { alertname: CeleriacWorkerNotReady, eval_time: 10m }
+
+  - name: 'CeleriacWorkerNotReady is quiet: the consumer comes back'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_ready{instance="w1:8781", check="tasks"}'
+        values: '0x3 1x20'
+    alert_rule_test:
+      - { alertname: CeleriacWorkerNotReady, eval_time: 6m }

@@ -547,3 +547,88 @@ tests:
               summary: 'All slots of executor local have been busy for half an hour while operators wait'
               description: The fleet is full, or operators hang without a time limit.
               runbook_url: docs/operations/runbooks/CeleriacNoFreeSlots.md
+
+  - name: 'CeleriacTaskBacklog fires: nobody consumes the queue'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '50x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '0x40'
+    alert_rule_test:
+      - alertname: CeleriacTaskBacklog
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, queue: mail }
+            exp_annotations:
+              summary: Calls pile up in the task queue mail
+              description: The queue is paused, has no worker, or gets calls faster than its workers finish them.
+              runbook_url: docs/operations/runbooks/CeleriacTaskBacklog.md
+
+  - name: 'CeleriacTaskBacklog fires: the oldest call stays old'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '50x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '2x40'
+      - series: 'celeriac_task_queue_oldest_age_seconds{instance="w1:8781", queue="mail"}'
+        values: '400x40'
+    alert_rule_test:
+      - alertname: CeleriacTaskBacklog
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, queue: mail }
+            exp_annotations:
+              summary: Calls pile up in the task queue mail
+              description: The queue is paused, has no worker, or gets calls faster than its workers finish them.
+              runbook_url: docs/operations/runbooks/CeleriacTaskBacklog.md
+
+  - name: 'CeleriacTaskBacklog fires: a queue without an age keeps growing'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '50+10x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '2x40'
+    alert_rule_test:
+      - alertname: CeleriacTaskBacklog
+        eval_time: 28m
+        exp_alerts:
+          - exp_labels: { severity: warning, queue: mail }
+            exp_annotations:
+              summary: Calls pile up in the task queue mail
+              description: The queue is paused, has no worker, or gets calls faster than its workers finish them.
+              runbook_url: docs/operations/runbooks/CeleriacTaskBacklog.md
+
+  - name: 'CeleriacTaskBacklog is quiet: a long queue moves fast'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '500x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '2x40'
+      - series: 'celeriac_task_queue_oldest_age_seconds{instance="w1:8781", queue="mail"}'
+        values: '3x40'
+    alert_rule_test:
+      - { alertname: CeleriacTaskBacklog, eval_time: 30m }
+
+  - name: 'CeleriacTaskBacklog is quiet: a batch is worked off'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '900-20x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '2x40'
+    alert_rule_test:
+      - { alertname: CeleriacTaskBacklog, eval_time: 30m }
+
+  - name: 'CeleriacTaskBacklog is quiet: an empty queue is scaled to zero'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_task_queue_messages{instance="w1:8781", queue="mail"}'
+        values: '0x40'
+      - series: 'celeriac_task_queue_consumers{instance="w1:8781", queue="mail"}'
+        values: '0x40'
+    alert_rule_test:
+      - { alertname: CeleriacTaskBacklog, eval_time: 30m }
