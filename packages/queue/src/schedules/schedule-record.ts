@@ -30,7 +30,9 @@ export class ScheduleRecord {
   async fire(canPublish: () => boolean): Promise<number> {
     const { key, text, times, logger, askStore, publish } = this.#deps
     for (;;) {
-      const { value, version, now } = await askStore((store) => store.readRecord(key))
+      const { value, version, now: exactNow } = await askStore((store) => store.readRecord(key))
+      // Cron's search starts a whole millisecond later, and would step over a due time that is closer.
+      const now = Math.floor(exactNow)
       const stored = value === null ? null : (JSON.parse(value) as ScheduleState)
       if (stored?.pending && stored.pending.due.at(-1) === this.#publishedAt) {
         await this.#write({ ...stored, pending: null }, version, now)
@@ -51,7 +53,7 @@ export class ScheduleRecord {
           { since: isoOf(skippedFrom) },
           'a schedule has missed due times; only the latest is fired',
         )
-      if (due.length === 0) return Math.ceil(lookAgainAt - now)
+      if (due.length === 0) return lookAgainAt - now
       if (stored?.pending) logger.warn({ due: due.map(isoOf) }, 'an unconfirmed due time is sent again')
       await Promise.all(due.map(publish))
       this.#publishedAt = due.at(-1)
@@ -60,7 +62,7 @@ export class ScheduleRecord {
 
   #write(state: ScheduleState, expected: string | null, now: Instant): Promise<boolean> {
     const { key, askStore } = this.#deps
-    const aheadMs = Math.max(0, Math.ceil((state.nextDueAt ?? now) - now))
+    const aheadMs = Math.max(0, (state.nextDueAt ?? now) - now)
     const swap = { key, expected, value: JSON.stringify(state), keepMs: aheadMs + keepMs }
     return askStore((store) => store.swapRecord(swap))
   }

@@ -62,6 +62,15 @@ describe('a schedule beside its task', () => {
     expect(due.length).toBeLessThanOrEqual(11)
   })
 
+  it("loses no due time that is a fraction of a millisecond ahead by the store's clock", async () => {
+    const { deploy, pass, wait, due } = await createFleet()
+    await (await deploy({ cron: '* * * * * *' })).worker.stop()
+    await pass(1_999.5)
+    await deploy({ cron: '* * * * * *' })
+    await wait(2)
+    expect(due).toEqual([1, 2, 3])
+  })
+
   it('makes up a short gap in full, and fires only the latest due time after downtime', async () => {
     const { deploy, wait, due, logs } = await createFleet()
     for (const gap of [35, 200, 0]) {
