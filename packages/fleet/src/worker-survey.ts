@@ -55,10 +55,12 @@ export class WorkerSurvey {
 
   /** As `list`, for a caller that never pauses. It does not wait, and asks rarely, and only if Python workers are known. */
   listKnown(): WorkerInfo[] {
-    const processes = this.#deps.heartbeats.live().filter(isPython).map(processKey)
+    const python = this.#deps.heartbeats.live().filter(isPython)
     const isOld = this.#deps.clock.now() - this.#askedAt > forgetAfterMs / 2
-    const isNew = processes.some((key) => !this.#asked.has(key))
-    if (isNew || (isOld && processes.length + this.#answers.size > 0)) void this.#refresh()
+    const isUnknown = python.some(
+      (each) => !this.#asked.has(processKey(each)) || !this.hasSurveyed(each.name),
+    )
+    if (isUnknown || (isOld && this.#answers.size > 0)) void this.#refresh()
     return this.#merge()
   }
 
