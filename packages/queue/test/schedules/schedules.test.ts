@@ -48,7 +48,7 @@ describe('a schedule beside its task', () => {
           ? (given: never) =>
               step()
                 .then(async () => store[name](given))
-                .finally(step)
+                .then((answer) => step().then(() => answer))
           : Reflect.get(store, name),
     })
     const { worker } = await deploy({ every: 2 }, dying)
