@@ -3,6 +3,7 @@ import type { CallSpec, TaskSpec } from './scenario.ts'
 
 export interface Call extends CallSpec {
   readonly id: string
+  taskId?: string
   readonly limits: TaskSpec
   /** The call whose handler made this one. */
   readonly parent?: Call

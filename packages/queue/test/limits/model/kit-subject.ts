@@ -20,11 +20,10 @@ export const testKit: Subject = {
     const now = (): number => queue.now.getTime()
     const { app, call, command } = createModelApp({ options, tasks, worker: 'w0', report, now })
     const queue = await createTestQueue(app, { concurrency: slots, now: new Date('2030-01-01') })
-    const watched = new Map<string, string>()
+    const watched = new Map()
     const pass = async (ms: number): Promise<void> => {
       await queue.advance(ms / 1_000, { wait: false })
-      for (const [id, taskId] of watched) {
-        const result = app.result(taskId)
+      for (const [id, result] of watched) {
         if (!(await result.ready())) continue
         watched.delete(id)
         report(answerOf(id, await result.status(), await result.result()))
@@ -36,8 +35,8 @@ export const testKit: Subject = {
       isPunctual: true,
       now,
       pass,
-      call,
-      watch: (id, taskId) => void watched.set(id, taskId),
+      call: (message) => call(message),
+      watch: (id, result) => void watched.set(id, result),
       command: (_, order) => command(order),
       countLimited: () => pass(0).then(() => Infinity),
       hearFrom: nothing,

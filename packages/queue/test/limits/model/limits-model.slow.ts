@@ -7,4 +7,4 @@ it.each(seeds(range(41, 400)))('the test kit follows the reference model with se
   checkSeed(testKit, seed),
 )
 
-describeServers(() => seeds(range(1, 18)))
+describeServers(() => seeds([...range(1, 18), ...range(1001, 1012)]))

@@ -2,6 +2,7 @@ import { Celeriac } from '@celeriac/queue'
 import { z } from 'zod'
 
 const byKey = ([key]) => key
+const schema = z.tuple([z.string(), z.string(), z.number()])
 const keyed = ({ perKey, ...limit }) => (perKey ? { ...limit, key: byKey } : limit)
 
 /**
@@ -12,12 +13,20 @@ export function createModelApp({ options, tasks, worker, report, now = Date.now 
   const app = new Celeriac(options)
   const gates = new Map()
   let count = 0
-  const call = ({ task, key, ...callOptions }) =>
-    declared.get(task).applyAsync({ args: [key], ...callOptions })
+  const call = ({ task, key, id, frozenUntil = 0, ...callOptions }, stranger) =>
+    stranger?.sendTask(task, [key, id, frozenUntil], {}, callOptions) ??
+    declared.get(task).applyAsync({ args: [key, id, frozenUntil], ...callOptions })
 
-  async function handle(_, context) {
+  /** A worker reads the key after it has received a call, and before the store knows of that call. */
+  function freezeAndReadKey([key, id, frozenUntil]) {
+    if (worker === 'caller' || frozenUntil <= now()) return key
+    report({ event: 'frozen', id, worker })
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, frozenUntil - now())
+    return key
+  }
+
+  async function handle([, id], context) {
     const { request, signal } = context
-    const id = request.id.split('.').at(-1)
     const token = `${id}@${worker}#${++count}`
     const next = () =>
       new Promise((resolve) => {
@@ -46,10 +55,10 @@ export function createModelApp({ options, tasks, worker, report, now = Date.now 
     const limits = {
       concurrency: concurrency && keyed(concurrency),
       rate: rate && keyed(rate),
-      unique,
-      debounce,
+      unique: unique && { ...unique, key: freezeAndReadKey },
+      debounce: debounce && { ...debounce, key: freezeAndReadKey },
     }
-    return [name, app.task(name, z.tuple([z.string()]), handle, limits)]
+    return [name, app.task(name, schema, handle, limits)]
   }
   const declared = new Map([{ name: 'plain' }, ...tasks].map(declare))
   return { app, call, command: (order) => gates.get(order.token)?.(order) }

@@ -16,6 +16,9 @@ export class Player {
   readonly #idPrefix = randomUUID()
   readonly #stopping = new Set<string>()
   readonly #calling = new Set<string>()
+  readonly #frozenBy = new Set<string>()
+  /** A call that shares its id is watched only after its run, so that a skipped call is told from a wrong result. */
+  readonly #lateWatches = new Map<Call, () => void>()
   #session: Session
   #model: ReferenceModel
   #workerCount = 0
@@ -104,18 +107,31 @@ export class Player {
     const call = this.#model.call(spec, session.now(), holder?.call)
     const { id, task, key, urgency, retries, fails } = call
     const priority = 3 * (this.#scenario.broker === 'Redis' ? 2 - urgency : urgency)
-    const message = { task, key, priority, taskId: `${this.#idPrefix}.${id}` }
-    const plan = `${retries > 0 ? `, retries ${retries}` : ''}${fails ? ', fails' : ''}`
+    const earlier = this.#model.calls.findLast((other) => other !== call && this.#canLendId(other, spec))
+    call.taskId = earlier?.taskId ?? `${this.#idPrefix}.${id}`
+    const frozenUntil = spec.freezes && session.now() + spec.freezes * 1_000
+    const message = { task, key, id, priority, frozenUntil, taskId: call.taskId }
+    const caller = holder?.token ?? (spec.isUndeclared ? 'a stranger' : 'the test')
+    const plan = `${retries > 0 ? `, retries ${retries}` : ''}${fails ? ', fails' : ''}${earlier ? `, with the id of ${earlier.id}` : ''}`
     if (spec !== filler)
-      this.#note(`${holder?.token ?? 'the test'} calls ${id} = ${task}(${key}), urgency ${urgency}${plan}`)
-    if (holder === undefined) await session.call(message)
+      this.#note(`${caller} calls ${id} = ${task}(${key}), urgency ${urgency}${plan}`)
+    let result = session.app.result(call.taskId)
+    if (holder === undefined) result = await session.call(message, spec.isUndeclared)
     else {
       this.#calling.add(holder.token)
       session.command(holder.worker, { token: holder.token, do: 'call', call: message })
       await this.#until(() => (this.#calling.size > 0 ? [`${holder.token} must make its call`] : []))
     }
     call.madeTo = session.now()
-    session.watch(id, message.taskId)
+    if (spec.reuses === 'previous') this.#lateWatches.set(call, () => session.watch(id, result))
+    else session.watch(id, result)
+    while (session.now() < frozenUntil && !this.#frozenBy.has(id)) await session.pass(pollMs)
+  }
+
+  /** A revocation covers all calls of an id, so in general only one of them is open at a time. */
+  #canLendId({ taskId }: Call, { reuses }: CallSpec): boolean {
+    if (reuses !== 'ended') return reuses === 'previous'
+    return this.#model.calls.every((each) => each.taskId !== taskId || each.answer !== undefined)
   }
 
   #release(run: Run): void {
@@ -124,11 +140,13 @@ export class Player {
     this.#note(`${token} is told to ${outcome}`, call)
     this.#model.end(run, outcome, this.#session.now())
     this.#session.command(worker, { token, do: outcome, countdown: retryDelay })
+    this.#lateWatches.get(call)?.()
+    this.#lateWatches.delete(call)
   }
 
   async #revoke(call: Call): Promise<void> {
     call.revocation = 'raced'
-    await this.#session.app.result(`${this.#idPrefix}.${call.id}`).revoke()
+    await this.#session.app.result(call.taskId).revoke()
     await this.#await('the workers must answer a ping', this.#session.hearFrom([...this.#model.workers]))
     this.#model.confirmRevocation(call)
     this.#note(`${call.id} is revoked (${call.revocation})`)
@@ -221,6 +239,9 @@ export class Player {
       this.#note(`${run.token} is aborted by its worker`)
       this.wasStarved ||= !model.isWiped
       model.end(run, 'lost', this.#session.now())
+    } else if (report.event === 'frozen') {
+      this.#frozenBy.add(report.id)
+      this.#note(`${report.worker} freezes with ${report.id}`)
     } else if (report.event === 'called') this.#calling.delete(report.token)
     else if (report.event === 'crashed') model.faults.push(`crash: a worker exited with ${report.code}`)
     else if (!/"task_name":|"task failed/.test(report.line ?? '')) {

@@ -18,6 +18,12 @@ export interface CallSpec {
   readonly fails: boolean
   /** The handler waits until a step releases it. */
   readonly isGated: boolean
+  /** Its caller does not know the declaration of the task. */
+  readonly isUndeclared?: boolean
+  /** It takes the task id of the latest call that has ended, or of the call before it. */
+  readonly reuses?: 'ended' | 'previous'
+  /** The worker that receives it stands still for this long. */
+  readonly freezes?: number
 }
 
 /** `pick` chooses among the runs, calls or workers that there are when the step is taken. */
@@ -113,7 +119,55 @@ function drawCalls({ below, chance, oneOf }: Dice, tasks: readonly TaskSpec[]): 
   return { do: 'call', calls, gap: common.task.debounce ? oneOf(0, 0, 0.15) : 0 }
 }
 
+/** These dice are apart from the others, so that each seed keeps its steps. */
+function varyCallers(steps: readonly Step[], { chance }: Dice): Step[] {
+  const vary = (call: CallSpec): CallSpec => ({
+    ...call,
+    isUndeclared: chance(0.3),
+    ...(chance(0.2) && { reuses: 'ended' }),
+  })
+  return steps.map((step) => (step.do === 'call' ? { ...step, calls: step.calls.map(vary) } : step))
+}
+
+/** A worker freezes with the first call of a burst, until before or after the burst has run. */
+function drawFreezes({ oneOf }: Dice, isUndeclared: boolean): Pick<Scenario, 'tasks' | 'steps'> {
+  const bursts = ['a', 'b'].map((key): Step => {
+    const call = { ...filler, task: 't0', key, isGated: false, isUndeclared }
+    const first = { ...call, freezes: isUndeclared ? oneOf(0.3, 0.4) : oneOf(1.5, 2) }
+    return { do: 'call', calls: [first, ...Array(oneOf(1, 1, 3)).fill(call)], gap: 0 }
+  })
+  return {
+    tasks: [{ name: 't0', debounce: { wait: 0.6 } }],
+    steps: [{ do: 'start' }, { do: 'start' }, ...bursts],
+  }
+}
+
+/** Calls share an id, and their worker is lost after one of them has ended. */
+function drawSharedId({ oneOf, chance }: Dice): Pick<Scenario, 'tasks' | 'steps'> {
+  const draw = (): CallSpec => ({ ...filler, task: 't0', fails: chance(0.3), isUndeclared: chance(0.5) })
+  const later = Array.from({ length: oneOf(1, 2) }, (): CallSpec => ({ ...draw(), reuses: 'previous' }))
+  return {
+    tasks: [{ name: 't0', ...(chance(0.5) && { concurrency: { perKey: false, max: 2 } }) }],
+    steps: [
+      { do: 'start' },
+      { do: 'call', calls: [draw(), ...later], gap: 0 },
+      { do: 'release', pick: 0 },
+      { do: oneOf('abort', 'kill'), pick: 0 },
+    ],
+  }
+}
+
+/** Later seeds draw short scenarios on the identity of calls. A freeze needs long leases, and so rules out kills. */
+const lastGeneralSeed = 1_000
+
 export function drawScenario(seed: number, abilities: Abilities): Scenario {
+  if (seed <= lastGeneralSeed || !abilities.hasWorkers) return drawGeneralScenario(seed, abilities)
+  const [dice, theme] = [createDice(seed), (seed - lastGeneralSeed) % 3]
+  const drawn = theme === 0 ? drawSharedId(dice) : drawFreezes(dice, theme === 1)
+  return { seed, broker: abilities.broker, slots: 4, maxWorkers: 2, ...drawn }
+}
+
+function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
   const dice = createDice(seed)
   const { below, chance, oneOf } = dice
   const tasks = drawTasks(dice, seed, abilities)
@@ -149,5 +203,5 @@ export function drawScenario(seed: number, abilities: Abilities): Scenario {
       })
   }
   const hurried = steps.map((step) => (chance(0.25) ? { ...step, isHasty: true } : step))
-  return { seed, broker: abilities.broker, slots, maxWorkers, tasks, steps: hurried }
+  return { seed, broker: abilities.broker, slots, maxWorkers, tasks, steps: varyCallers(hurried, createDice(-seed)) }
 }

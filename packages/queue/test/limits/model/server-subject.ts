@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { TaskError, TaskRevokedError } from '@celeriac/queue'
+import { Celeriac, TaskError, TaskRevokedError } from '@celeriac/queue'
 import { createTestDatabase, useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { Redis } from 'ioredis'
 import { OwnRedis } from '../../../../../test/support/own-redis.ts'
@@ -63,7 +63,10 @@ async function openSession(
   const brokerLeaseMs = isRough && kind === 'Redis' ? shortLease * 1_000 : undefined
   const { app, call } = createModelApp({ options, tasks, worker: 'caller', report })
   defer(() => app.stop())
+  const stranger = new Celeriac(options)
+  defer(() => stranger.stop())
   await app.start()
+  await stranger.start()
   const { limits } = await app.forWorker()
   const fleet = processes.openFleet(report)
   defer(() => fleet.close())
@@ -73,14 +76,13 @@ async function openSession(
     isPunctual: false,
     now: Date.now,
     pass: (ms) => delay(ms),
-    call,
-    watch(id, taskId) {
+    call: (message, isUndeclared) => call(message, isUndeclared ? stranger : undefined),
+    watch(id, result) {
       const onError = (error: unknown): void => {
         if (error instanceof TaskError)
           report(answerOf(id, error instanceof TaskRevokedError ? 'REVOKED' : 'FAILURE', error))
       }
-      app
-        .result(taskId)
+      result
         .get()
         .then((value) => report(answerOf(id, 'SUCCESS', value)), onError)
     },

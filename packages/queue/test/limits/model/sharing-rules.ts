@@ -74,9 +74,7 @@ export function* checkDebouncedStart(call: Call, peers: readonly Call[], at: num
   const later = peers.filter(({ madeTurn }) => madeTurn > call.madeTurn)
   if (call.isSuperseded && later.every(({ revocation }) => revocation === undefined))
     yield 'debounce: it is not the last call of its burst'
-  const newer = later.filter(
-    ({ madeTurn, answer, runs }) => madeTurn > call.filedTurn && runs.some((run) => run === answer?.run),
-  )
+  const newer = later.filter(({ answer, runs }) => runs.some((run) => run === answer?.run))
   if (newer.length > 0 && call.runs.length === 0 && call.doubts === 0)
     yield `debounce: old arguments run after those of ${ids(newer)}`
 }

@@ -1,4 +1,4 @@
-import type { Celeriac } from '@celeriac/queue'
+import type { AsyncResult, Celeriac } from '@celeriac/queue'
 import type { Start } from './reference-model.ts'
 import type { Abilities, Scenario } from './scenario.ts'
 
@@ -20,9 +20,9 @@ export interface Session {
   now(): number
   /** Lets the workers work for this long. */
   pass(ms: number): Promise<void>
-  call(call: object): Promise<unknown>
+  call(call: object, isUndeclared?: boolean): Promise<AsyncResult>
   /** Reports an `answer` when the call has ended. */
-  watch(id: string, taskId: string): void
+  watch(id: string, result: AsyncResult): void
   command(worker: string, order: object): void
   /** The number of calls that wait in lines. */
   countLimited(): Promise<number>
