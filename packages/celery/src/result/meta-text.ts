@@ -77,6 +77,7 @@ export function decodeMeta(text: string): TaskMeta {
     children: wire.children ?? [],
     date_done: wire.date_done ?? null,
     ...defined({ group_id, parent_id, name, args, kwargs, worker, retries, queue }),
+    ...(typeof wire['celeriac_call'] === 'string' && { celeriac_call: wire['celeriac_call'] }),
     ...(stampNames.length > 0 && {
       stamped_headers: stampNames,
       stamps: Object.fromEntries(stampNames.map((name) => [name, (wire[name] ?? null) as TaskValue])),

@@ -53,6 +53,8 @@ export interface TaskMeta {
   readonly parent_id?: string | null
   /** Present when the result or the error must not be shown to people. Celery ignores it. */
   readonly sensitive?: true
+  /** Tells which of the calls with this id has stored the state. Celery ignores it. */
+  readonly celeriac_call?: string
   /** The fields of the call are only there with `resultExtended`. */
   readonly name?: string
   readonly args?: TaskValue

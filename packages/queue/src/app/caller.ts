@@ -1,8 +1,8 @@
 import {
   checkedNode,
+  createSalt,
   innerNodes,
   nodeFromDict,
-  planApply,
   planNode,
   type CanvasPlan,
   type CanvasStep,
@@ -16,7 +16,10 @@ import { AppError, type Instant, type MarkedTransaction } from '@celeriac/core'
 import { activeTracer, newId, tracePublishing } from '@celeriac/runtime'
 import { Signature } from '../canvas/signature.ts'
 import type { ControlClient } from '../control/control-client.ts'
+import { hasChosenId, saltCanvas } from '../identity/salt-canvas.ts'
+import { deferToCommit } from '../identity/stamp-calls.ts'
 import { markTransaction, type Transaction } from '../outbox/transaction.ts'
+import { viewOfCall } from '../result/call-view.ts'
 import { madeHeader, replacesHeader } from '../revocation/call-time.ts'
 import { currentHandler } from '../worker/plain/current-task.ts'
 import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
@@ -35,6 +38,18 @@ export interface CallerDeps {
   readonly middleware: MiddlewareStack
   readonly access: ResultAccess
   readonly control: () => ControlClient
+}
+
+/** A call that is ready to be planned. Its salt is empty unless the program has chosen an id in it. */
+interface Prepared {
+  readonly call: Callable
+  readonly node: Node
+  readonly options: SignatureOptions
+  readonly salt: string
+}
+
+interface SaltedPlan extends Pick<CanvasPlan, 'steps' | 'result'> {
+  readonly salt: string
 }
 
 /** Takes a call through the middleware, and then into a transaction, to the running handler's worker, or to the broker. */
@@ -64,7 +79,7 @@ export class Caller {
     if (middleware.wrapsCalls || this.#ownContext() !== null || calls.some((call) => isReplacing(call, {})))
       return Promise.all(calls.map((call) => this.apply(call, {})))
     const publisher = await connections.publisher.get()
-    const plans = calls.map((call) => this.#plan(call, this.#withTime(call, {})))
+    const plans = calls.map((call) => this.#plan(this.#prepare(call, {})))
     await publisher.run(plans.flatMap(({ steps }) => steps))
     return plans.map((plan) => this.#resultOfPlan(plan))
   }
@@ -89,7 +104,7 @@ export class Caller {
     tx: MarkedTransaction | undefined,
   ): Promise<AnyResult> {
     if (tx !== undefined) return (await this.#sendOnCommit([call], options, tx))[0] as AnyResult
-    if (!isReplacing(call, options)) return this.#sendNow(call, this.#withTime(call, options))
+    if (!isReplacing(call, options)) return this.#sendNow(this.#prepare(call, options))
     const id = chosenId(call, options)
     if (id === null)
       throw new AppError(
@@ -98,19 +113,22 @@ export class Caller {
       )
     return this.#deps.connections.revocations.replace(
       id,
-      (at) => this.#sendNow(call, this.#withTime(call, options, at)),
+      (at) => this.#sendNow(this.#prepare(call, options, at)),
       (given) => this.#deps.control().broadcast('revoke', given),
     )
   }
 
-  /** Adds the time to a call whose id the program has chosen, so that earlier revocations of the id do not cover it. */
-  #withTime(call: Callable, options: SignatureOptions, at?: Instant): SignatureOptions {
-    if (chosenId(call, options) === null) return options
-    const made = (at ?? this.#deps.connections.revocations.now()).toFixed(4)
-    return { ...options, headers: { ...(options.headers ?? ownOptions(call).headers), [madeHeader]: made } }
+  /** The salt tells a call from the earlier ones with its id, and keeps their revocations from covering it. */
+  #prepare(call: Callable, options: SignatureOptions, replacesAt?: Instant): Prepared {
+    const node = call instanceof Signature ? checkedNode(call.node) : nodeFromDict(dictOf(call))
+    if (!hasChosenId(node, options)) return { call, node, options, salt: '' }
+    const salt = createSalt(replacesAt ?? this.#deps.connections.revocations.now(), replacesAt !== undefined)
+    const [dict, salted] = saltCanvas(dictOf(call), options, salt)
+    return { call: dict, node: nodeFromDict(dict), options: salted, salt }
   }
 
-  async #sendNow(call: Callable, options: SignatureOptions): Promise<AnyResult> {
+  async #sendNow(prepared: Prepared): Promise<AnyResult> {
+    const { call, options, salt } = prepared
     const context = this.#ownContext()
     // The worker knows the ids that follow from the task, and remembers its children.
     if (context !== null) {
@@ -118,10 +136,10 @@ export class Caller {
       const result = await context.apply(dict, options)
       const said = options.ignore_result ?? dict.options.ignore_result
       const isOne = result !== null && dict.subtask_type === null && this.#isIgnored(dict.task, said)
-      return this.#resultOf(result, isOne ? new Set([result[0][0]]) : undefined)
+      return this.#resultOf(result, salt, isOne ? new Set([result[0][0]]) : undefined)
     }
     const publisher = await this.#deps.connections.publisher.get()
-    const plan = this.#plan(call, options)
+    const plan = this.#plan(prepared)
     await publisher.run(plan.steps)
     return this.#resultOfPlan(plan)
   }
@@ -158,13 +176,13 @@ export class Caller {
     }
     // The reply queue must exist before the task can answer.
     if (backend.name === 'rpc') await startedBackend.get()
-    const plans = calls.map((call) => this.#plan(call, this.#withTime(call, options), current))
+    const plans = calls.map((call) => this.#plan(this.#prepare(call, options), current))
     const results = plans.map((plan) => this.#resultOfPlan(plan))
     const steps = plans.flatMap((plan) => plan.steps)
     const { messageOf } = await encoding.get()
     const messages = steps
       .filter((step) => step.kind === 'publish')
-      .map((step) => messageOf(step, clock.now()))
+      .map((step) => messageOf(deferToCommit(step, clock.now()), clock.now()))
     for (const step of steps)
       if (step.kind !== 'publish') await prepareChord(await startedBackend.get(), step)
     const write = async (): Promise<void> =>
@@ -183,11 +201,11 @@ export class Caller {
     return this.#deps.tasks.find(task.name) === task || task.name.startsWith('celery.') ? context : null
   }
 
-  #plan(call: Callable, options: SignatureOptions, current: CurrentTask | null = null): CanvasPlan {
+  #plan({ node, options, salt }: Prepared, current: CurrentTask | null = null): SaltedPlan {
     const { replyTo, needsChordMembers } = this.#deps.connections.backend
     const context = { newId, replyTo, needsChordMembers, current }
-    if (call instanceof Signature) return planNode(checkedNode(call.node), { options }, context)
-    return planApply(dictOf(call), { options }, context)
+    const { steps, result } = planNode(node, { options }, context)
+    return { steps, result, salt }
   }
 
   /** A call cannot undo what its task is declared with: the worker stores nothing then. */
@@ -197,12 +215,15 @@ export class Caller {
     return said === true || ignoreResult === true
   }
 
-  #resultOfPlan({ result, steps }: CanvasPlan): AnyResult {
-    return this.#resultOf(result, ignoredResults(steps, this.#isIgnored))
+  #resultOfPlan({ result, steps, salt }: SaltedPlan): AnyResult {
+    return this.#resultOf(result, salt, ignoredResults(steps, this.#isIgnored))
   }
 
-  #resultOf(tuple: ResultTuple | null, ignored?: ReadonlySet<string>): AnyResult {
-    if (tuple !== null) return resultOfTuple(tuple, this.#deps.access, ignored)
+  #resultOf(tuple: ResultTuple | null, salt: string, ignored?: ReadonlySet<string>): AnyResult {
+    const { access } = this.#deps
+    const own =
+      salt === '' ? access : { ...access, backend: async () => viewOfCall(await access.backend(), salt) }
+    if (tuple !== null) return resultOfTuple(tuple, own, ignored)
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }
 }

@@ -6,8 +6,8 @@ import {
   type PublishStep,
   type SignatureOptions,
 } from '@celeriac/celery'
-import type { Instant, OutgoingMessage } from '@celeriac/core'
-import { createSentStamper } from '../limits/call-note.ts'
+import type { Clock, Instant, OutgoingMessage } from '@celeriac/core'
+import { createStamper } from '../identity/stamp-calls.ts'
 import { hasLimits } from '../limits/task-limits.ts'
 import { outgoingCall, type UnsaidOfCall } from '../worker/plain/outgoing-call.ts'
 import type { CeleriacOptions, TaskQueue } from './app-options.ts'
@@ -22,6 +22,7 @@ export interface OutgoingMessagesOptions {
   readonly codec: MessageCodec
   readonly defaultQueue: string
   readonly origin: string
+  readonly clock: Clock
 }
 
 const hiddenArguments = { argsrepr: '(...)', kwargsrepr: '{...}' }
@@ -45,7 +46,7 @@ export function outgoingMessages(
     if (known === undefined) settled.set(task, (known = settle(step)))
     return known
   }
-  const stampSent = createSentStamper()
+  const stamp = createStamper(options.clock)
   const isSettled = app.routes === undefined
   const settle = ({ call, delivery }: PublishStep): Settled => {
     const declared = { ...app.taskDefaults, ...tasks.find(call.task)?.declared }
@@ -65,7 +66,7 @@ export function outgoingMessages(
   return (step, now) => {
     const task = isSettled && hasNone(step.delivery) ? tasks.find(step.call.task) : null
     const { delivery, unsaid, isLimited } = task === null ? settle(step) : settledOf(task, step)
-    const call = isLimited ? stampSent(step.call, now) : step.call
+    const call = { ...step.call, headers: stamp(step.call, now, isLimited) }
     return outgoingCall(
       { kind: 'publish', call: withLaterQueues(call, tasks), delivery },
       settings,

@@ -1,8 +1,8 @@
-import type { TaskCall } from '@celeriac/celery'
+import { readStamp, type TaskCall } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 import { z } from 'zod'
 
-/** A caller that knows a task to be limited writes the time of each call here, because calls can arrive late and out of order. */
+/** Release 0.4 writes and reads the time of a limited call here. Programs may set it too, so it takes precedence. */
 export const sentHeader = 'celeriac_debounce_sent'
 
 /** Holds a {@link CallNote} as JSON. */
@@ -55,22 +55,24 @@ export function readNote(call: TaskCall): CallNote {
   return { id, waits: 0, position: null, missed: null }
 }
 
-/** When the call was made or became due, by its caller's clock; null if the caller did not say. */
-export function readSentTime({ headers, eta }: TaskCall): number | null {
-  const text = headers[sentHeader]
-  const sentAt = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
-  if (!Number.isFinite(sentAt)) return null
-  return eta === null ? sentAt : Math.max(sentAt, Date.parse(eta))
+export interface CallTimes {
+  /** When the call was made, by its caller's clock; null if the caller did not say. */
+  readonly madeAt: number | null
+  /** When it was made or became due. */
+  readonly sentAt: number | null
+  /** Names the process whose clock gave the time, if that orders the call for certain among the others from there. */
+  readonly origin: string | null
 }
 
-/** Makes a function that adds the sent header. Calls of the same millisecond get increasing times. */
-export function createSentStamper(): <Call extends Pick<TaskCall, 'headers'>>(
-  call: Call,
-  now: Instant,
-) => Call {
-  let last = 0
-  return (call, now) => {
-    last = Math.max(now, last + 0.001)
-    return { ...call, headers: { ...call.headers, [sentHeader]: last.toFixed(4) } }
+export function readTimes(call: TaskCall): CallTimes {
+  const { time, isDeferred } = readStamp(call)
+  const text = call.headers[sentHeader]
+  const given = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
+  const madeAt = Number.isFinite(given) ? given : time
+  if (madeAt === null) return { madeAt, sentAt: null, origin: null }
+  return {
+    madeAt,
+    sentAt: call.eta === null ? madeAt : Math.max(madeAt, Date.parse(call.eta)),
+    origin: madeAt === time && !isDeferred && call.retries === 0 ? call.origin : null,
   }
 }

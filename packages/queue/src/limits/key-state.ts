@@ -3,7 +3,7 @@
  * one of them lead. Whether a call is answered is decided here, from the key's record, so a lost record or a race costs an
  * extra run and never a call. The key's lease keeps two runs apart.
  */
-import type { CallNote } from './call-note.ts'
+import type { CallNote, CallTimes } from './call-note.ts'
 import type { MergeLimit } from './task-limits.ts'
 
 /** Times are milliseconds by the store's clock. `order` is the caller's time if it is known, or else the arrival. */
@@ -38,6 +38,12 @@ interface Burst {
   readonly lastTaskId: string
 }
 
+/** The newest debounced call that has arrived from one process. */
+interface Newest extends Pick<Position, 'arrivedAt' | 'order'> {
+  readonly origin: string
+  readonly sentAt: number
+}
+
 /** Workers of 0.3 share this record, and keep the fields that they do not know. */
 export interface KeyState {
   /** Grows with every write, so that events within one tick of the store's clock keep their order. */
@@ -52,16 +58,16 @@ export interface KeyState {
   readonly startedOrder?: number
   /** The task id of the latest unique call that has started. */
   readonly startedId?: string
+  readonly newest?: readonly Newest[]
   readonly keepUntil?: number
 }
 
-export interface Visit {
+export interface Visit extends CallTimes {
   readonly note: CallNote
   readonly taskId: string
   readonly parentId: string | null
   /** Names a burst that this call opens. */
   readonly entryId: string
-  readonly sentAt: number | null
   readonly isRedelivered: boolean
   readonly isRetry: boolean
   /** The call holds the key's lease and is about to run. */
@@ -89,6 +95,8 @@ export const emptyState: KeyState = { writtenAt: 0, owner: null, last: null }
 
 const tickMs = 0.01
 const orderStepMs = 0.001
+/** A key remembers this many of its latest callers. A late call of any other gets a run of its own. */
+const mostOrigins = 16
 export const keptMs = 300_000
 /** Late calls can arrive out of order, so each waits this long for others. */
 const settleMs = 1_000
@@ -132,7 +140,17 @@ function findPosition({ kind }: MergeLimit, before: KeyState, visit: Visit, arri
   const order = visit.sentAt ?? arrivedAt
   const isUnordered = visit.sentAt === null && (kind === 'unique' || visit.isRedelivered)
   if (kind === 'unique') return { arrivedAt, order, isUnordered }
-  // A call that arrives after a run has started needs a run of its own, however early its caller says it was made.
+  const newer = before.newest?.find(({ origin, sentAt }) => origin === visit.origin && sentAt > order)
+  // An overtaken call goes before its caller's newer one, so that any run which answers that one answers both.
+  if (newer !== undefined) {
+    const wasMoved = newer.order > newer.sentAt
+    return {
+      arrivedAt: newer.arrivedAt,
+      order: wasMoved ? newer.order - orderStepMs / 2 : order,
+      isUnordered,
+    }
+  }
+  // Clocks differ, so any other call that arrives after a run has started needs a run of its own.
   const least = Math.max(before.startedOrder ?? 0, before.last?.order ?? 0) + orderStepMs
   // A redelivered call may be older than those that arrived meanwhile, so it must not supersede them on a guess.
   return { arrivedAt, order: isUnordered ? least : Math.max(order, least), isUnordered }
@@ -144,7 +162,9 @@ function answers(limit: MergeLimit, last: EndedRun, position: Position, visit: V
   if (visit.isRedelivered && last.id === visit.note.id && last.order === order) return true
   if (limit.kind === 'debounce') return !isUnordered && arrivedAt < last.startedAt && order <= last.order
   if (visit.note.isFollowUp === true) return arrivedAt < last.startedAt && taskIdOf(last) !== visit.parentId
-  if (arrivedAt < last.endedAt || (!isUnordered && order <= (last.coversSentAt ?? 0))) return true
+  // The order of a delayed call is its due time.
+  const madeAt = visit.isRetry ? order : (visit.madeAt ?? order)
+  if (arrivedAt < last.endedAt || (!isUnordered && madeAt <= (last.coversSentAt ?? 0))) return true
   if (!last.isSuccess) return false
   if (last.holdsSentAt === undefined) return arrivedAt < last.arrivedAt + limit.periodMs
   return (
@@ -211,7 +231,9 @@ function joinBurst(
   const changes = {
     ...(isLast && { open: { id, firstAt, lastAt: order, dueAt, lastTaskId: visit.taskId } }),
     // Calls that claim to be older than the last run keep their order of arrival.
-    ...(!isUnordered && order > (visit.sentAt ?? order) && { startedOrder: order }),
+    ...(!isUnordered &&
+      order > (visit.sentAt ?? order) && { startedOrder: Math.max(order, before.startedOrder ?? 0) }),
+    newest: noteNewest(before.newest ?? [], visit, position),
   }
   return {
     state: write(before, changes, now, dueAt),
@@ -219,6 +241,18 @@ function joinBurst(
     verdict: { kind: 'wait', waitMs: dueAt - now },
     closedTaskId: isLast && !joins && open !== undefined && open.dueAt <= now ? open.lastTaskId : undefined,
   }
+}
+
+function noteNewest(
+  known: readonly Newest[],
+  { origin, sentAt, madeAt }: Visit,
+  { arrivedAt, order }: Position,
+): readonly Newest[] {
+  // A delayed call arrives by another clock, so its caller may yet make calls before its due time.
+  if (origin === null || sentAt === null || sentAt !== madeAt) return known
+  if (known.some((each) => each.origin === origin && each.sentAt >= sentAt)) return known
+  const others = known.filter((each) => each.origin !== origin)
+  return [...others, { origin, sentAt, arrivedAt, order }].slice(-mostOrigins)
 }
 
 /**

@@ -1,8 +1,9 @@
 import { hash } from 'node:crypto'
 import { headersSentAgain, identityOf } from '@celeriac/broker'
+import { readStamp } from '@celeriac/celery'
 import type { CallPlace, LineClaim, ClaimEnd, Delivery } from '@celeriac/core'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { noteHeader, readSentTime, type CallNote } from './call-note.ts'
+import { noteHeader, type CallNote } from './call-note.ts'
 import { Lease, type LeaseDeps } from './lease.ts'
 
 /** All stored calls of a task id begin with this, so that a revocation finds them. */
@@ -10,7 +11,7 @@ export const entryPrefixOf = (taskId: string): string => hash('sha256', taskId, 
 
 /** A message that is delivered twice gets the same id. Another call with the same task id gets its own. */
 export function entryIdOf({ key, name, queue, call, deliveries }: PlainTask): string {
-  const head = Buffer.from(JSON.stringify([key, name, queue, call.eta, readSentTime(call)]))
+  const head = Buffer.from(JSON.stringify([key, name, queue, call.eta, readStamp(call).salt]))
   const digest = hash('sha256', Buffer.concat([head, deliveries[0].body]), 'base64url')
   return entryPrefixOf(call.id) + digest.slice(0, 12)
 }

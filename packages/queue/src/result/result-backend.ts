@@ -45,6 +45,8 @@ export interface RevocationScope {
 export interface RevocationStore {
   add(revocations: readonly Revocation[]): Promise<void>
   find(id: string): Promise<Revocation | null>
+  /** Deletes these revocations, except where a later one has taken the place of one. */
+  remove?(revocations: readonly Revocation[]): Promise<void>
   /** Lists every revocation that was stored when the listing began, at least once and in any order. */
   pages(): AsyncIterable<readonly Revocation[]>
 }

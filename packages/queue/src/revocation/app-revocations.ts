@@ -1,12 +1,15 @@
 import { isRedisUrl } from '@celeriac/broker'
 import type { TaskObject } from '@celeriac/celery'
-import { AppError, type Clock, type Instant } from '@celeriac/core'
+import { AppError, type Broker, type Clock, type Instant } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import type { CeleriacOptions } from '../app/app-options.ts'
 import { OnFirstUse } from '../app/on-first-use.ts'
 import { isPostgresUrl } from '../limits/limit-options.ts'
 import type { ResultBackend, RevocationScope, RevocationStore } from '../result/result-backend.ts'
 import { isSharedBackend, recordRevocations } from '../result/revocation-records.ts'
+import { sweepReplacements } from './sweep-replacements.ts'
+
+const sweepIntervalMs = 3_600_000
 
 /** The times of one process differ by this much, so that a call and a revocation in one millisecond keep their order. */
 const tickMs = 0.001
@@ -17,6 +20,7 @@ const notLasting =
 /** The parts of an application's connections that revocations use. */
 interface Connections {
   readonly options: CeleriacOptions
+  connectBroker(): Promise<Broker>
   readonly clock: Clock
   readonly logger: Logger
   readonly backend: ResultBackend
@@ -39,6 +43,8 @@ export class AppRevocations {
   readonly #own: OnFirstUse<ResultBackend> | null
   #earliest: Instant = 0
   #hasWarned = false
+  #nextSweepAt: Instant = 0
+  #sweeping: Promise<void> | undefined
 
   constructor(connections: Connections, create: (url: string) => ResultBackend) {
     this.#connections = connections
@@ -108,12 +114,28 @@ export class AppRevocations {
       // Workers that cannot tell the calls apart must not see the id as revoked.
       () => broadcast({ task_id: [], replaced: [id], revoked_at: at }),
     )
+    if (at >= this.#nextSweepAt) this.#sweeping = this.#sweep()
     return result
   }
 
   async stop(): Promise<void> {
+    await this.#sweeping
     const own = await this.#own?.take()?.catch(() => undefined)
     await own?.stop()
+  }
+
+  /** Never rejects. The broker does not know of the delayed calls in an outbox, so those applications keep everything. */
+  async #sweep(): Promise<void> {
+    const { options } = this.#connections
+    this.#nextSweepAt = this.now() + sweepIntervalMs
+    if (options.revocationExpires !== undefined || options.outbox !== undefined) return
+    try {
+      const store = await this.#openStore()
+      const broker = await this.#connections.connectBroker()
+      if (store !== undefined) await sweepReplacements(store, broker, options.prefix ?? '', this.now())
+    } catch (err) {
+      this.#logger.warn({ err }, 'old replacements were not deleted; a later replacement tries again')
+    }
   }
 
   #takeTime(at: Instant): Instant {

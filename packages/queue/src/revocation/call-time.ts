@@ -1,21 +1,26 @@
 /**
  * A revocation covers the calls that were made before it. That matters only where a program chooses an id and may use it
- * again, so only those calls carry their time. A call without one is covered by every revocation of its id, as in Celery.
+ * again, so only those calls have a time in their salt. Any other call is covered by every revocation of its id, as in Celery.
  */
+import { callHeader, parseStamp, readSaltTime } from '@celeriac/celery'
 import type { Instant } from '@celeriac/core'
 
-/** Holds the time of the call by its caller's clock, as text. A retry keeps it. */
+/** Release 0.4 writes and reads the time of the salt here. */
 export const madeHeader = 'celeriac_made'
 
 /** Marks a call that takes the place of the earlier calls with its id. */
 export const replacesHeader = 'celeriac_replaces'
 
 export interface HasHeaders {
+  /** A delivery has its task id among the headers instead. */
+  readonly id?: string
   readonly headers?: Readonly<Record<string, unknown>> | undefined
 }
 
 /** A call that does not say when it was made counts as older than any revocation. */
-export function madeAt({ headers }: HasHeaders): Instant {
+export function madeAt({ id, headers }: HasHeaders): Instant {
+  const salted = readSaltTime(parseStamp(headers?.[callHeader], id ?? headers?.['id']).salt)
+  if (salted !== null) return salted
   const text = headers?.[madeHeader]
   const at = typeof text === 'string' ? Number.parseFloat(text) : Number.NaN
   return Number.isFinite(at) ? at : Number.NEGATIVE_INFINITY

@@ -26,7 +26,7 @@ export function encodeResultRow({ meta, request }: Omit<StoredResult, 'replyTo'>
     status: meta.status,
     result: encode(meta.result),
     traceback: toStorableText(meta.traceback),
-    meta: encode({ children: meta.children }),
+    meta: encode({ children: meta.children, ...defined({ celeriac_call: meta.celeriac_call }) }),
     dateDone: meta.date_done,
     hasStarted: meta.status === 'STARTED',
     taskName: toStorableText(call?.task ?? meta.name),
@@ -43,7 +43,10 @@ export function encodeResultRow({ meta, request }: Omit<StoredResult, 'replyTo'>
 /** @throws AppError BROKER_CONTENT_REFUSED, BROKER_MESSAGE_MALFORMED */
 export function decodeResultRow(row: DjangoResultVersion): TaskMeta {
   const subject = `the result of task ${row.taskId}`
-  const meta = decodeColumn(row.meta, row.contentType, subject) as { readonly children?: TaskValue } | null
+  const meta = decodeColumn(row.meta, row.contentType, subject) as {
+    readonly children?: TaskValue
+    readonly celeriac_call?: TaskValue
+  } | null
   return {
     task_id: row.taskId,
     status: row.status,
@@ -53,6 +56,7 @@ export function decodeResultRow(row: DjangoResultVersion): TaskMeta {
     // Django sets the column at every write.
     date_done: readyStates.has(row.status) ? row.dateDone : null,
     ...defined({ name: row.taskName, worker: row.worker }),
+    ...(typeof meta?.celeriac_call === 'string' && { celeriac_call: meta.celeriac_call }),
   }
 }
 

@@ -153,6 +153,9 @@ export class MemoryBackend implements ResultBackend {
         if (keepMs !== null)
           for (const { id, at } of byId.values()) if (at + keepMs < this.#clock.now()) byId.delete(id)
       },
+      remove: async (spent) => {
+        for (const { id, at } of spent) if (byId.get(id)?.at === at) byId.delete(id)
+      },
       find: async (id) => byId.get(id) ?? null,
       async *pages() {
         yield [...byId.values()]

@@ -15,12 +15,15 @@ export function postgresRevocations(
   const keyPrefix = `revocation${hashOf(prefix)}`
   const keyOf = (id: string): string => keyPrefix + hashOf(id)
   const decode = ({ meta }: { readonly meta: string }): Revocation => JSON.parse(meta) as Revocation
+  const write = async (revocations: readonly Revocation[], expiresMs: number | null): Promise<void> => {
+    const byKey = new Map(revocations.map((each) => [keyOf(each.id), JSON.stringify(each)]))
+    const rows = [...byKey].map(([taskId, meta]) => ({ taskId, meta }))
+    await started().storeTaskRevocations?.({ rows, expiresMs })
+  }
   return {
-    async add(revocations) {
-      const byKey = new Map(revocations.map((each) => [keyOf(each.id), JSON.stringify(each)]))
-      const rows = [...byKey].map(([taskId, meta]) => ({ taskId, meta }))
-      await started().storeTaskRevocations?.({ rows, expiresMs: keepMs })
-    },
+    add: (revocations) => write(revocations, keepMs),
+    // The rows expire now, and are deleted with the expired results.
+    remove: (spent) => write(spent, 0),
     async find(id) {
       const [row] = await started().findTaskResults([keyOf(id)])
       return row === undefined ? null : decode(row)

@@ -21,6 +21,10 @@ export function redisRevocations(
         await call((client) => client.celeriacAddRevocations(key, keepMs ?? 0, fields))
       }
     },
+    async remove(spent) {
+      const fields = spent.flatMap(({ id, at, isReplaced }) => [(isReplaced ? 'p' : 'r') + id, String(at)])
+      await call((client) => client.celeriacRemoveRevocations(key, fields))
+    },
     async find(id) {
       const [revoked, replaced] = await call((client) => client.zmscore(key, `r${id}`, `p${id}`))
       const score = revoked ?? replaced ?? null

@@ -181,6 +181,15 @@ end
 return 1
 `
 
+/** KEYS: the sorted set of redis-revocations.ts. ARGV: member and time of each. */
+const removeRevocationsScript = `
+for index = 1, #ARGV, 2 do
+  local known = redis.call('ZSCORE', KEYS[1], ARGV[index])
+  if known and tonumber(known) <= tonumber(ARGV[index + 1]) then redis.call('ZREM', KEYS[1], ARGV[index]) end
+end
+return 1
+`
+
 /** The scripts under the names of their commands. */
 export const resultScripts = {
   celeriacStoreMeta: { lua: storeMetaScript, numberOfKeys: 1 },
@@ -189,6 +198,7 @@ export const resultScripts = {
   celeriacGrowChord: { lua: growChordScript, numberOfKeys: 6 },
   celeriacAddChordPart: { lua: addChordPartScript, numberOfKeys: 6 },
   celeriacEndChord: { lua: endChordScript, numberOfKeys: 6 },
+  celeriacRemoveRevocations: { lua: removeRevocationsScript, numberOfKeys: 1 },
   celeriacAddRevocations: { lua: addRevocationsScript, numberOfKeys: 1 },
 }
 
@@ -196,6 +206,7 @@ export type ResultClient = RedisClient<ResultCommands>
 
 export interface ResultCommands {
   celeriacAddRevocations(key: string, keepMs: number, fields: readonly string[]): Promise<number>
+  celeriacRemoveRevocations(key: string, fields: readonly string[]): Promise<number>
   celeriacStoreMeta(task: string, meta: string, ttlS: number, isEnd: 0 | 1): Promise<number>
   celeriacSaveGroup(group: string, text: string, ttlS: number): Promise<number>
   celeriacSetChordSize(...keysThenArgs: readonly (string | number)[]): Promise<number>

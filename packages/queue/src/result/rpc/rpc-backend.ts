@@ -11,6 +11,7 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import { newId, type Logger } from '@celeriac/runtime'
+import { copyMeta, displaces, needsCopy } from '../own-results.ts'
 import { type ChordProgress, type ResultBackend, type StoredResult, unsupported } from '../result-backend.ts'
 import { resultExpiresMs, type ResultRetention } from '../retention.ts'
 import { Watchers, type OnMeta } from '../watchers.ts'
@@ -151,7 +152,11 @@ export class RpcBackend implements ResultBackend {
       if (contentType !== undefined && contentType !== jsonType)
         throw new AppError('BROKER_MESSAGE_MALFORMED', 'a result is not JSON', { details: { contentType } })
       const meta = decodeMeta(new TextDecoder().decode(body))
-      if (this.#arrived.put(meta, body.byteLength)) this.#watchers.tell(meta)
+      // A worker cannot see what has arrived here, so the copies of calls that share an id are made on arrival.
+      const known = this.#arrived.get(meta.task_id) ?? undefined
+      if (displaces(meta, known)) this.#arrived.delete(meta.task_id)
+      for (const each of needsCopy(meta, known) ? [meta, copyMeta(meta)] : [meta])
+        if (this.#arrived.put(each, body.byteLength)) this.#watchers.tell(each)
     } catch (error) {
       this.#options.logger?.warn({ err: messageOf(error) }, 'a message in the reply queue is not a result')
     }

@@ -1,3 +1,4 @@
+import { storeWithCopies } from '../../result/own-results.ts'
 import type { ResultBackend, StoredResult } from '../../result/result-backend.ts'
 import { Abandoned, type Patience } from '../delivery/patience.ts'
 
@@ -39,7 +40,12 @@ export class ResultWriter {
 
   async #write(batch: readonly Entry[]): Promise<void> {
     try {
-      await this.#patience.call(() => this.#backend.store(batch.map(({ result }) => result)))
+      await this.#patience.call(() =>
+        storeWithCopies(
+          this.#backend,
+          batch.map(({ result }) => result),
+        ),
+      )
       for (const { resolve } of batch) resolve()
     } catch (error) {
       // One that cannot be written must not take the others along.

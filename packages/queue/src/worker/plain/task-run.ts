@@ -3,6 +3,7 @@ import {
   exceptionRepr,
   planApply,
   pythonRepr,
+  readStamp,
   toTaskError,
   type ResultTuple,
   type SignatureDict,
@@ -14,8 +15,9 @@ import { maskedValue, messageOf, traceFields } from '@celeriac/core'
 import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
 import { hidePrivateOutcome, isSensitiveCall } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
+import { saltCanvas, saltChild } from '../../identity/salt-canvas.ts'
+import { findOwnEnd, writeResultStamp } from '../../result/own-results.ts'
 import { isSharedBackend } from '../../result/revocation-records.ts'
-import { madeAt, replacesHeader } from '../../revocation/call-time.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { TaskEvents } from '../node/task-events.ts'
 import type { JobEnd, JobHost, TaskPool } from '../pool/task-pool.ts'
@@ -195,20 +197,13 @@ export class TaskRun implements JobHost {
   /** Does what is left to do when the end of the task is stored already. Resolves with null when the task has to run. */
   async repeatStoredEnd(): Promise<'ack' | 'requeue' | null> {
     const { app, writer, history } = this.#deps
-    // The call that it has replaced may have been running, and stored its end under the same id.
-    if (!isSharedBackend(app.backend) || replacesHeader in this.#received.call.headers) return null
-    const { id } = this.#received
+    if (!isSharedBackend(app.backend)) return null
     const steps = this.#steps()
     try {
-      const meta = (await writer.find([id])).get(id)
+      const meta = await findOwnEnd(writer, this.#received.call)
       const left = meta === undefined ? null : stepsLeft(meta, this.#received, steps)
-      // An end from before this call was made is that of an earlier call with its id.
-      if (
-        meta === undefined ||
-        left === null ||
-        Date.parse(meta.date_done ?? '') + 1 < madeAt(this.#received.call)
-      )
-        return null
+      if (meta === undefined || left === null) return null
+      this.logger.info({ state: meta.status }, 'a redelivered call has already ended; it is not run again')
       const marked = hidePrivateOutcome(
         { outcome: 'succeeded', steps: left },
         meta.result,
@@ -247,6 +242,7 @@ export class TaskRun implements JobHost {
         date_done: null,
         group_id: call.group,
         parent_id: call.parentId,
+        celeriac_call: writeResultStamp(call),
         ...(this.#isSensitive && { sensitive: true }),
       },
     })
@@ -254,13 +250,15 @@ export class TaskRun implements JobHost {
 
   apply(signature: SignatureDict, options: SignatureOptions): Promise<ResultTuple | null> {
     const steps = this.#steps()
-    const plan = planApply(signature, { options }, steps.handlerContext)
+    const [dict, salted] = saltChild(this.#received.call, signature, options)
+    const plan = planApply(dict, { options: salted }, steps.handlerContext)
     return this.#traced(() => steps.carryOut(plan, this.#received.children))
   }
 
   addToChord(signature: SignatureDict): Promise<ResultTuple | null> {
     const steps = this.#steps()
-    const plan = addToChord(endedTask(this.#received, steps), signature, steps.handlerContext)
+    const [member] = saltCanvas(signature, {}, readStamp(this.#received.call).salt)
+    const plan = addToChord(endedTask(this.#received, steps), member, steps.handlerContext)
     return this.#traced(() => steps.carryOut(plan, this.#received.children))
   }
 

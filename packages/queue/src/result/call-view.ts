@@ -1,0 +1,109 @@
+import { doubtMark, isReplacingSalt, readSaltTime, readyStates, type TaskMeta } from '@celeriac/celery'
+import { isAppError } from '@celeriac/core'
+import { copyIdOf, saltOfMeta } from './own-results.ts'
+import type { ResultBackend } from './result-backend.ts'
+import type { OnMeta, OnUnreadable } from './watchers.ts'
+
+const lookAgainMs = 1_000
+
+/** Shows a backend as the handles of one call see it: without the states of other calls that have the same ids. */
+export function viewOfCall(backend: ResultBackend, salt: string): ResultBackend {
+  const view = new CallView(backend, salt)
+  return new Proxy(backend, {
+    get(_, name): unknown {
+      const owner = name in view ? view : backend
+      const member: unknown = Reflect.get(owner, name)
+      return typeof member === 'function' ? member.bind(owner) : member
+    },
+  })
+}
+
+class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
+  readonly #backend: ResultBackend
+  readonly #salt: string
+
+  constructor(backend: ResultBackend, salt: string) {
+    this.#backend = backend
+    this.#salt = salt
+  }
+
+  async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
+    const stored = await this.#backend.find(this.#withCopies(taskIds))
+    const found = new Map<string, TaskMeta>()
+    for (const id of taskIds) {
+      const meta = this.#choose(stored.get(id), stored.get(copyIdOf(id, this.#salt)))
+      if (meta !== undefined) found.set(id, { ...meta, task_id: id })
+    }
+    return found
+  }
+
+  async watch(taskIds: readonly string[], onMeta: OnMeta, onUnreadable?: OnUnreadable): Promise<() => void> {
+    const removals = new Map<string, () => void>()
+    const onState = (meta: TaskMeta): void => {
+      if (saltOfMeta(meta) === this.#salt) onMeta(meta)
+      else if (readyStates.has(meta.status))
+        removals.set(meta.task_id, this.#watchCopy(meta.task_id, onMeta, onUnreadable))
+    }
+    const removeCopies = (): void => removals.forEach((remove) => remove())
+    try {
+      const unwatch = await this.#backend.watch(taskIds, onState, onUnreadable)
+      return () => {
+        unwatch()
+        removeCopies()
+      }
+    } catch (error) {
+      removeCopies()
+      throw error
+    }
+  }
+
+  forget(taskIds: readonly string[]): Promise<void> {
+    return this.#backend.forget(this.#withCopies(taskIds))
+  }
+
+  /** The end of another call has ended the watch of the id. The id is still polled, because a replacement ends there. */
+  #watchCopy(id: string, onMeta: OnMeta, onUnreadable?: OnUnreadable): () => void {
+    let isOver = false
+    let unwatch: (() => void) | undefined
+    let cancelLook: (() => void) | undefined
+    const end = (): void => {
+      isOver = true
+      unwatch?.()
+      cancelLook?.()
+    }
+    const tell = (meta: TaskMeta | undefined): void => {
+      if (isOver || meta === undefined) return
+      if (readyStates.has(meta.status)) end()
+      onMeta({ ...meta, task_id: id })
+    }
+    const look = async (): Promise<void> => {
+      try {
+        tell((await this.find([id])).get(id))
+        if (!isOver) unwatch ??= await this.#backend.watch([copyIdOf(id, this.#salt)], tell, onUnreadable)
+      } catch (error) {
+        if (!isAppError(error) || !error.retryable) onUnreadable?.(error)
+      }
+      if (isOver) return end()
+      // The timer must not keep a program alive whose application has stopped.
+      const timer = setTimeout(() => void look(), lookAgainMs).unref()
+      cancelLook = () => clearTimeout(timer)
+    }
+    void look()
+    return end
+  }
+
+  #withCopies(taskIds: readonly string[]): readonly string[] {
+    return taskIds.flatMap((id) => [id, copyIdOf(id, this.#salt)])
+  }
+
+  #choose(underId: TaskMeta | undefined, copy: TaskMeta | undefined): TaskMeta | undefined {
+    if (underId === undefined) return copy
+    const salt = saltOfMeta(underId)
+    // A state that cannot be attributed may be this call's, and no other would follow it.
+    if (salt === null || salt.startsWith(doubtMark)) return copy ?? underId
+    if (salt === this.#salt && readyStates.has(underId.status)) return underId
+    const isReplacement = isReplacingSalt(salt) && (readSaltTime(salt) ?? 0) > (readSaltTime(this.#salt) ?? 0)
+    if (copy !== undefined && readyStates.has(copy.status)) return copy
+    return salt === this.#salt || isReplacement ? underId : copy
+  }
+}
