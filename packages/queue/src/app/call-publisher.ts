@@ -1,5 +1,5 @@
 import { passingRefusalOf, refusalOf } from '@celeriac/broker'
-import type { CanvasStep, PublishStep } from '@celeriac/celery'
+import { readStamp, type CanvasStep, type PublishStep } from '@celeriac/celery'
 import {
   AppError,
   backoffMs,
@@ -73,7 +73,9 @@ export class CallPublisher {
     let prove = (): void => {}
     let isProven = false
     const proof = new Promise<void>((resolve) => (prove = resolve))
-    const unwatch = await this.#options.backend.watch([step.call.id], () => {
+    const unwatch = await this.#options.backend.watch([step.call.id], (meta) => {
+      // The state of another call with this id proves nothing.
+      if (meta.celeriac_call?.includes(readStamp(step.call).salt) === false) return
       isProven = true
       prove()
     })

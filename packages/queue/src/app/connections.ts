@@ -149,6 +149,7 @@ export class Connections {
       codec,
       defaultQueue: this.defaultQueue,
       origin: `gen${process.pid}@${hostname()}`,
+      clock: this.clock,
     })
     return { codec, messageOf }
   }

@@ -1,6 +1,6 @@
 import type { CallPlace } from '@celeriac/core'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { readSentTime, type CallNote } from './call-note.ts'
+import { readTimes, type CallNote } from './call-note.ts'
 import type { Visit } from './key-state.ts'
 import { entryIdOf, type StoredCall } from './stored-call.ts'
 import type { CallLimits } from './task-limits.ts'
@@ -58,13 +58,15 @@ export class LimitedCall {
   describeVisit(isStarting: boolean): Visit {
     const { note, task, entryId } = this
     const { id: taskId, parentId, retries } = task.call
-    const sentAt = readSentTime(task.call) ?? note.seenAt ?? null
+    const { madeAt, sentAt, origin } = readTimes(task.call)
     return {
       note,
       taskId,
       parentId,
       entryId,
-      sentAt,
+      madeAt,
+      sentAt: sentAt ?? note.seenAt ?? null,
+      origin,
       isRedelivered: task.returns > 0,
       isRetry: retries > 0,
       isStarting,

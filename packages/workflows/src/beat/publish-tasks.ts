@@ -1,5 +1,5 @@
 import { declareMissingQueues } from '@celeriac/broker'
-import { encodeTaskCall, newCall, type MessageCodec } from '@celeriac/celery'
+import { callHeader, encodeTaskCall, newCall, writeIdentity, type MessageCodec } from '@celeriac/celery'
 import {
   decodeExact,
   isAppError,
@@ -104,6 +104,8 @@ function messageOf(
     expires: expires === null ? null : expires.toISOString().replace('Z', '+00:00'),
     timelimit: [task.timeLimitS, task.softTimeLimitS] as const,
     origin: name,
+    // The time is that of the transaction which fired the schedule.
+    headers: { [callHeader]: writeIdentity(createdAt, '', id, true) },
     ignoreResult: task.ignoreResult,
     priority: task.priority,
   }

@@ -1,9 +1,7 @@
-import type { TaskCall } from '@celeriac/celery'
+import { readStamp, type TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
-import { madeAt, replacesHeader } from '../../revocation/call-time.ts'
 import { Reservations } from '../delivery/reservations.ts'
-import type { RevokedIds } from '../node/revoked-ids.ts'
 import { attemptOf, PlainTask } from './plain-task.ts'
 import type { RegisteredTask } from './registered-task.ts'
 
@@ -11,15 +9,12 @@ const rememberedEnds = 1_024
 
 /** Enough to tell two calls with one id apart, without keeping their bodies in memory. */
 interface EndedCall {
-  readonly task: string
   readonly queue: string
-  readonly madeAt: number
-  readonly eta: string | null
-  readonly argsrepr: string | null | undefined
-  readonly kwargsrepr: string | null | undefined
+  readonly salt: string
 }
 
 const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boolean =>
+  readStamp(held.call).salt === readStamp(call).salt &&
   held.name === call.task &&
   held.queue === delivery.queue &&
   held.call.eta === call.eta &&
@@ -36,30 +31,22 @@ function canSettle(held: PlainTask, delivery: Delivery): boolean {
 }
 
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
-  ended?.task === call.task &&
-  ended.queue === queue &&
-  ended.madeAt === madeAt(call) &&
-  ended.eta === call.eta &&
-  ended.argsrepr === call.argsrepr &&
-  ended.kwargsrepr === call.kwargsrepr
+  ended?.queue === queue && ended.salt === readStamp(call).salt
 
 /** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
 export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   readonly #worker: string
-  readonly #revoked: RevokedIds | undefined
 
-  constructor(worker: string, revoked?: RevokedIds) {
+  constructor(worker: string) {
     super(rememberedEnds)
     this.#worker = worker
-    this.#revoked = revoked
   }
 
   /** Tells whether the delivery repeats a task that is here or has ended here. If so, it is taken care of. */
   isRepeated(delivery: Delivery, call: TaskCall, key = attemptOf(delivery, call)): boolean {
     const held = this.findMatching(
       key,
-      (each) =>
-        isSameMessage(each, delivery, call) && canSettle(each, delivery) && !this.#succeeds(each, call),
+      (each) => isSameMessage(each, delivery, call) && canSettle(each, delivery),
     )
     // A task that is acknowledged before it runs is not protected by its message, so another message is another call.
     if (held !== undefined && (delivery.redelivered || held.task.options.acksLate !== false)) {
@@ -77,15 +64,7 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
     return this.add(new PlainTask(call, task, delivery, this.#worker, key))
   }
 
-  /** A call that follows a revocation or replacement of its id must not share the fate of the earlier call. */
-  #succeeds(held: PlainTask, call: TaskCall): boolean {
-    if (madeAt(held.call) === madeAt(call)) return false
-    const isReplacing = replacesHeader in call.headers || replacesHeader in held.call.headers
-    return isReplacing || this.#revoked?.has(call.id) === true
-  }
-
   remember({ key, queue, call }: PlainTask): void {
-    const { task, eta, argsrepr, kwargsrepr } = call
-    this.ends.set(key, { task, queue, madeAt: madeAt(call), eta, argsrepr, kwargsrepr })
+    this.ends.set(key, { queue, salt: readStamp(call).salt })
   }
 }

@@ -1,5 +1,13 @@
-import { afterFailure, decodeTaskCall, newCall, WorkerLostError, type TaskCall } from '@celeriac/celery'
+import {
+  afterFailure,
+  callHeader,
+  decodeTaskCall,
+  newCall,
+  WorkerLostError,
+  type TaskCall,
+} from '@celeriac/celery'
 import type { AppError, Delivery } from '@celeriac/core'
+import { stampReceived } from '../../identity/stamp-calls.ts'
 import { failureOf } from './handler-outcome.ts'
 import { StepRunner, type StepDeps } from './step-runner.ts'
 
@@ -9,7 +17,7 @@ export async function failParked(delivery: Delivery, error: AppError, deps: Step
     const isPoison = error.code === 'TASK_WORKER_LOST'
     const call = isPoison ? decodeTaskCall(delivery, deps.app.codec) : callOfHeaders(delivery, error)
     if (call === null) return
-    const steps = new StepRunner(deps, call, delivery.queue)
+    const steps = new StepRunner(deps, stampReceived(call, delivery.body), delivery.queue)
     const storesResult = !call.ignoreResult && deps.tasks.find(call.task)?.options.ignoreResult !== true
     const ended = { call, children: [], storesResult, priority: null }
     const cause = isPoison ? new WorkerLostError(['the call was delivered too often, and is parked']) : error
@@ -33,6 +41,7 @@ function callOfHeaders({ headers = {}, replyTo }: Delivery, error: AppError): Ta
     return null
   return {
     ...newCall(id, task, [], {}),
+    headers: { [callHeader]: headers[callHeader] ?? null },
     replyTo: replyTo || null,
     ignoreResult: headers['ignore_result'] === true,
   }

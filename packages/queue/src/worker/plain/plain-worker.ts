@@ -4,6 +4,7 @@ import { AppError, type Delivery, type JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
+import { stampReceived } from '../../identity/stamp-calls.ts'
 import { Limiter } from '../../limits/limiter.ts'
 import type { TaskLimitMetrics } from '../../limits/metrics.ts'
 import { StoredCall } from '../../limits/stored-call.ts'
@@ -51,7 +52,7 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
  *   or answered when the task has ended here or the result backend knows its end.
  */
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
-  readonly held = new HeldTasks(this.options.worker, this.options.revoked)
+  readonly held = new HeldTasks(this.options.worker)
   readonly revocations = new StoredRevocations(this.options)
   readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
   readonly rates = new RateLimits()
@@ -183,7 +184,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   }
 
   protected read(delivery: Delivery): TaskCall {
-    return decodeTaskCall(delivery, this.options.app.codec)
+    return stampReceived(decodeTaskCall(delivery, this.options.app.codec), delivery.body)
   }
 
   protected async onMalformed(delivery: Delivery, error: AppError): Promise<void> {

@@ -5,6 +5,7 @@ import {
   afterSuccess,
   exceptionOf,
   NotRegistered,
+  readStamp,
   replaceTask,
   TaskRevokedError,
   TimeLimitExceeded,
@@ -15,7 +16,7 @@ import {
   type TaskMeta,
 } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
-import { madeHeader } from '../../revocation/call-time.ts'
+import { keepStamp, saltCanvas } from '../../identity/salt-canvas.ts'
 import type { Acknowledgement } from '../delivery/received-task.ts'
 import { mostLostProcesses, mostRejections } from '../delivery/redelivery.ts'
 import type { JobEnd } from '../pool/task-pool.ts'
@@ -53,12 +54,16 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
     case 'retry': {
       const { failure } = end
       const retry = { ...end, cameFrom: { exchange: '', routingKey: task.queue } }
-      return { outcome: 'retried', steps: afterRetry(ended, retry, failure, context), failure }
+      return {
+        outcome: 'retried',
+        steps: keepStamp(afterRetry(ended, retry, failure, context), task.call),
+        failure,
+      }
     }
     case 'replaced':
       return {
         outcome: 'replaced',
-        steps: withTimeOf(task, replaceTask(ended, end.signature, context).steps),
+        steps: replaceTask(ended, saltCanvas(end.signature, {}, readStamp(task.call).salt)[0], context).steps,
       }
     case 'ignored':
       return { outcome: 'ignored', steps: [] }
@@ -109,17 +114,6 @@ export const stepsOfReplaced = (task: PlainTask, planner: Planner): readonly Can
   revoked('revoked', endedTask(task, planner), planner).steps.filter(
     (step) => step.kind !== 'store' || step.taskId !== task.id,
   )
-
-/** The task that takes over a call's id takes over its time too, or an older revocation of the id would cover it. */
-function withTimeOf({ id, call }: PlainTask, steps: readonly CanvasStep[]): readonly CanvasStep[] {
-  const made = call.headers[madeHeader]
-  if (made === undefined) return steps
-  return steps.map((step) =>
-    step.kind === 'publish' && step.call.id === id
-      ? { ...step, call: { ...step.call, headers: { ...step.call.headers, [madeHeader]: made } } }
-      : step,
-  )
-}
 
 export function endedTask({ call, children, storesResult }: PlainTask, { context }: Planner): EndedTask {
   return { call, children, storesResult, priority: context.current.priority }

@@ -3,6 +3,7 @@ import {
   completeChord,
   failChord,
   planApply,
+  readStamp,
   wordsOf,
   type CanvasPlan,
   type CanvasStep,
@@ -18,6 +19,8 @@ import {
 import { AppError, isAppError, type OutgoingMessage } from '@celeriac/core'
 import { activeTracer, errorTypeOf, tracePublishing } from '@celeriac/runtime'
 import type { Destinations } from '../../destinations.ts'
+import { inheritSalt } from '../../identity/salt-canvas.ts'
+import { writeResultStamp } from '../../result/own-results.ts'
 import type { StoredResult } from '../../result/result-backend.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { DeliveryReport } from '../delivery/result-publisher.ts'
@@ -69,7 +72,8 @@ export class StepRunner {
     this.#queue = queue
     const { id, rootId, parentId } = call
     const priority = deps.app.inheritPriority === true && !isBuiltIn ? call.priority : null
-    const newId = derivedIds(isBuiltIn ? `${keyOf(call)}/built-in` : keyOf(call))
+    const attempt = keyOf(call) + readStamp(call).salt
+    const newId = derivedIds(isBuiltIn ? `${attempt}/built-in` : attempt)
     const { replyTo, needsChordMembers } = deps.app.backend
     this.context = { newId, replyTo, needsChordMembers, current: { id, rootId, parentId, priority } }
   }
@@ -164,7 +168,7 @@ export class StepRunner {
 
   async #publish(steps: readonly PublishStep[]): Promise<void> {
     const { app, clock, logger } = this.#deps
-    const messages = steps.map((step) => app.messageOf(step, clock.now()))
+    const messages = steps.map((step) => app.messageOf(inheritSalt(step, this.#call), clock.now()))
     const deliver = (): Promise<DeliveryReport[]> =>
       Promise.all(messages.map((message) => this.#deliver(message)))
     const tracer = activeTracer()
@@ -204,6 +208,7 @@ export class StepRunner {
         date_done: new Date(clock.now()).toISOString().replace('Z', '+00:00'),
         group_id: step.groupId,
         parent_id: step.parentId,
+        celeriac_call: writeResultStamp(this.#call),
         ...(step.isSensitive && { sensitive: true }),
         ...(isExtended ? extended(this.#call, worker, this.#queue) : {}),
       },
