@@ -29,6 +29,7 @@ import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { LeaseThread } from './lease-thread.ts'
 import { peekHeaders } from './peek-headers.ts'
+import { longestDelayScript } from './longest-delay.ts'
 import { deleteQueueScript, depthsScript, purgeScript, scanDelayedScript } from './queue-scripts.ts'
 import { RedisConsumers } from './redis-consumers.ts'
 import { RedisDeclarations } from './redis-declarations.ts'
@@ -210,6 +211,10 @@ class RedisBroker implements Broker {
 
   async peekHeaders(queue: string): ReturnType<typeof peekHeaders> {
     return peekHeaders(this.#openLink(), queue)
+  }
+
+  async findLongestDelayMs(): Promise<number> {
+    return this.#openLink().run<number>(longestDelayScript, [])
   }
 
   async endDelay(queue: string, correlationId: string): Promise<void> {
