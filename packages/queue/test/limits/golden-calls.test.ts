@@ -1,6 +1,9 @@
 /** These texts outlast a deploy in limit stores and brokers, so every later release must read them. Never edit one. */
+import { identifyCall, readTask } from '@celeriac/celery'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
+import { stampReceived } from '../../src/identity/stamp-calls.ts'
+import { copyIdOf } from '../../src/result/own-results.ts'
 import { limitedApp } from './limited-app.ts'
 
 const madeAt = 1_700_000_000_000
@@ -75,4 +78,39 @@ test.each([
   expect(await limitStore.countCalls('celery')).toBe(expected.length)
   await release()
   expect(ran).toEqual(expected)
+})
+
+const salt = 'q83vEjRWeJCr@1700000000000.0010'
+
+test.each([
+  ['1700000000000.0000 - my album', 'my album', madeAt],
+  ['1700000000000.0000+ - my album', 'my album', madeAt],
+  [`1700000000000.0000 ${salt}! my album`, `my album/${salt}!`, madeAt],
+  [`- ${salt}`, `my album/${salt}`, null],
+  ['1700000000000.5', 'my album', madeAt + 0.5],
+  [`1700000000000.0000 ${salt} another id`, 'my album', null],
+  ['yesterday', 'my album', null],
+])('the stamp "%s" is read', (stamp, token, time) => {
+  expect(identifyCall({ id: 'my album', headers: { celeriac_call: stamp } })).toEqual({ token, time })
+})
+
+test('a message without a stamp keeps its token, and the copy of a result its key', () => {
+  const body = Buffer.from(message.body, 'base64')
+  const call = stampReceived(readTask(message, JSON.parse(body.toString())), body)
+  expect([identifyCall(call).token, copyIdOf('album', salt)]).toMatchInlineSnapshot(`
+    [
+      "album/29Qfngvt9d4SG_gE@1700000000000.0010!",
+      "call.BxtOlh-fwJC0JHJy",
+    ]
+  `)
+})
+
+test('a call still has the headers that workers of 0.4 read', async () => {
+  const { app, clock, startWorker, pass } = await limitedApp()
+  const task = app.task('t', z.tuple([]), (_, { request }) => request.headers, { concurrency: { max: 1 } })
+  const time = clock.now().toFixed(4)
+  const result = await task.applyAsync({ taskId: 'album' })
+  await startWorker()
+  await pass(1_000)
+  expect(await result.get()).toMatchObject({ celeriac_made: time, celeriac_debounce_sent: time })
 })

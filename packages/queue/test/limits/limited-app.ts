@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises'
 import { buildTopology, createMemoryBroker, createMemoryServer } from '@celeriac/broker'
+import { encodeTaskCall, newCall } from '@celeriac/celery'
 import { AppError, type TaskLimitStore } from '@celeriac/core'
 import { createLogger, createMetrics, sleep } from '@celeriac/runtime'
 import {
@@ -82,7 +83,20 @@ export async function limitedApp(options: Partial<CeleriacOptions> = {}) {
     }
   }
   const work = (ms: number): Promise<void> => sleep(ms, clock)
-  return { app, createApp, clock, limitStore, store, logs, connect, startWorker, pass, work }
+  /** Sends a call as Python does. */
+  const sendUnstamped = async (
+    task: string,
+    args: unknown[],
+    { id = crypto.randomUUID(), ...fields } = {},
+  ) => {
+    const route = { exchange: '', routingKey: 'celery', serializer: 'json', compression: null }
+    const { codec } = await app.forWorker()
+    await (
+      await connect()
+    ).publish([encodeTaskCall({ ...newCall(id, task, args, {}), ...fields }, route, codec, 0)])
+    return app.result(id)
+  }
+  return { app, createApp, sendUnstamped, clock, limitStore, store, logs, connect, startWorker, pass, work }
 }
 
 /** Counts how many runs of each key overlap. */

@@ -16,10 +16,9 @@ test.for([
 ] as const)(
   '%s: a call is answered if the broker repeats it while it is being claimed',
   async ([, limits], { onTestFinished }) => {
-    const { app, createApp, pass, work, startWorker } = await limitedApp()
+    const { app, sendUnstamped, pass, work, startWorker } = await limitedApp()
     app.task('job', z.tuple([]), () => work(1_000).then(() => 'done'), limits)
-    const caller = await createApp()
-    const send = (taskId: string) => caller.sendTask('job', [], {}, { taskId })
+    const send = (id: string) => sendUnstamped('job', [], { id })
     let isRepeated = false
     const exchange = Reflect.get(MemoryLimitStore.prototype, 'exchangeCalls')
     const spy = vi

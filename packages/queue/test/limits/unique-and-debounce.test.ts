@@ -61,6 +61,19 @@ describe('a unique task', () => {
     expect([await again.get(), ran]).toEqual([3, [-1, 3]])
   })
 
+  it('answers the delayed calls that were made before its run ended', async () => {
+    const { ran, call, pass } = await setUp({ unique: { key, for: 0 } })
+    const results = []
+    for (const n of [1, 2, 3]) results.push(await call(n, { countdown: 3 * n }))
+    await pass(6_000)
+    results.push(await call(4, { countdown: 6 }))
+    await pass(9_000)
+    expect([await valuesOf(results), ran]).toEqual([
+      [1, 1, 1, 4],
+      [1, 4],
+    ])
+  })
+
   it('handles many keys at once', async () => {
     const { app, task, ran, pass, startWorker } = await setUp(unique)
     await startWorker(50)
@@ -229,13 +242,13 @@ describe('a debounced task', () => {
   })
 
   it('does not let a redelivered call without a time supersede the last one', async () => {
-    const { createApp, connect, ran, pass, startWorker, workers } = await setUp(debounce)
+    const { sendUnstamped, connect, ran, pass, startWorker, workers } = await setUp(debounce)
     await Promise.all(workers.map(({ worker }) => worker.stop()))
-    const [stranger, doomed] = [await createApp(), await connect()]
+    const doomed = await connect()
     await doomed.consume({ queue: 'celery', prefetch: 1, onDelivery: () => {} })
-    const older = await stranger.sendTask('job', ['key', 1])
+    const older = await sendUnstamped('job', ['key', 1])
     await startWorker()
-    const last = await stranger.sendTask('job', ['key', 2])
+    const last = await sendUnstamped('job', ['key', 2])
     await pass(500)
     await doomed.stop()
     await pass(20_000, 500)
@@ -243,6 +256,38 @@ describe('a debounced task', () => {
       [1, 2],
       [2, 1],
     ])
+  })
+
+  it.each([
+    ['before', 500],
+    ['during', 3_000],
+    ['after', 10_000],
+  ])("answers an undeclared call that arrives %s the run of its caller's next call", async (_, lateMs) => {
+    const { createApp, connect, ran, pass, startWorker, workers } = await setUp(debounce)
+    await Promise.all(workers.map(({ worker }) => worker.stop()))
+    const [stranger, frozen] = [await createApp(), await connect()]
+    await frozen.consume({ queue: 'celery', prefetch: 1, onDelivery: () => {} })
+    const older = await stranger.sendTask('job', ['key', 1])
+    await startWorker()
+    const last = await stranger.sendTask('job', ['key', 2])
+    await pass(lateMs)
+    await frozen.stop()
+    await pass(20_000, 500)
+    expect([await valuesOf([older, last]), ran]).toEqual([[2, 2], [2]])
+  })
+
+  it.each([
+    ['the same process', 'web1', '', [2]],
+    ['another process', 'web2', '', [2, 1]],
+    ['a transaction', 'web1', '+', [2, 1]],
+  ])('runs an older call from %s only if its order is in doubt', async (_, origin, mark, runs) => {
+    const { sendUnstamped, clock, ran, pass } = await setUp(debounce)
+    const now = clock.now()
+    await sendUnstamped('job', ['key', 2], { origin: 'web1', headers: { celeriac_call: `${now}` } })
+    await pass(5_000)
+    await sendUnstamped('job', ['key', 1], { origin, headers: { celeriac_call: `${now - 1}${mark}` } })
+    await pass(5_000)
+    expect(ran).toEqual(runs)
   })
 
   it('runs an earlier call when the last one is revoked', async () => {

@@ -1,6 +1,8 @@
-import { createLogger } from '@celeriac/runtime'
+import { buildTopology, createBroker } from '@celeriac/broker'
+import { createLogger, silentLogger } from '@celeriac/runtime'
 import { TcpProxy } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
+import { sweepReplacements } from '../../src/revocation/sweep-replacements.ts'
 import { deployments, notingApp, openServers } from './deployments.ts'
 
 const timeout = 30
@@ -74,3 +76,29 @@ test('without a store, the caller is warned once and workers hand a replacement 
   expect(ran).toEqual(['new'])
   expect(lines.filter((line) => line.includes('lost when all workers are down'))).toHaveLength(1)
 })
+
+test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
+  'on %s, a replacement is deleted only after the delayed calls have had time to arrive',
+  async (kind) => {
+    const options = await openServers(kind)
+    const { app, note } = notingApp({ ...options, revocationExpires: null, delayQueueType: 'classic' })
+    const prefix = options.prefix ?? ''
+    const topology = buildTopology({ prefix })
+    const broker = createBroker({ url: options.broker, topology, name: 'sweep', logger: silentLogger() })
+    onTestFinished(() => broker.stop())
+    await broker.start()
+    await note.applyAsync({ args: ['old'], taskId: 'album', countdown: 30 * 86_400 })
+    await note.applyAsync({ args: ['new'], taskId: 'album', replace: true })
+    await app.control.revoke('revoked')
+    const { backend } = await app.forWorker()
+    const store = backend.openRevocations({ prefix, keepMs: null })
+    const isKept = []
+    for (const days of [1, 40, 70]) {
+      await sweepReplacements(store, broker, prefix, Date.now() + days * 86_400_000)
+      await backend.removeExpired()
+      isKept.push((await store.find('album')) !== null)
+    }
+    expect(isKept).toEqual([true, true, false])
+    expect(await store.find('revoked')).not.toBeNull()
+  },
+)

@@ -139,3 +139,18 @@ test('replace is refused without an id, for a chain, and in a transaction', asyn
   await expect(app.apply(steps, { taskId: 'a', replace: true })).rejects.toThrow('single task')
   await expect(note.applyAsync({ args: ['a'], taskId: 'a', replace: true, tx: {} })).rejects.toThrow(/tx/)
 })
+
+test.each([
+  [{}, false],
+  [{ revocationExpires: null }, true],
+])('with %j, a replacement is still stored after two weeks: %s', async (options, isKept) => {
+  const { app, clock } = await servedApp(options)
+  for (const taskId of ['old', 'middle', 'new']) {
+    await app.sendTask('t', [], {}, { taskId, replace: true })
+    await new Promise(setImmediate)
+    clock.advance(8 * 86_400_000)
+  }
+  const store = (await app.forWorker()).backend.openRevocations({ prefix: '', keepMs: null })
+  expect((await store.find('old')) !== null).toBe(isKept)
+  expect(await store.find('middle')).not.toBeNull()
+})

@@ -18,7 +18,7 @@ export interface Call extends CallSpec {
   isFiled: boolean
   /** When it was first seen there. */
   filedTurn?: number
-  /** Until this turn, a stopping worker may have sent it to the end of its queue. */
+  /** In this turn, a stopping worker sent it to the end of its queue. */
   returnedTurn?: number
   /** A later call of its burst was in the line before this one could start. */
   isSuperseded: boolean

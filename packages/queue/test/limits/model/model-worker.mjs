@@ -1,6 +1,6 @@
 // A worker process of server-subject.ts. It runs one worker after another, each with a new application, until it is killed.
 import { monitorEventLoopDelay } from 'node:perf_hooks'
-import { buildTopology, createRedisBroker } from '@celeriac/broker'
+import { buildTopology, createAmqpBroker, createRedisBroker } from '@celeriac/broker'
 import { createLogger } from '@celeriac/runtime'
 import { createModelApp } from './model-app.mjs'
 
@@ -9,6 +9,22 @@ const destination = { write: (line) => report({ event: 'log', line }) }
 const logger = createLogger({ service: 'worker', level: 'warn', destination })
 const delays = monitorEventLoopDelay({ resolution: 50 })
 let current
+
+// The model lets a call lose its place only if a stopping worker was seen to send it to the end of its queue.
+const unstarted = createAmqpBroker({
+  url: 'amqp://unused.invalid',
+  topology: buildTopology({}),
+  name: '-',
+  logger,
+})
+const rabbit = Object.getPrototypeOf(unstarted)
+const { publish } = rabbit
+rabbit.publish = function (messages, ...rest) {
+  for (const { exchange, headers, body } of current?.isEnding ? messages : [])
+    if (exchange === '' && headers?.retries === 0)
+      report({ event: 'returned', id: JSON.parse(Buffer.from(body))[0][1] })
+  return publish.call(this, messages, ...rest)
+}
 
 async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
   // A URL has no setting for the 30 seconds after which Redis returns the deliveries of a dead worker.
@@ -34,6 +50,7 @@ async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
 }
 
 async function end(how) {
+  current.isEnding = true
   await current.worker[how]()
   delays.disable()
   await current.app.stop()

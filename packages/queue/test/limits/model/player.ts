@@ -113,8 +113,7 @@ export class Player {
     const message = { task, key, id, priority, frozenUntil, taskId: call.taskId }
     const caller = holder?.token ?? (spec.isUndeclared ? 'a stranger' : 'the test')
     const plan = `${retries > 0 ? `, retries ${retries}` : ''}${fails ? ', fails' : ''}${earlier ? `, with the id of ${earlier.id}` : ''}`
-    if (spec !== filler)
-      this.#note(`${caller} calls ${id} = ${task}(${key}), urgency ${urgency}${plan}`)
+    if (spec !== filler) this.#note(`${caller} calls ${id} = ${task}(${key}), urgency ${urgency}${plan}`)
     let result = session.app.result(call.taskId)
     if (holder === undefined) result = await session.call(message, spec.isUndeclared)
     else {
@@ -160,7 +159,7 @@ export class Player {
     this.#stopping.add(worker)
     for (const run of model.runs) if (run.worker === worker && isOpen(run)) this.#release(run)
     await this.#await(`${worker} must end`, ended)
-    model.removeWorker(worker)
+    model.workers.delete(worker)
     this.#note(`${worker} has ended`)
   }
 
@@ -239,6 +238,9 @@ export class Player {
       this.#note(`${run.token} is aborted by its worker`)
       this.wasStarved ||= !model.isWiped
       model.end(run, 'lost', this.#session.now())
+    } else if (report.event === 'returned') {
+      this.#note(`${report.id} is sent to the end of its queue`)
+      model.sendBack(report.id)
     } else if (report.event === 'frozen') {
       this.#frozenBy.add(report.id)
       this.#note(`${report.worker} freezes with ${report.id}`)

@@ -93,11 +93,10 @@ export class ReferenceModel {
     this.workers.delete(name)
   }
 
-  /** On RabbitMQ, the calls that the worker had not stored go to the end of their queue. */
-  removeWorker(name: string): void {
-    this.workers.delete(name)
-    if (this.#scenario.broker !== 'RabbitMQ') return
-    for (const call of this.calls) if (!call.isFiled) call.returnedTurn = ++this.#turn
+  /** A stopping worker has sent the call to the end of its queue, which it may do on RabbitMQ unless the call is stored. */
+  sendBack(id: string): void {
+    const call = this.calls.find((each) => each.id === id)
+    if (this.#scenario.broker === 'RabbitMQ' && !call.isFiled) call.returnedTurn = ++this.#turn
   }
 
   /** Every waiting call has been seen in its line. */

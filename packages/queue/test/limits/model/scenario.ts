@@ -203,5 +203,12 @@ function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
       })
   }
   const hurried = steps.map((step) => (chance(0.25) ? { ...step, isHasty: true } : step))
-  return { seed, broker: abilities.broker, slots, maxWorkers, tasks, steps: varyCallers(hurried, createDice(-seed)) }
+  return {
+    seed,
+    broker: abilities.broker,
+    slots,
+    maxWorkers,
+    tasks,
+    steps: varyCallers(hurried, createDice(-seed)),
+  }
 }

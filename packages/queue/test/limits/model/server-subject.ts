@@ -82,9 +82,7 @@ async function openSession(
         if (error instanceof TaskError)
           report(answerOf(id, error instanceof TaskRevokedError ? 'REVOKED' : 'FAILURE', error))
       }
-      result
-        .get()
-        .then((value) => report(answerOf(id, 'SUCCESS', value)), onError)
+      result.get().then((value) => report(answerOf(id, 'SUCCESS', value)), onError)
     },
     command: fleet.command,
     // `app.queue(name).counts()` gives the same number, but waits a second for the workers.
