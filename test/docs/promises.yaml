@@ -556,6 +556,8 @@ pages:
           - packages/queue/test/app/connection.itest.ts > of calls that are made while the connection is cut again and again none is lost
       - says: [Reused ids |]
         tests:
+          - packages/queue/test/identity/reused-ids.test.ts
+          - packages/queue/test/identity/reused-ids.itest.ts
           - packages/queue/test/app/routing.test.ts > different calls with one id all run, also while the first is still running
           - 'packages/queue/test/app/routing.test.ts > with deduplicate: %s, a redelivered call under an id that has a result leaves the %s run as the last'
           - packages/queue/test/result/redis-keys.itest.ts > a state that a SUCCESS keeps out is not published
@@ -659,12 +661,18 @@ pages:
           - packages/tasks/test/worker/joining.test.ts > a Celery worker that joins gets one whole answer, and all learn what it knows
       - says: [A revocation covers]
         tests:
+          - packages/queue/test/identity/reused-ids.test.ts > a revocation covers the unpublished step of an earlier chain, but not of a later one
           - packages/queue/test/revocation/revoked-calls.test.ts > a revocation covers the calls before it and not those after it, within one millisecond
       - says: ['applyAsync({ taskId']
         tests:
           - packages/queue/test/revocation/revoked-calls.test.ts > a call that was due in %i seconds leaves no trace once replaced
           - packages/queue/test/revocation/revoked-calls.test.ts > a replacing call has its own result after the id has ended, and can be revoked
           - packages/queue/test/revocation/revoked-calls.test.ts > replace is refused without an id, for a chain, and in a transaction
+          - packages/queue/test/identity/reused-ids.test.ts > a replacement takes the id from a call that was running
+      - says: [A replacement is stored]
+        tests:
+          - 'packages/queue/test/revocation/revoked-calls.test.ts > with %j, a replacement is still stored after two weeks: %s'
+          - packages/queue/test/revocation/lasting-revocations.itest.ts > on %s, a replacement is deleted only after the delayed calls have had time to arrive
       - says: [A call fails if its worker]
         tests:
           - packages/queue/test/testing/rolling-deploys.test.ts > a call with arguments of a newer version waits for it, and fails when its time is over
