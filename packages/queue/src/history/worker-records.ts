@@ -16,6 +16,7 @@ import {
   type HistoryState,
 } from '@celeriac/contracts/messages'
 import type { AppError, Delivery, Instant } from '@celeriac/core'
+import { stampReceived } from '../identity/stamp-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskEnd } from '../worker/plain/settlement.ts'
 import { attemptRecord, toInstant, toName } from './attempt-record.ts'
@@ -43,7 +44,7 @@ export function readSentCall(
   codec: MessageCodec,
 ): TaskCall {
   const isSmall = delivery.body.byteLength <= historyLimits.messageBody
-  return isSmall && startedAt !== null ? decodeTaskCall(delivery, codec) : call
+  return isSmall && startedAt !== null ? stampReceived(decodeTaskCall(delivery, codec), delivery.body) : call
 }
 
 export function taskRecord(
