@@ -87,6 +87,8 @@ test.each(['Redis', 'RabbitMQ with PostgreSQL'] as const)(
     const broker = createBroker({ url: options.broker, topology, name: 'sweep', logger: silentLogger() })
     onTestFinished(() => broker.stop())
     await broker.start()
+    // On Redis, a delayed call waits in its queue until that has a worker.
+    await app.worker()
     await note.applyAsync({ args: ['old'], taskId: 'album', countdown: 30 * 86_400 })
     await note.applyAsync({ args: ['new'], taskId: 'album', replace: true })
     await app.control.revoke('revoked')

@@ -9,7 +9,7 @@ const keyed = ({ perKey, ...limit }) => (perKey ? { ...limit, key: byKey } : lim
  * Declares the tasks of a scenario. A handler reports its start, and then does only what `command` tells it: it calls its
  * own task, or ends in one of three ways.
  */
-export function createModelApp({ options, tasks, worker, report, now = Date.now }) {
+export function createModelApp({ options, tasks, hasSchedule, worker, report, now = Date.now }) {
   const app = new Celeriac(options)
   const gates = new Map()
   let count = 0
@@ -61,5 +61,8 @@ export function createModelApp({ options, tasks, worker, report, now = Date.now 
     return [name, app.task(name, schema, handle, limits)]
   }
   const declared = new Map([{ name: 'plain' }, ...tasks].map(declare))
+  const tick = (_, { request }) =>
+    void report({ event: 'fired', id: request.id, dueAt: Date.parse(request.headers.celeriac_due), at: now() })
+  if (hasSchedule) app.task('tick', z.tuple([]), tick, { schedule: { every: 1 } })
   return { app, call, command: (order) => gates.get(order.token)?.(order) }
 }

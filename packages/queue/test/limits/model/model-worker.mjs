@@ -21,12 +21,12 @@ const rabbit = Object.getPrototypeOf(unstarted)
 const { publish } = rabbit
 rabbit.publish = function (messages, ...rest) {
   for (const { exchange, headers, body } of current?.isEnding ? messages : [])
-    if (exchange === '' && headers?.retries === 0)
+    if (exchange === '' && headers?.retries === 0 && headers.task !== 'tick')
       report({ event: 'returned', id: JSON.parse(Buffer.from(body))[0][1] })
   return publish.call(this, messages, ...rest)
 }
 
-async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
+async function start({ options, tasks, hasSchedule, worker: name, slots, brokerLeaseMs }) {
   // A URL has no setting for the 30 seconds after which Redis returns the deliveries of a dead worker.
   const broker =
     brokerLeaseMs &&
@@ -39,7 +39,7 @@ async function start({ options, tasks, worker: name, slots, brokerLeaseMs }) {
     })
   await broker?.start()
   const own = { ...options, logger, ...(broker && { broker }) }
-  current = { broker, ...createModelApp({ options: own, tasks, worker: name, report }) }
+  current = { broker, ...createModelApp({ options: own, tasks, hasSchedule, worker: name, report }) }
   current.worker = await current.app.worker({
     name,
     concurrency: slots,

@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto'
 import { isOpen, isWaiting, type Call, type Run } from './facts.ts'
 import { ReferenceModel, type Start } from './reference-model.ts'
 import { filler, retryDelay, type CallSpec, type Scenario, type Step } from './scenario.ts'
+import { Firings } from './schedule-rules.ts'
 import type { Report, Session, Subject } from './subject.ts'
 
 const pollMs = 15
@@ -16,6 +17,7 @@ export class Player {
   readonly #idPrefix = randomUUID()
   readonly #stopping = new Set<string>()
   readonly #calling = new Set<string>()
+  readonly #firings = new Firings()
   readonly #frozenBy = new Set<string>()
   /** A call that shares its id is watched only after its run, so that a skipped call is told from a wrong result. */
   readonly #lateWatches = new Map<Call, () => void>()
@@ -43,6 +45,8 @@ export class Player {
         if (step.isHasty !== true) await this.#settle()
       }
       await this.#drain()
+      const drainedAt = this.#session.now()
+      if (this.#scenario.hasSchedule) await this.#until(() => this.#firings.findOwed(drainedAt))
       for (const worker of model.workers) await this.#endWorker(worker, 'stop')
       model.finish()
     } catch (error) {
@@ -155,6 +159,7 @@ export class Player {
     const model = this.#model
     this.#note(`${worker}: ${how}`)
     if (how !== 'stop') model.loseWorker(worker, this.#session.now())
+    if (how !== 'stop') this.#firings.losses++
     const ended = this.#session.end(worker, how)
     this.#stopping.add(worker)
     for (const run of model.runs) if (run.worker === worker && isOpen(run)) this.#release(run)
@@ -238,6 +243,8 @@ export class Player {
       this.#note(`${run.token} is aborted by its worker`)
       this.wasStarved ||= !model.isWiped
       model.end(run, 'lost', this.#session.now())
+    } else if (report.event === 'fired') {
+      model.faults.push(...this.#firings.note(report.dueAt, report.id, report.at))
     } else if (report.event === 'returned') {
       this.#note(`${report.id} is sent to the end of its queue`)
       model.sendBack(report.id)

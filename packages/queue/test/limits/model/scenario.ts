@@ -43,6 +43,8 @@ export interface Scenario {
   readonly broker: 'Redis' | 'RabbitMQ'
   readonly slots: number
   readonly maxWorkers: number
+  /** Every worker also declares a task that is due each second. */
+  readonly hasSchedule: boolean
   readonly tasks: readonly TaskSpec[]
   readonly steps: readonly Step[]
 }
@@ -164,7 +166,7 @@ export function drawScenario(seed: number, abilities: Abilities): Scenario {
   if (seed <= lastGeneralSeed || !abilities.hasWorkers) return drawGeneralScenario(seed, abilities)
   const [dice, theme] = [createDice(seed), (seed - lastGeneralSeed) % 3]
   const drawn = theme === 0 ? drawSharedId(dice) : drawFreezes(dice, theme === 1)
-  return { seed, broker: abilities.broker, slots: 4, maxWorkers: 2, ...drawn }
+  return { seed, broker: abilities.broker, slots: 4, maxWorkers: 2, hasSchedule: true, ...drawn }
 }
 
 function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
@@ -202,6 +204,8 @@ function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
         do: 'start',
       })
   }
+  // A wipe may lose a due time, and only even seeds have one.
+  const hasSchedule = abilities.hasWorkers && seed % 2 === 1
   const hurried = steps.map((step) => (chance(0.25) ? { ...step, isHasty: true } : step))
   return {
     seed,
@@ -209,6 +213,6 @@ function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
     slots,
     maxWorkers,
     tasks,
-    steps: varyCallers(hurried, createDice(-seed)),
+hasSchedule, steps: varyCallers(hurried, createDice(-seed)),
   }
 }

@@ -55,7 +55,7 @@ async function openSession(
   report: (report: Report) => void,
   defer: Defer,
 ) {
-  const { tasks, slots, steps } = scenario
+  const { tasks, slots, steps, hasSchedule } = scenario
   const servers = await openServers(kind, defer)
   // Without kills, a lease outlasts the test's patience: nothing may depend on its end.
   const isRough = steps.some((step) => step.do === 'kill' || step.do === 'wipe')
@@ -93,7 +93,7 @@ async function openSession(
         left = left.filter((name) => !answered.includes(name))
       }
     },
-    start: (worker) => fleet.start(worker, { options, tasks, slots, brokerLeaseMs }),
+    start: (worker) => fleet.start(worker, { options, tasks, hasSchedule, slots, brokerLeaseMs }),
     end: fleet.end,
     async wipe() {
       const client = new Redis(servers.limitStore)

@@ -8,6 +8,7 @@ export interface Report extends Partial<Start> {
   readonly isFailure?: boolean
   readonly line?: string
   readonly code?: number
+  readonly dueAt?: number
   readonly ms?: number
 }
 
