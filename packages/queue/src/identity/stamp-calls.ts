@@ -51,6 +51,10 @@ export const deferToCommit = (step: PublishStep, now: Instant): PublishStep =>
 
 /** Completes the stamp of a call from Python or an older release. Every delivery of a message gets the same one. */
 export function stampReceived(call: TaskCall, body: Uint8Array): TaskCall {
+  // Fast path for a stamp that ends with a UUID, which no other field can be taken for.
+  const text = call.headers[callHeader]
+  if (call.id.length === 36 && typeof text === 'string' && text.endsWith(call.id) && text.at(-37) === ' ')
+    return call
   const { time, salt, isBound, isDeferred } = readStamp(call)
   if (isBound) return call
   const stamp = writeIdentity(time, salt || saltByContent(call, time, body), call.id, isDeferred)

@@ -1,4 +1,4 @@
-import { readStamp, type TaskCall } from '@celeriac/celery'
+import { callHeader, parseStamp, readStamp, type TaskCall } from '@celeriac/celery'
 import type { Delivery } from '@celeriac/core'
 import { StoredCall } from '../../limits/stored-call.ts'
 import { Reservations } from '../delivery/reservations.ts'
@@ -10,7 +10,8 @@ const rememberedEnds = 1_024
 /** Enough to tell two calls with one id apart, without keeping their bodies in memory. */
 interface EndedCall {
   readonly queue: string
-  readonly salt: string
+  /** It is parsed only for a redelivery. */
+  readonly stamp: unknown
 }
 
 const isSameMessage = (held: PlainTask, delivery: Delivery, call: TaskCall): boolean =>
@@ -31,7 +32,7 @@ function canSettle(held: PlainTask, delivery: Delivery): boolean {
 }
 
 const isSameCall = (ended: EndedCall | undefined, { queue }: Delivery, call: TaskCall): boolean =>
-  ended?.queue === queue && ended.salt === readStamp(call).salt
+  ended?.queue === queue && parseStamp(ended.stamp, call.id).salt === readStamp(call).salt
 
 /** The plain tasks that a node holds. Different calls may share an id, and each of them runs. */
 export class HeldTasks extends Reservations<PlainTask, EndedCall> {
@@ -65,6 +66,6 @@ export class HeldTasks extends Reservations<PlainTask, EndedCall> {
   }
 
   remember({ key, queue, call }: PlainTask): void {
-    this.ends.set(key, { queue, salt: readStamp(call).salt })
+    this.ends.set(key, { queue, stamp: call.headers[callHeader] })
   }
 }

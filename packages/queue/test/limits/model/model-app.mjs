@@ -62,7 +62,12 @@ export function createModelApp({ options, tasks, hasSchedule, worker, report, no
   }
   const declared = new Map([{ name: 'plain' }, ...tasks].map(declare))
   const tick = (_, { request }) =>
-    void report({ event: 'fired', id: request.id, dueAt: Date.parse(request.headers.celeriac_due), at: now() })
+    void report({
+      event: 'fired',
+      id: request.id,
+      dueAt: Date.parse(request.headers.celeriac_due),
+      at: now(),
+    })
   if (hasSchedule) app.task('tick', z.tuple([]), tick, { schedule: { every: 1 } })
   return { app, call, command: (order) => gates.get(order.token)?.(order) }
 }

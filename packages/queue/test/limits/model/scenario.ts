@@ -213,6 +213,7 @@ function drawGeneralScenario(seed: number, abilities: Abilities): Scenario {
     slots,
     maxWorkers,
     tasks,
-hasSchedule, steps: varyCallers(hurried, createDice(-seed)),
+    hasSchedule,
+    steps: varyCallers(hurried, createDice(-seed)),
   }
 }
