@@ -86,14 +86,16 @@ export class PropertiesReader {
   #table(depth: number): Record<string, JsonValue> {
     const end = this.#endOf(depth)
     const table: Record<string, JsonValue> = {}
-    while (this.#at < end) {
+    for (let count = 1; this.#at < end; count++) {
       const place = this.#place
       this.#place += 2
       const name = this.#shortText(place)
       const value = this.#value(place + 1, depth)
       // It would replace the prototype.
       if (name === '__proto__') throw notPlain
-      table[name] = value
+      // V8 makes a slow dictionary of an object that is assigned a 20th entry, and a stamped call has 20 headers.
+      if (count !== 20) table[name] = value
+      else Object.defineProperty(table, name, { value, writable: true, enumerable: true, configurable: true })
     }
     if (this.#at !== end) throw notPlain
     return table
