@@ -377,7 +377,10 @@ def run(inputs, params):
       keyPrefix: redis.keyPrefix,
     })
     onTestFinished(() => app.stop())
-    expect(await (await app.sendTask('loaded')).get(patient)).toEqual({ modules: [], headers: {} })
+    expect(await (await app.sendTask('loaded')).get(patient)).toEqual({
+      modules: [],
+      headers: { celeriac_call: expect.any(String) },
+    })
   })
 
   test('a service refuses a protocol that it does not speak', async () => {

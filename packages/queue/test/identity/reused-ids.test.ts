@@ -92,8 +92,9 @@ test('a revocation covers the unpublished step of an earlier chain, but not of a
 test('a retry keeps the token and the time, and a call that is given its headers does not', async () => {
   const { app, pass, startWorker } = await setUp()
   const seen = []
-  const task = app.task('task', z.tuple([]), async (_, { request, retry }) => {
-    if (seen.push(identifyCall(request)) === 1) retry({ countdown: 1, options: { headers: {} } })
+  const task = app.task('task', z.tuple([]), async (_, context) => {
+    const { request } = context
+    if (seen.push(identifyCall(request)) === 1) context.retry({ countdown: 1, options: { headers: {} } })
     if (seen.length === 2) await task.applyAsync({ headers: request.headers })
   })
   await startWorker()
