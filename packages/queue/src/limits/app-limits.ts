@@ -3,6 +3,7 @@ import type { TaskCall } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type TaskLimitStore, type TaskLineStore } from '@celeriac/core'
 import { silentLogger, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
+import { AppJournal } from '../journal/app-journal.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
 import { createLimitStore, type StoreAddress } from './store-address.ts'
@@ -34,6 +35,7 @@ export class AppLimits {
   /** The values of all declared limits. */
   rules: Readonly<Record<string, number>> = {}
   hasOrdered = false
+  readonly journal = new AppJournal(() => ({ ...this.#options(), location: chooseStore(this.#options()) }))
   readonly #options: () => AppLimitsOptions
   readonly #tasks = new Map<string, LimitedDeclaration>()
   /** Keyed by clock, because a test can give the application a new one and then expects no earlier state. */
@@ -152,6 +154,7 @@ export class AppLimits {
   }
 
   async stop(): Promise<void> {
+    await this.journal.stop()
     const opened = await this.#opened.take()?.catch(() => null)
     if (opened?.isOwned === true) await opened.store.stop()
   }

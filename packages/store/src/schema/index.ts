@@ -21,6 +21,13 @@ export { driftEpisodes, scheduleBlockers, scheduleEvents } from './schedule-even
 export { coveredIntervals, scheduledTasks, scheduleFirings, schedules } from './schedules.ts'
 export { schemaMigrations } from './schema-migrations.ts'
 export { taskCalls, unrecordedTaskCalls } from './task-calls.ts'
+export {
+  taskFailureDrops,
+  taskFailures,
+  taskJournalEntries,
+  taskJournals,
+  taskJournalWatches,
+} from './task-journals.ts'
 export { taskLimits } from './task-limits.ts'
 export { taskLineCalls, taskLineGates, taskLineQueues, taskLines, taskLineTicks } from './task-lines.ts'
 export {
