@@ -836,7 +836,7 @@ pages:
           - apps/scheduler/test/tasks/task-calls.itest.ts > the call %j is refused as %s, and is not recorded
       - says: [The new call is due]
         tests:
-          - packages/task-history/test/retry-plan.test.ts > a retry is a new call that is due now, with the arguments, limits and headers of the old one
+          - packages/queue/test/failures/retry-plan.test.ts > a retry is a new call that is due now, with the arguments, limits and headers of the old one
           - apps/scheduler/test/tasks/task-calls.itest.ts > concurrent and repeated requests retry a call once, and link the two calls
           - apps/scheduler/test/tasks/task-calls.itest.ts > after a crash between publishing and settling, the call is not shown as retried and is sent again under the same id
       - says: [The retry of a poison]
@@ -845,7 +845,7 @@ pages:
           - apps/scheduler/test/tasks/task-calls.itest.ts > a retry refuses numbers that have lost digits, and warns of a parked message
       - says: ['--args, --kwargs']
         tests:
-          - packages/task-history/test/retry-plan.test.ts > floats, large integers and arguments that look like ids survive new ids for the steps
+          - packages/queue/test/failures/retry-plan.test.ts > floats, large integers and arguments that look like ids survive new ids for the steps
           - apps/cli/test/task-history-commands.test.ts > a retry sends its new arguments as they are written
           - apps/scheduler/test/tasks/task-calls.itest.ts > recorded arguments are offered as JSON text to editors, and a retry keeps their digits
       - says: [An API request changes]
@@ -870,9 +870,9 @@ pages:
             built_in |,
           ]
         tests:
-          - packages/task-history/test/retry-plan.test.ts > a retry is refused as %s
-          - packages/task-history/test/retry-plan.test.ts > %s of a chord is retried only alone
-          - packages/task-history/test/retry-plan.test.ts > a pickle is sent unchanged, unless it may belong to a chord
+          - packages/queue/test/failures/retry-plan.test.ts > a retry is refused as %s
+          - packages/queue/test/failures/retry-plan.test.ts > %s of a chord is retried only alone
+          - packages/queue/test/failures/retry-plan.test.ts > a pickle is sent unchanged, unless it may belong to a chord
           - apps/scheduler/test/tasks/task-calls.itest.ts > a call whose queue is missing stays retryable
       - says: [A task's history takes]
         tests:

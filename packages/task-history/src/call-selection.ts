@@ -8,7 +8,6 @@ import {
 } from '@celeriac/contracts'
 import {
   AppError,
-  presumedEndReasons,
   type Broker,
   type CallFilter,
   type CallState,
@@ -35,11 +34,6 @@ export interface CallDeps {
   /** Throws if the caller may not change one of these calls. */
   readonly admitCalls?: (ids: readonly string[]) => Promise<void>
 }
-
-export const unfinishedStates: readonly CallState[] = ['waiting', 'running', 'retrying', 'replaced']
-
-export const isPresumed = ({ reason }: { readonly reason: string | null }): boolean =>
-  presumedEndReasons.includes(reason ?? '')
 
 /** A worker that is killed may have stored a result without recording it. Only the backend `postgres://` can be read here. */
 export async function findStoredEnds(

@@ -2,12 +2,10 @@
 import { newCall, writeTask } from '@celeriac/celery'
 import type { CallTaskBody, SentTaskCallView } from '@celeriac/contracts'
 import { AppError, maxTaskBytes } from '@celeriac/core'
+import { encodeBody, isReservedQueue, noFollowers, readArguments } from '@celeriac/queue/failures'
 import { fieldProblem } from '@celeriac/runtime/http'
 import { requireHistory, type CallDeps } from './call-selection.ts'
-import { readArguments } from './given-arguments.ts'
-import { isReservedQueue, publishCalls } from './publish-calls.ts'
-import { noFollowers } from './retry-followers.ts'
-import { encodeBody } from './stored-body.ts'
+import { publishCalls } from './publish-calls.ts'
 
 /** Celery's built-in tasks call the tasks that their arguments name, which could be an operator with any code. */
 const reservedTask = /^(?:celeriac|celery)\./

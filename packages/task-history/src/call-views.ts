@@ -18,17 +18,14 @@ import {
   type RecordedCallDetails,
   type TaskHistoryStore,
 } from '@celeriac/core'
-import { isoOf, isoOrNull } from '@celeriac/runtime'
 import {
-  findStoredEnds,
   isPresumed,
-  requireHistory,
-  toCallFilter,
+  parseReprArguments,
+  stringifyExactJson,
   unfinishedStates,
-  type CallDeps,
-} from './call-selection.ts'
-import { stringifyExactJson } from './exact-json.ts'
-import { parseReprArguments } from './repr-arguments.ts'
+} from '@celeriac/queue/failures'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import { findStoredEnds, requireHistory, toCallFilter, type CallDeps } from './call-selection.ts'
 
 interface Reader {
   readonly maySeeArguments: boolean

@@ -2,13 +2,6 @@ import { declareMissingQueues } from '@celeriac/broker'
 import type { OutgoingMessage, PublishOutcome } from '@celeriac/core'
 import { requireTaskBroker, type CallDeps } from './call-selection.ts'
 
-/** Queues of the platform, of RabbitMQ and of remote control, and the keys that Celery keeps next to its queues in Redis. */
-const reservedQueue =
-  /celeriac\.|^amq\.|\.pidbox$|^celeryev\.|^celery_delayed_|^_kombu\.|^unacked(?:_index|_mutex)?$|^celery-task(?:set)?-meta-/
-
-export const isReservedQueue = (queue: string, prefix: string): boolean =>
-  reservedQueue.test(queue.startsWith(prefix) ? queue.slice(prefix.length) : queue)
-
 /**
  * A missing queue is reported as `unroutable`, since it is probably a typing error. On Redis it is declared instead,
  * because Python workers read their queues without declaring them.

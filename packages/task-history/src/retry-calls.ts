@@ -11,18 +11,22 @@ import type {
 } from '@celeriac/contracts'
 import { AppError, type CallReport, type PublishOutcome, type RecordedCall } from '@celeriac/core'
 import {
+  hasNewArguments,
   isPresumed,
+  planRetry,
+  retryRefusals,
+  type RetryPlan,
+  type RetryRefusal,
+} from '@celeriac/queue/failures'
+import {
   mapInBatches,
   requireHistory,
   requireTaskBroker,
   selectCalls,
   type CallDeps,
 } from './call-selection.ts'
-import { hasNewArguments } from './given-arguments.ts'
 import { findOperatorRuns } from './operator-calls.ts'
 import { publishCalls } from './publish-calls.ts'
-import { planRetry, type RetryPlan } from './retry-plan.ts'
-import { retryRefusals, type RetryRefusal } from './retry-refusals.ts'
 import { unparkRetried } from './unpark-retried.ts'
 
 const leaseMs = 30_000

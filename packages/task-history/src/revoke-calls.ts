@@ -2,13 +2,13 @@
 import type { RevokeTaskCallsBody, TaskCallChangesView, TaskCallOutcomeView } from '@celeriac/contracts'
 import { AppError, presumedEndReasons, type CallState, type RecordedCall } from '@celeriac/core'
 import { encodeControlRequest } from '@celeriac/queue'
+import { unfinishedStates } from '@celeriac/queue/failures'
 import {
   findStoredEnds,
   mapInBatches,
   requireHistory,
   requireTaskBroker,
   selectCalls,
-  unfinishedStates,
   type CallDeps,
 } from './call-selection.ts'
 import { findOperatorRuns } from './operator-calls.ts'

@@ -9,7 +9,7 @@ import {
 import { chain, chord, group, signature } from '@celeriac/queue'
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { planRetry } from '../src/retry-plan.ts'
+import { planRetry } from '../../src/failures/retry/retry-plan.ts'
 
 const codec = await createMessageCodec({ accept: serializerNames })
 const retryId = randomUUID()

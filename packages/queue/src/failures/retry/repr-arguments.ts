@@ -3,7 +3,7 @@
  * deep containers are cut with `...`, and quotes are escaped but backslashes are not. Anything ambiguous is refused.
  */
 import { isTaskObject, type TaskObject, type TaskValue } from '@celeriac/celery'
-import { maskedValue } from '@celeriac/contracts'
+import { maskedValue } from '@celeriac/core'
 import { parseExactJson } from './exact-json.ts'
 
 /** `\'` before a delimiter could also be a backslash that ends the string. */

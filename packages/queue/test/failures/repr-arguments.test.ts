@@ -1,8 +1,8 @@
 import { pythonRepr } from '@celeriac/celery'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { parseExactJson, stringifyExactJson } from '../src/exact-json.ts'
-import { parseReprArguments } from '../src/repr-arguments.ts'
+import { parseExactJson, stringifyExactJson } from '../../src/failures/retry/exact-json.ts'
+import { parseReprArguments } from '../../src/failures/retry/repr-arguments.ts'
 
 const toJson = (args: string, kwargs = '{}'): string | null => {
   const values = parseReprArguments(args, kwargs)

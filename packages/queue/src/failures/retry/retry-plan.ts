@@ -13,11 +13,12 @@ import {
   type EncodedBody,
   type TaskObject,
 } from '@celeriac/celery'
-import { retryOfHeader, type HistoryMessage, type RetryTaskCallBody } from '@celeriac/contracts'
+import type { RetryTaskCallBody } from '@celeriac/contracts'
+import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
-import { isPresumed, unfinishedStates } from './call-selection.ts'
+import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
-import { isReservedQueue } from './publish-calls.ts'
+import { isReservedQueue } from './reserved-queues.ts'
 import { parseReprArguments } from './repr-arguments.ts'
 import {
   hasFollowers,
