@@ -9,14 +9,17 @@ import type {
   TaskCallChangesView,
   TaskCallOutcomeView,
 } from '@celeriac/contracts'
-import { AppError, type CallReport, type PublishOutcome, type RecordedCall } from '@celeriac/core'
+import type { CallReport, RecordedCall } from '@celeriac/core'
 import {
+  alreadyRetried,
   hasNewArguments,
   isPresumed,
   planRetry,
-  retryRefusals,
+  publishFaults,
+  refused,
+  requireRetried,
+  retryCauses,
   type RetryPlan,
-  type RetryRefusal,
 } from '@celeriac/queue/failures'
 import {
   mapInBatches,
@@ -33,6 +36,13 @@ const leaseMs = 30_000
 
 const onlyPresumed = 'no worker reported its end, so it may still run; check that, then retry it by its id'
 
+interface RetryMode {
+  readonly isDryRun: boolean
+  readonly isByFilter: boolean
+  /** The calls are retried for a replaced call. Their own causes are not followed, which rules out a cycle. */
+  readonly isCause?: boolean
+}
+
 interface PlannedRetry extends RetryPlan {
   readonly call: RecordedCall
 }
@@ -45,15 +55,7 @@ export async function retryCall(
 ): Promise<TaskCallOutcomeView> {
   const outcomes = await retryBatch([id], options, { isDryRun: false, isByFilter: false }, deps)
   const [outcome = refused(id, null, 'not_found')] = await unparkRetried(outcomes, deps)
-  if (outcome.outcome !== 'refused') return outcome
-  const { reason, message } = outcome
-  const code =
-    reason === 'not_found'
-      ? 'NOT_FOUND_TASK'
-      : reason === 'unconfirmed'
-        ? 'BROKER_UNAVAILABLE'
-        : 'CONFLICT_TASK_RETRY'
-  throw new AppError(code, `the call was not retried: ${message}`, { details: { task_id: id, reason } })
+  return requireRetried(outcome)
 }
 
 export async function retryCalls(request: RetryTaskCallsBody, deps: CallDeps): Promise<TaskCallChangesView> {
@@ -66,7 +68,7 @@ export async function retryCalls(request: RetryTaskCallsBody, deps: CallDeps): P
 async function retryBatch(
   ids: readonly string[],
   options: RetryTaskCallBody,
-  { isDryRun, isByFilter }: { readonly isDryRun: boolean; readonly isByFilter: boolean },
+  { isDryRun, isByFilter, isCause = false }: RetryMode,
   deps: CallDeps,
 ): Promise<TaskCallOutcomeView[]> {
   await prepareCompression()
@@ -81,18 +83,12 @@ async function retryBatch(
       outcomes.set(id, { ...refused(id, name, 'unfinished'), message: onlyPresumed })
       continue
     }
-    const plan = retriedAs === null ? planRetry(call, options, deps.topology.prefix, runs.has(id)) : null
-    if (plan === null) {
-      const message = `it was already retried as ${retriedAs}`
-      outcomes.set(id, {
-        id,
-        name,
-        outcome: 'unchanged',
-        reason: 'already_retried',
-        message,
-        retried_as: retriedAs,
-      })
-    } else if (typeof plan === 'string') outcomes.set(id, refused(id, name, plan))
+    if (retriedAs !== null) {
+      outcomes.set(id, alreadyRetried(id, name, retriedAs))
+      continue
+    }
+    const plan = planRetry(call, options, deps.topology.prefix, runs.has(id))
+    if (typeof plan === 'string') outcomes.set(id, refused(id, name, plan))
     else if (isDryRun) outcomes.set(id, retried({ ...plan, call }, null))
     else {
       planned.set(id, { ...plan, call })
@@ -101,13 +97,24 @@ async function retryBatch(
   }
   if (planned.size > 0)
     for (const outcome of await send(planned, options, deps)) outcomes.set(outcome.id, outcome)
+  for (const call of isCause ? [] : calls.filter(({ retriedAs }) => retriedAs === null)) {
+    const outcome = await retryCauses(call, options, async (causes) => {
+      await deps.admitCalls?.(causes)
+      return mapInBatches(causes, (batch) =>
+        retryBatch(batch, options, { isDryRun, isByFilter, isCause: true }, deps),
+      )
+    })
+    if (outcome === null) continue
+    outcomes.set(call.taskId, outcome)
+    if (!isDryRun && outcome.retried_as !== null) await markRetried(call.taskId, outcome.retried_as, deps)
+  }
   return ids.map((id) => outcomes.get(id) ?? refused(id, null, 'not_found'))
 }
 
-const publishFaults: Readonly<Record<Exclude<PublishOutcome, 'confirmed'>, RetryRefusal>> = {
-  unroutable: 'queue_missing',
-  rejected: 'broker_refused',
-  unknown: 'unconfirmed',
+async function markRetried(taskId: string, retryId: string, deps: CallDeps): Promise<void> {
+  const history = requireHistory(deps)
+  await history.claimCallRetries({ retries: [{ taskId, retryId }], leaseMs })
+  await history.settleCallRetries({ sent: [taskId], released: [] })
 }
 
 /** Returns the outcomes of the calls that this request could claim. */
@@ -127,7 +134,7 @@ async function send(
   )
   const at = deps.clock.now()
   const published = await publishCalls(
-    claimed.map(({ toMessage, retryId }) => toMessage(retryId)),
+    claimed.map(({ toMessage, retryId }) => toMessage(retryId, at)),
     deps,
   )
   const sent = claimed.filter((_, index) => published[index] === 'confirmed')
@@ -173,13 +180,4 @@ const retried = ({ call, warning }: PlannedRetry, retryId: string | null): TaskC
   reason: null,
   message: warning,
   retried_as: retryId,
-})
-
-const refused = (id: string, name: string | null, reason: RetryRefusal): TaskCallOutcomeView => ({
-  id,
-  name,
-  outcome: 'refused',
-  reason,
-  message: retryRefusals[reason],
-  retried_as: null,
 })

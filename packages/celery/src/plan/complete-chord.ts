@@ -3,11 +3,12 @@ import { isAppError } from '@celeriac/core'
 import { isDeepStrictEqual } from 'node:util'
 import type { TaskValue } from '../protocol/task-value.ts'
 import { encodeException } from '../result/exception-info.ts'
-import { ChordError } from '../result/task-errors.ts'
+import { ChordError, TaskRevokedError } from '../result/task-errors.ts'
 import { joinValues, taskIdsOf } from '../result/join-results.ts'
 import { byPlace, type ChordPart, type ExceptionInfo, type ResultTuple } from '../result/task-meta.ts'
 import { emptyCall, listOption } from '../canvas/call.ts'
 import type { CanvasStep } from './canvas-step.ts'
+import { isSettled, settlePart } from './chord-options.ts'
 import { applyErrbacks, type IsInline } from './errbacks.ts'
 import { exceptionRepr } from '../result/exception-repr.ts'
 import { failUnreached, type UnreachedFailure } from './fail-unreached.ts'
@@ -34,7 +35,8 @@ export function completeChord(
   context: PlanContext,
   isInline: IsInline,
 ): readonly CanvasStep[] {
-  const parts = chord.parts.toSorted(byPlace)
+  const sorted = chord.parts.toSorted(byPlace)
+  const parts = isSettled(nodeFromDict(chord.body)) ? sorted.map(settlePart) : sorted
   const failed = parts.find((part) => part.state !== 'SUCCESS')
   if (failed !== undefined) {
     const cause = failed.result as unknown as ExceptionInfo
@@ -103,6 +105,19 @@ export function failChord(
     ...draft.steps,
     ...failUnreached(rest, ended),
     { kind: 'end_chord', groupId: chord.groupId, outcome: 'failed' },
+  ]
+}
+
+/** Ends a chord that was revoked together with its members. It has not failed, so no errback is called. */
+export function revokeChord({
+  groupId,
+  body,
+}: Pick<CompletedChord, 'groupId' | 'body'>): readonly CanvasStep[] {
+  const nodes = [body, ...(body.options.chain ?? [])].map((each) => nodeFromDict(each))
+  const exception = encodeException(new TaskRevokedError(['revoked']))
+  return [
+    ...failUnreached(nodes, { state: 'REVOKED', exception, traceback: null, storesResult: true }),
+    { kind: 'end_chord', groupId, outcome: 'failed' },
   ]
 }
 

@@ -7,6 +7,8 @@ import { emptyCall, listOption } from '../canvas/call.ts'
 import type { CanvasPlan } from './canvas-step.ts'
 import { chordSize } from '../canvas/chord-size.ts'
 import { freezeNode, type CanvasContext, type FreezeIds } from '../canvas/freeze.ts'
+import { addHeaders } from '../canvas/headers.ts'
+import { failedPartOption } from './chord-options.ts'
 import { extendOption, link, linkError } from '../canvas/links.ts'
 import {
   canvasError,
@@ -23,14 +25,23 @@ import { applyNode } from './plan.ts'
 import { PlanDraft } from './plan-draft.ts'
 import type { SignatureDict } from '../protocol/signature-dict.ts'
 
+/** Every task of a replacement names the calls that it stands for in this header. */
+export const flowHeader = 'celeriac_flow'
+
 /**
  * With `ctx.replace`, another canvas takes the place of the running task, with its id, its chord, its callbacks and the
  * rest of its chain. The task itself then ends without a result. Whoever waits for it hears from what took its place:
  * with Celery's rpc:// nobody does, because there a replacement answers to the worker.
  *
+ * @param flow the value of {@link flowHeader}.
  * @throws ImproperlyConfigured, as Celery and with its words, for an empty chain and for a signature that is part of a chord.
  */
-export function replaceTask(running: EndedTask, signature: SignatureDict, worker: CanvasContext): CanvasPlan {
+export function replaceTask(
+  running: EndedTask,
+  signature: SignatureDict,
+  worker: CanvasContext,
+  flow?: string,
+): CanvasPlan {
   const { call } = running
   const context = { ...worker, replyTo: call.replyTo ?? worker.replyTo }
   const replacement = nodeFromDict(signature)
@@ -39,7 +50,7 @@ export function replaceTask(running: EndedTask, signature: SignatureDict, worker
   if (replacement.kind === 'chain' && replacement.steps.length === 0)
     throw new ImproperlyConfigured(['Cannot replace with an empty chain'])
 
-  const called = (call.callbacks ?? []).reduce<Node>(link, withOneResult(replacement))
+  const called = (call.callbacks ?? []).reduce<Node>(link, inFlow(withOneResult(replacement), flow))
   const linked = (call.errbacks ?? []).reduce<Node>(linkError, called)
   const ids = { ...placeOf(call), taskId: call.id }
   const nesting = { replaced_task_nesting: call.replacedTaskNesting + 1 }
@@ -56,6 +67,9 @@ export function replaceTask(running: EndedTask, signature: SignatureDict, worker
   const draft = new PlanDraft({ ...context, current: currentTask(running) })
   return draft.finish(applyNode(rest.reduce<Node>(pipe, marked), emptyCall, draft))
 }
+
+const inFlow = (node: Node, flow: unknown): Node =>
+  typeof flow === 'string' ? addHeaders(node, { [flowHeader]: flow }) : node
 
 /** A group has no result that could take the place of a task's; its members' results as a list can. */
 function withOneResult(node: Node): Node {
@@ -85,7 +99,12 @@ function callbacksAtTheEnd(node: Node): Node {
 export function addToChord(running: EndedTask, signature: SignatureDict, context: CanvasContext): CanvasPlan {
   const { call } = running
   if (call.chord === null || call.group === null) throw canvasError('the task is not a member of any chord')
-  const frozen = withOptions(freezeNode(nodeFromDict(signature), placeOf(call), context).node, {
+  if (call.chord.options[failedPartOption] !== undefined)
+    throw canvasError(
+      'a member that is retried after its failure cannot add to its chord; apply the chord again',
+    )
+  const added = inFlow(nodeFromDict(signature), call.headers[flowHeader])
+  const frozen = withOptions(freezeNode(added, placeOf(call), context).node, {
     root_id: call.rootId,
   })
   const draft = new PlanDraft({ ...context, current: currentTask(running) })

@@ -6,6 +6,7 @@ import {
   type TaskMeta,
   type TaskValue,
 } from '@celeriac/celery'
+import { listRevokedIds } from '../canvas/flow-ids.ts'
 import { completions, type WaitOptions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 import { valueOfMeta, AsyncResult } from './async-result.ts'
@@ -87,8 +88,8 @@ export class GroupResult<Value = unknown> implements AnyResult<Value> {
     return Promise.resolve(this.results)
   }
 
-  revoke(options: RevokeOptions = {}): Promise<void> {
-    return this.#access.revoke(this.taskIds, options)
+  revoke({ flow, ...options }: RevokeOptions = {}): Promise<void> {
+    return this.#access.revoke(listRevokedIds(this.toJSON(), flow), options)
   }
 
   async forget(): Promise<void> {

@@ -15,6 +15,7 @@ import {
   link,
   linkError,
   linkErrorWithHeader,
+  markSettled,
   markTakesFailure,
   mergedOptions,
   nodeFromDict,
@@ -217,6 +218,23 @@ export function group<const Members extends readonly AnySignature[]>(
   return Signature.ofNode<never, Results<Members>>(node) as GroupSignature<never, Results<Members>>
 }
 
+/** The outcome of a member of a chord with `settled: true`, in the form of `Promise.allSettled`. */
+export type Settled<Value> =
+  { status: 'fulfilled'; value: Value } | { status: 'rejected'; reason: { type: string; message: string } }
+
+type AllSettled<Values> = { [Index in keyof Values]: Settled<Values[Index]> }
+
+/** With `settled`, the body also runs after failures, and gets the outcome of each member. */
+export function chord<const Members extends readonly AnySignature[], Result>(
+  header: Members,
+  body: Signature<readonly [AllSettled<Results<Members>>], Result>,
+  options: { readonly settled: true },
+): Signature<never, Result>
+export function chord<Members extends readonly unknown[], Result>(
+  header: Signature<never, Members>,
+  body: Signature<readonly [AllSettled<Members>], Result>,
+  options: { readonly settled: true },
+): Signature<never, Result>
 /** Signatures that run side by side, and a body that is called with the list of their results when all have succeeded. */
 export function chord<const Members extends readonly AnySignature[], Result>(
   header: Members,
@@ -229,9 +247,10 @@ export function chord<Members extends readonly unknown[], Result>(
 export function chord<Result>(
   header: readonly AnySignature[] | AnySignature,
   body: Signature<never, Result>,
+  options?: { readonly settled: true },
 ): Signature<never, Result> {
   const nodes = header instanceof Signature ? headerOf(header.node) : header.map((member) => member.node)
-  return Signature.ofNode(chordNode(nodes, body.node))
+  return Signature.ofNode(chordNode(nodes, options?.settled ? markSettled(body.node) : body.node))
 }
 
 /** One task that calls `task` with each item in turn, and gives the list of results. */

@@ -1,10 +1,19 @@
 // The parts of a retry that the scheduler's history and the command line share with `app.failures()`.
+export { FailureList } from './failure-list.ts'
+export { toSummary } from './failure-views.ts'
 export { isPresumed, unfinishedStates } from './retry/call-states.ts'
 export { stringifyExactJson } from './retry/exact-json.ts'
 export { hasNewArguments, readArguments } from './retry/given-arguments.ts'
 export { parseReprArguments } from './retry/repr-arguments.ts'
 export { isReservedQueue } from './retry/reserved-queues.ts'
 export { noFollowers } from './retry/retry-followers.ts'
+export {
+  alreadyRetried,
+  publishFaults,
+  refused,
+  requireRetried,
+  retryCauses,
+} from './retry/retry-outcomes.ts'
 export { planRetry, type RetryPlan } from './retry/retry-plan.ts'
-export { retryRefusals, type RetryRefusal } from './retry/retry-refusals.ts'
 export { encodeBody } from './retry/stored-body.ts'
+export { readRecord } from './stored-failure.ts'

@@ -1,6 +1,8 @@
-import { exceptionOf, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
-import { retryOfHeader, type HistoryState } from '@celeriac/contracts/messages'
-import type { AppError, Clock, Delivery } from '@celeriac/core'
+import { exceptionOf, identifyCall, type MessageCodec, type TaskMeta, type TaskValue } from '@celeriac/celery'
+import { retryOfHeader, type HistoryRecord, type HistoryState } from '@celeriac/contracts/messages'
+import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
+import { errorTypeOf } from '@celeriac/runtime'
+import type { FailureWriter } from '../failures/failure-writer.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { Settlement, TaskEnd } from '../worker/plain/settlement.ts'
@@ -9,13 +11,21 @@ import { HistoryPolicies, type HistorySettings, type KnownTasks } from './histor
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
 import { Sampler } from './sampler.ts'
 import { hasSecrets } from './shared-outcomes.ts'
-import { malformedRecord, nextAttemptRecord, taskRecord, type Ending } from './worker-records.ts'
+import {
+  malformedRecord,
+  nextAttemptRecord,
+  taskRecord,
+  unreachedRecord,
+  type Ending,
+  type UnreachedCall,
+} from './worker-records.ts'
 
 export interface WorkerHistoryOptions extends HistorySenderOptions {
   readonly worker: string
   readonly settings: HistorySettings
   readonly tasks: KnownTasks
   readonly codec: MessageCodec
+  readonly failures: FailureWriter | null
   /** Lists the tasks that have a slot. */
   readonly active: () => readonly PlainTask[]
 }
@@ -23,13 +33,18 @@ export interface WorkerHistoryOptions extends HistorySenderOptions {
 /** A task that runs for this long is recorded as running. */
 const longTaskMs = 1_000
 
+async function all(...writes: readonly (Promise<void> | undefined | false)[]): Promise<void> {
+  for (const write of writes) await write
+}
+
 /**
  * Decides what a worker records. Every attempt is counted. First-try successes, starts and waits are sampled, and everything
- * else is recorded. No method throws.
+ * else is recorded. Failures also go to the journal, whether or not a scheduler takes records. No method throws.
  */
 export class WorkerHistory {
   readonly policies: HistoryPolicies
   readonly codec: MessageCodec
+  readonly failures: FailureWriter | null
   readonly #options: WorkerHistoryOptions
   readonly #clock: Clock
   readonly #sender: HistorySender
@@ -43,6 +58,7 @@ export class WorkerHistory {
   constructor(options: WorkerHistoryOptions) {
     this.policies = new HistoryPolicies(options.settings, options.tasks)
     this.codec = options.codec
+    this.failures = options.failures
     this.#options = options
     this.#clock = options.clock
     this.#sender = new HistorySender(options)
@@ -86,18 +102,25 @@ export class WorkerHistory {
       (outcome !== 'succeeded' || this.#keepsSuccess(task, runtimeMs)) &&
       this.#add(task, outcome, { end, failure, runtimeMs })
     this.#sender.count(isDeclared ? task.name : unknownTaskLabel, task.queue, outcome, runtimeMs, isAdded)
-    if (!isAdded) return undefined
-    if (outcome === 'retried' && end.kind === 'retry') this.#addNextAttempt(task, end)
-    return outcome === 'failed' || outcome === 'rejected' || outcome === 'revoked'
-      ? this.#sender.flush()
-      : undefined
+    if (isAdded && outcome === 'retried' && end.kind === 'retry') this.#addNextAttempt(task, end)
+    const hasFailed = isRecorded && (outcome === 'failed' || outcome === 'rejected')
+    if (!hasFailed && outcome !== 'revoked' && task.call.headers[retryOfHeader] === undefined)
+      return undefined
+    return all(
+      isAdded && (hasFailed || outcome === 'revoked') && this.#sender.flush(),
+      hasFailed &&
+        this.#keep(task, () =>
+          taskRecord(task, outcome, this.#clock.now(), this, { end, failure, runtimeMs }),
+        ),
+      this.failures?.removeRetried(task.call),
+    )
   }
 
   /** The worker that stored this end may have died before it recorded it. That worker's record takes precedence. */
   recordStoredEnd(task: PlainTask, meta: TaskMeta): Promise<void> | undefined {
-    if (!this.#sender.takesRecords || !this.policies.of(task.name).isRecorded) return undefined
+    if (!this.policies.of(task.name).isRecorded) return undefined
     const state = meta.status === 'SUCCESS' ? 'succeeded' : meta.status === 'REVOKED' ? 'revoked' : 'failed'
-    this.#sender.add(() => {
+    const build = (): HistoryRecord => {
       // The end may be that of a merged call, of a later attempt, or of another call with this id.
       task.hasPrivateOutcome =
         task.limited !== null || this.policies.of(task.name).redact.size > 0 || hasSecrets(task, this)
@@ -106,8 +129,26 @@ export class WorkerHistory {
       const end: TaskEnd = failure ? { kind: 'failed', failure } : { kind: 'returned', value: meta.result }
       const at = toInstant(meta.date_done) ?? this.#clock.now()
       return { ...taskRecord(task, state, at, this, { end, failure, runtimeMs: 0 }), worker: meta.worker }
-    })
-    return state === 'succeeded' ? undefined : this.#sender.flush()
+    }
+    const isAdded = this.#sender.takesRecords && this.#sender.add(build)
+    if (state === 'succeeded') return undefined
+    return all(isAdded && this.#sender.flush(), state === 'failed' && this.#keep(task, build))
+  }
+
+  /** Records the end of a call that no worker holds, such as one whose replacement has failed. */
+  recordUnreached(
+    call: UnreachedCall,
+    rootId: string,
+    error: Pick<CallError, 'type' | 'message'>,
+    causes: readonly string[] | null,
+  ): Promise<void> | undefined {
+    if (!this.policies.of(call.task).isRecorded) return undefined
+    const record = {
+      ...unreachedRecord(call, rootId, error, causes, this.#clock.now()),
+      worker: this.#options.worker,
+    }
+    const isAdded = this.#sender.takesRecords && this.#sender.add(() => record)
+    return all(isAdded && this.#sender.flush(), causes !== null && this.failures?.add(record, call.token))
   }
 
   /** A message without an id cannot be recorded. It is only parked. */
@@ -117,16 +158,26 @@ export class WorkerHistory {
     const { isRecorded, isDeclared } = this.policies.of(name)
     if (typeof id !== 'string' || id === '' || !isRecorded) return undefined
     const identity = { id, name, worker: this.#options.worker }
-    const isAdded =
-      this.#sender.takesRecords &&
-      this.#sender.add(() => malformedRecord(delivery, identity, error, this.#clock.now()))
+    const record = malformedRecord(delivery, identity, error, this.#clock.now())
+    const isAdded = this.#sender.takesRecords && this.#sender.add(() => record)
     this.#sender.count(isDeclared ? name : unknownTaskLabel, delivery.queue, 'failed', 0, isAdded)
-    return isAdded ? this.#sender.flush() : undefined
+    return all(isAdded && this.#sender.flush(), this.failures?.add(record, 'malformed'))
   }
 
   stop(): Promise<void> {
     this.#cancelWatch?.()
     return this.#sender.stop()
+  }
+
+  async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
+    try {
+      await this.failures?.add(build(), identifyCall(task.call).token)
+    } catch (error) {
+      this.#options.logger.warn(
+        { exc_type: errorTypeOf(error), task_id: task.id },
+        'a failed call cannot be listed',
+      )
+    }
   }
 
   /** A success that may follow an earlier record of its call is never sampled out. */

@@ -2,6 +2,7 @@
 import { headersSentAgain } from '@celeriac/broker'
 import {
   decodeTaskCall,
+  identifyCall,
   type MessageCodec,
   type Mutable,
   type TaskCall,
@@ -15,7 +16,9 @@ import {
   type HistoryRecord,
   type HistoryState,
 } from '@celeriac/contracts/messages'
-import type { AppError, Delivery, Instant } from '@celeriac/core'
+import type { AppError, CallError, Delivery, Instant, JsonObject } from '@celeriac/core'
+import type { ReplacedCall } from '../canvas/replaced-calls.ts'
+import { causesHeader, journalHeader, tokenHeader } from '../failures/failure-headers.ts'
 import { stampReceived } from '../identity/stamp-calls.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { TaskEnd } from '../worker/plain/settlement.ts'
@@ -26,6 +29,8 @@ import type { HistoryPolicies } from './history-options.ts'
 export interface RecordContext {
   readonly policies: HistoryPolicies
   readonly codec: MessageCodec
+  /** The worker's journal of failures, if it has one. */
+  readonly failures?: object | null
 }
 
 export interface Ending {
@@ -37,6 +42,7 @@ export interface Ending {
 /** Users retry the calls in these states, so their records carry the message. */
 const retryableStates: ReadonlySet<HistoryState> = new Set(['failed', 'revoked', 'rejected'])
 const mostHeaderCharacters = 65_536
+const mostCauses = 5_000
 
 /** A handler may have changed its arguments, for example by deleting a secret that the message still holds. */
 export function readSentCall(
@@ -51,7 +57,7 @@ export function taskRecord(
   task: PlainTask,
   state: HistoryState,
   at: Instant,
-  { policies, codec }: RecordContext,
+  { policies, codec, failures }: RecordContext,
   ending?: Ending,
   progress?: TaskValue,
 ): Mutable<HistoryRecord> {
@@ -79,7 +85,9 @@ export function taskRecord(
   record.reason = reasonOf(end, task)
   if (!keepsMessage) return record
   const { withheld } = display.secrets
-  record.message = withheld === null && isSmall ? storedMessage(delivery) : undefined
+  const notes =
+    failures && state !== 'revoked' ? { [tokenHeader]: identifyCall(task.call).token, [journalHeader]: true } : {}
+  record.message = withheld === null && isSmall ? storedMessage(delivery, notes) : undefined
   if (record.message === undefined) record.message_omitted = withheld ?? 'too_large'
   return record
 }
@@ -122,6 +130,33 @@ export function malformedRecord(
   }
 }
 
+export type UnreachedCall = Pick<ReplacedCall, 'id' | 'token' | 'task' | 'queue' | 'nesting'>
+
+/** The record of a call that has no message, and has ended because of other calls. Without `causes`, it was revoked. */
+export const unreachedRecord = (
+  { id, task, queue, nesting }: UnreachedCall,
+  rootId: string,
+  error: Pick<CallError, 'type' | 'message'>,
+  causes: readonly string[] | null,
+  at: Instant,
+): HistoryRecord => ({
+  id: toName(id),
+  retries: 0,
+  nesting,
+  name: toName(task),
+  state: causes === null ? 'revoked' : 'failed',
+  at,
+  queue: toName(queue),
+  root_id: toName(rootId),
+  exception_type: toName(error.type),
+  exception_message: toStorableText(error.message, historyLimits.value),
+  reason: 'dependency',
+  message: {
+    body: '',
+    headers: { [causesHeader]: causes !== null && causes.length <= mostCauses ? causes : [] },
+  },
+})
+
 function reasonOf(end: TaskEnd, { isQuarantined }: PlainTask): string | undefined {
   if (end.kind === 'lost') return isQuarantined ? 'poison' : 'worker_lost'
   if (end.kind === 'killed') return end.reason
@@ -129,9 +164,9 @@ function reasonOf(end: TaskEnd, { isQuarantined }: PlainTask): string | undefine
   return end.reason === 'unknown' ? 'unknown_task' : end.reason
 }
 
-function storedMessage(delivery: Delivery): HistoryMessage | undefined {
+function storedMessage(delivery: Delivery, notes: JsonObject): HistoryMessage | undefined {
   const { buffer, byteOffset, byteLength } = delivery.body
-  const headers = headersSentAgain(delivery.headers)
+  const headers = { ...headersSentAgain(delivery.headers), ...notes }
   if (JSON.stringify(headers).length > mostHeaderCharacters) return undefined
   return {
     body: Buffer.from(buffer, byteOffset, byteLength).toString('base64'),

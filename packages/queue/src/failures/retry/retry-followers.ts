@@ -1,6 +1,17 @@
 /** The chain, callbacks and errbacks of a retried call: the third element of its message body. */
-import { isTaskObject, taskFailedName, without, type TaskObject, type TaskValue } from '@celeriac/celery'
+import {
+  failedPartOption,
+  isSettled,
+  isTaskObject,
+  nodeFromDict,
+  taskFailedName,
+  without,
+  type TaskObject,
+  type TaskValue,
+} from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import { derivedId } from '@celeriac/runtime'
+import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
 
 export const noFollowers: TaskObject = { callbacks: null, errbacks: null, chain: null, chord: null }
 
@@ -26,6 +37,35 @@ function isChordMember({ subtask_type: kind, options, kwargs }: TaskObject): boo
 }
 
 /**
+ * Tells a retried member, or the step of its chain that reports, which failed part it makes up for. Returns null if the
+ * chord cannot be finished: it is nested, the member has several parts, or its body has got the failure already.
+ */
+export function markFailedPart(embed: TaskObject, groupId: unknown, taskId: string): TaskObject | null {
+  const { chord: body } = embed
+  const chain = signaturesOf(embed['chain'])
+  const [step, ...others] = chain.filter(isChordMember)
+  if (isTaskObject(body)) {
+    const options = objectOf(body['options'])
+    if (step !== undefined || typeof groupId !== 'string' || !canResume(body)) return null
+    return { ...embed, chord: { ...body, options: { [failedPartOption]: [groupId, taskId], ...options } } }
+  }
+  const given = objectOf(step?.['options'])
+  if (others.length > 0 || step?.['subtask_type'] || typeof given['task_id'] !== 'string') return null
+  const options = markFailedPart(given, given['group_id'], given['task_id'])
+  return options && { ...embed, chain: chain.map((each) => (each === step ? { ...step, options } : each)) }
+}
+
+export function canResume(body: TaskObject): boolean {
+  try {
+    return (
+      !isChordMember(body) && !reportsToChord(objectOf(body['options'])) && !isSettled(nodeFromDict(body))
+    )
+  } catch {
+    return false
+  }
+}
+
+/**
  * Gives every follower a new id. The old ids hold the failure in the result backend, so a worker would skip a redelivered step.
  * The ids are derived from `retryId`, so a retry that is sent twice has the same followers.
  */
@@ -37,6 +77,8 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
   const renewId = (id: TaskValue): TaskValue => (typeof id === 'string' ? derivedId(id, retryId) : id)
   const renew = (signature: TaskObject): TaskObject => {
     const given = objectOf(signature['options'])
+    // All retried members share one body, which the worker that completes the chord renews.
+    if (failedPartOption in given) return signature
     // The worker that sends a step sets its root and parent. The first caller no longer waits for replies.
     const kept = without(
       given,
@@ -46,12 +88,22 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
       ...(isSeconds(given['expires']) ? [] : ['expires']),
     )
     const linked = mapMembers(kept, ['link', 'link_error', 'chord', 'chain'], renewEach)
-    const options = mapMembers(linked, ['task_id', 'group_id'], renewId)
+    const renamed = mapMembers(linked, ['task_id', 'group_id'], renewId)
+    const options = mapMembers(renamed, ['headers'], (headers) =>
+      renewHeaders(objectOf(headers), given['task_id']),
+    )
     if (typeof signature['subtask_type'] !== 'string') return { ...signature, options }
     const kwargs = mapMembers(objectOf(signature['kwargs']), ['tasks', 'header', 'body'], renewEach)
     return { ...signature, options, kwargs }
   }
   return mapMembers(embed, Object.keys(noFollowers), renewEach)
+}
+
+/** Celeriac's own headers describe the old call. The step that had a replaced call's id is the retry of that call. */
+function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskObject {
+  const own = Object.keys(headers).filter((name) => name.startsWith('celeriac_') && name !== retryOfHeader)
+  const replaced = readReplacedCalls({ headers }).find(({ id }) => id === oldId)
+  return { ...without(headers, ...own), ...(replaced && { [retryOfHeader]: replaced.id }) }
 }
 
 /** A relative expiry is kept; a point in time has probably passed. */

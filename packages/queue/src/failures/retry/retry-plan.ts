@@ -4,18 +4,23 @@
  */
 import { headersSentAgain } from '@celeriac/broker'
 import {
+  callHeader,
   defined,
   newCall,
   rescuesHeader,
   signatureHeader,
   without,
+  writeIdentity,
   writeTask,
   type EncodedBody,
+  type MessageSigner,
   type TaskObject,
 } from '@celeriac/celery'
 import type { RetryTaskCallBody } from '@celeriac/contracts'
 import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
+import { derivedId } from '@celeriac/runtime'
+import { causesHeader, journalHeader, resumesHeader, tokenHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
 import { isReservedQueue } from './reserved-queues.ts'
@@ -23,6 +28,7 @@ import { parseReprArguments } from './repr-arguments.ts'
 import {
   hasFollowers,
   isOperatorOfRun,
+  markFailedPart,
   noFollowers,
   renewFollowers,
   reportsToChord,
@@ -30,12 +36,18 @@ import {
 import type { RetryRefusal } from './retry-refusals.ts'
 import { encodeBody, openBody, type CallBody } from './stored-body.ts'
 
+export type RetriedCall = Pick<
+  RecordedCallDetails,
+  'taskId' | 'name' | 'state' | 'source' | 'queue' | 'reason'
+> &
+  Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'>
+
 export interface RetryPlan {
   readonly queue: string
   /** An effect of the retry that the user did not ask for. */
   readonly warning: string | null
-  /** The same id gives the same message. */
-  readonly toMessage: (retryId: string) => OutgoingMessage
+  /** The same id gives the same call. `now` becomes its time. */
+  readonly toMessage: (retryId: string, now?: number, replyTo?: string | null) => OutgoingMessage
 }
 
 /** Headers and body of the new call, before it has an id. */
@@ -43,6 +55,7 @@ interface Content {
   readonly headers: JsonObject
   readonly priority?: number
   readonly warning?: string
+  readonly isChordMember?: boolean
   readonly encode: (retryId: string) => EncodedBody
 }
 
@@ -52,13 +65,24 @@ const followersUnknown =
 
 const mayStillRun = 'no worker reported the end of the original call, so it may still run'
 
+const chordGoesOn = 'its chord goes on once every failed member has been retried and has succeeded'
+
+/** A call whose replacement has failed is retried by retrying these calls. It is null for any other call. */
+export function findCauses({ reason, message }: RetriedCall): readonly string[] | null {
+  const stored = reason === 'dependency' ? readStoredMessage(message) : ''
+  const ids = typeof stored === 'string' ? null : stored.headers[causesHeader]
+  return Array.isArray(ids) && ids.length > 0 ? ids.map(String) : null
+}
+
 export function planRetry(
-  call: RecordedCallDetails,
+  call: RetriedCall,
   options: RetryTaskCallBody,
   prefix: string,
   isOperator = false,
+  signer: MessageSigner | null = null,
 ): RetryPlan | RetryRefusal {
   if (unfinishedStates.includes(call.state)) return 'unfinished'
+  if (call.reason === 'dependency') return 'dependency'
   const { taskId } = call
   const stored = readStoredMessage(call.message)
   // The message may be that of a replacement, which has the id of the call but another name.
@@ -72,23 +96,29 @@ export function planRetry(
     return 'built_in'
   // Without the message, only the run shows that the call is an operator.
   if (isOperator && !options.detach) return 'part_of_run'
-  const content = typeof stored === 'string' ? rebuild(call, stored, options) : reuse(stored, options)
+  const content =
+    typeof stored === 'string' ? rebuild(call, stored, options) : reuse(stored, taskId, options, signer)
   if (typeof content === 'string') return content
   const queue = options.queue ?? call.queue
   if (queue === null) return 'queue_unknown'
   if (queue !== call.queue && isReservedQueue(queue, prefix)) return 'queue_reserved'
 
-  const toMessage = (id: string): OutgoingMessage => {
+  const toMessage = (id: string, now?: number, replyTo: string | null = null): OutgoingMessage => {
     const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
     const fresh = {
       ...newCall(id, name, [], {}),
       rootId,
+      replyTo,
       parentId: call.parentId,
       priority: content.priority ?? 0,
+      // A worker that does not know the mark on the body must not count the member in its old group again.
+      group: content.isChordMember === true ? derivedId('group', id) : null,
     }
     const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id))
-    const headers = { ...message.headers, ...content.headers, [retryOfHeader]: taskId }
-    return { ...message, headers, maxBytes: maxTaskBytes }
+    Object.assign(message.headers, content.headers, { [retryOfHeader]: taskId })
+    if (now !== undefined) message.headers[callHeader] = writeIdentity(now, '', id)
+    if (signer !== null) message.headers[signatureHeader] = signer.sign(message)
+    return { ...message, maxBytes: maxTaskBytes }
   }
   const warnings = [content.warning, isPresumed(call) && mayStillRun].filter(Boolean)
   return { queue, warning: warnings.join('; ') || null, toMessage }
@@ -109,13 +139,38 @@ const oldCallHeaders = [
   'x-delivery-count',
 ]
 
-function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | RetryRefusal {
+/** The store is not trusted more than the broker, so only a message with a valid signature gets a new one. */
+function isVerified(stored: HistoryMessage, signer: MessageSigner | null): boolean {
+  if (signer === null) return !(signatureHeader in stored.headers)
+  const { content_type: contentType, content_encoding: contentEncoding, reply_to: replyTo, headers } = stored
+  try {
+    signer.verify({
+      ...defined({ contentType, contentEncoding, replyTo }),
+      headers,
+      body: Buffer.from(stored.body, 'base64'),
+    })
+    return true
+  } catch {
+    return false
+  }
+}
+
+function reuse(
+  stored: HistoryMessage,
+  taskId: string,
+  options: RetryTaskCallBody,
+  signer: MessageSigner | null,
+): Content | RetryRefusal {
   // The signature covers the id, and the scheduler has no key to make another.
-  if (signatureHeader in stored.headers) return 'signed'
+  if (!isVerified(stored, signer)) return 'signed'
   // Protocol 1 has the id in its body.
   if (!('task' in stored.headers)) return 'unreadable'
   const ownHeaders = Object.keys(stored.headers).filter((name) => name.startsWith('celeriac_'))
-  const headers = without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders) as JsonObject
+  const headers = {
+    ...without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders),
+    // Steps that ran with other arguments must run again.
+    ...(!hasNewArguments(options) && defined({ [resumesHeader]: stored.headers[tokenHeader] })),
+  } as JsonObject
   const unchanged: Content = {
     headers,
     priority: stored.priority ?? 0,
@@ -138,15 +193,18 @@ function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | Re
     }
   }
   if (!options.detach && isOperatorOfRun(body.embed)) return 'part_of_run'
-  if (!options.detach && reportsToChord(body.embed)) return 'chord_member'
+  const resumesChord = !options.detach && reportsToChord(body.embed)
+  const embed = resumesChord ? markFailedPart(body.embed, stored.headers['group'], taskId) : body.embed
+  if (embed === null || (resumesChord && stored.headers[journalHeader] !== true)) return 'chord_member'
   if (!hasFollowers(body.embed) && !hasNewArguments(options)) return unchanged
 
   const given = hasNewArguments(options) ? readArguments(options, body.serializer) : null
   const embedFor = (retryId: string): TaskObject =>
-    options.detach ? noFollowers : renewFollowers(body.embed, retryId)
+    options.detach ? noFollowers : renewFollowers(embed, retryId)
   return {
     ...unchanged,
     headers: { ...(without(headers, 'compression') as JsonObject), ...given?.reprs },
+    ...(resumesChord && { warning: chordGoesOn, isChordMember: Boolean(embed['chord']) }),
     ...(body.serializer !== 'json' && {
       warning: `its ${body.serializer} body is written again, so a float such as 1.0 becomes 1`,
     }),
@@ -155,11 +213,7 @@ function reuse(stored: HistoryMessage, options: RetryTaskCallBody): Content | Re
 }
 
 /** Without the message, the arguments come from the request, or from Celery's events. */
-function rebuild(
-  call: RecordedCallDetails,
-  omission: string,
-  options: RetryTaskCallBody,
-): Content | RetryRefusal {
+function rebuild(call: RetriedCall, omission: string, options: RetryTaskCallBody): Content | RetryRefusal {
   const alone = (values: Pick<CallBody, 'args' | 'kwargs'>, headers: JsonObject): Content => ({
     headers,
     ...(!options.detach && { warning: followersUnknown }),

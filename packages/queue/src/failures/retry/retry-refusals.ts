@@ -12,11 +12,13 @@ export const retryRefusals = {
   repr_only:
     "it is known only from Celery's events; check its arguments, then rebuild it from them (--from-repr)",
   repr_incomplete: `its recorded arguments are shortened, masked or not plain values; ${giveArguments}`,
-  signed: 'its message is signed, and the scheduler has no key; call the task again from your application',
+  signed:
+    'its signature cannot be checked and renewed here; retry it with --import, or call the task from your application',
   unreadable:
     'its message cannot be read here, and would have to be changed; call the task again from your application',
   part_of_run: 'it is an operator of a DAG run; use celeriac rerun, or run it alone (--detach)',
   chord_member: 'its chord has already counted it; apply the chord again, or run it alone (--detach)',
+  dependency: 'it has no message of its own, because other calls failed; retry those, or call the task again',
   queue_unknown: 'its queue was not recorded; name one (--to-queue)',
   queue_reserved: 'this queue is reserved for the platform; name another (--to-queue)',
   queue_missing: 'the queue does not exist; start a worker for it, or name another (--to-queue)',

@@ -4,6 +4,7 @@ import {
   afterRevoked,
   afterSuccess,
   exceptionOf,
+  identifyCall,
   NotRegistered,
   readStamp,
   replaceTask,
@@ -11,19 +12,24 @@ import {
   TimeLimitExceeded,
   WorkerLostError,
   type CanvasStep,
+  type CurrentTask,
   type EndedTask,
+  type IsInline,
+  type PlanContext,
   type TaskFailure,
   type TaskMeta,
 } from '@celeriac/celery'
 import { isAppError } from '@celeriac/core'
+import { addReplacedCall, readReplacedCalls, type ReplacedCall } from '../../canvas/replaced-calls.ts'
 import { keepStamp, saltCanvas } from '../../identity/salt-canvas.ts'
+import { StoredCall } from '../../limits/stored-call.ts'
+import { madeAt } from '../../revocation/call-time.ts'
 import type { Acknowledgement } from '../delivery/received-task.ts'
 import { mostLostProcesses, mostRejections } from '../delivery/redelivery.ts'
 import type { JobEnd } from '../pool/task-pool.ts'
 import { failureOf } from './handler-outcome.ts'
 import type { TaskOutcome } from './metrics.ts'
 import type { PlainTask } from './plain-task.ts'
-import type { StepRunner } from './step-runner.ts'
 
 export type RefusalReason = 'revoked' | 'expired' | 'unknown'
 export type TaskEnd = JobEnd | { readonly kind: 'refused'; readonly reason: RefusalReason }
@@ -38,7 +44,10 @@ export interface Settlement {
   readonly failure?: TaskFailure | null
 }
 
-type Planner = Pick<StepRunner, 'context' | 'isInline'>
+interface Planner {
+  readonly context: PlanContext & { readonly current: CurrentTask }
+  readonly isInline: IsInline
+}
 
 const returned: Settlement = { outcome: 'returned', steps: [], acknowledgement: 'requeue' }
 
@@ -63,7 +72,7 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
     case 'replaced':
       return {
         outcome: 'replaced',
-        steps: replaceTask(ended, saltCanvas(end.signature, {}, readStamp(task.call).salt)[0], context).steps,
+        steps: replaceTask(ended, saltCanvas(end.signature, {}, readStamp(task.call).salt)[0], context, JSON.stringify(describeReplaced(task))).steps,
       }
     case 'ignored':
       return { outcome: 'ignored', steps: [] }
@@ -117,6 +126,22 @@ export const stepsOfReplaced = (task: PlainTask, planner: Planner): readonly Can
 
 export function endedTask({ call, children, storesResult }: PlainTask, { context }: Planner): EndedTask {
   return { call, children, storesResult, priority: context.current.priority }
+}
+
+/** Lists the calls that the task's replacement stands for. */
+export function describeReplaced({ id, name, queue, call, deliveries }: PlainTask): readonly ReplacedCall[] {
+  const { key, position, burst } = StoredCall.of(deliveries[0])?.note ?? {}
+  const holds = key !== undefined && position && burst === undefined ? { [key]: position.arrivedAt } : {}
+  const own = {
+    id,
+    task: name,
+    queue,
+    token: identifyCall(call).token,
+    time: Math.max(0, madeAt(call)),
+    nesting: call.replacedTaskNesting + 1,
+    holds,
+  }
+  return addReplacedCall(readReplacedCalls(call), own)
 }
 
 /** The failure that {@link settle} reports for this end, or null if the task has not failed. */

@@ -2,8 +2,10 @@ import { randomUUID, createHash } from 'node:crypto'
 import {
   completeChord,
   failChord,
+  failedPartOption,
   planApply,
   readStamp,
+  revokeChord,
   wordsOf,
   type CanvasPlan,
   type CanvasStep,
@@ -19,12 +21,13 @@ import {
 import { AppError, isAppError, type OutgoingMessage } from '@celeriac/core'
 import { activeTracer, errorTypeOf, tracePublishing } from '@celeriac/runtime'
 import type { Destinations } from '../../destinations.ts'
+import { addRetriedPart, failReplacedBody, keepResults, noteCause } from '../../failures/failed-chords.ts'
+import { listTaskIds, type FlowDeps } from '../../failures/replaced-ends.ts'
 import { inheritSalt } from '../../identity/salt-canvas.ts'
 import { writeResultStamp } from '../../result/own-results.ts'
 import type { StoredResult } from '../../result/result-backend.ts'
 import { Abandoned } from '../delivery/patience.ts'
 import type { DeliveryReport } from '../delivery/result-publisher.ts'
-import type { WorkerNode } from '../node/worker-node.ts'
 import { jobContext } from '../pool/job-context.ts'
 import { JobSignal } from '../pool/job-signal.ts'
 import type { JobHost } from '../pool/task-pool.ts'
@@ -36,7 +39,7 @@ import type { ResultWriter } from './result-writer.ts'
 import { chordMarker, markSensitive } from './sensitive-steps.ts'
 import type { TaskApp } from './task-app.ts'
 
-export interface StepDeps extends WorkerNode {
+export interface StepDeps extends FlowDeps {
   readonly app: TaskApp
   /** The tasks of the application and the built-in ones. */
   readonly tasks: TaskRegistry
@@ -126,14 +129,24 @@ export class StepRunner {
    */
   async completeChord(chord: CompletedChord): Promise<void> {
     try {
-      const steps = completeChord(chord, this.context, this.isInline)
       const { task_id: markerId } = chordMarker(chord.groupId)
       const isSensitive = (await this.#deps.writer.find([markerId])).has(markerId)
+      const kept = await keepResults(chord, isSensitive, this.#deps, this.#call)
+      const steps = this.#isRevoked(kept)
+        ? revokeChord(kept)
+        : completeChord(kept, this.context, this.isInline)
+      await failReplacedBody(kept, steps, this.#call, this.#deps)
       await this.run(isSensitive ? markSensitive(steps, ({ args }) => Array.isArray(args[0])) : steps)
     } catch (error) {
       if (error instanceof Abandoned) throw error
       await this.#failChord(chord, error)
     }
+  }
+
+  #isRevoked({ parts, body }: CompletedChord): boolean {
+    if (!parts.some(({ state }) => state === 'REVOKED')) return false
+    const [id = ''] = listTaskIds([body])
+    return this.#deps.revoked.findCovering(id, [this.#call])?.isReplaced === false
   }
 
   async #failChord(chord: Pick<CompletedChord, 'groupId' | 'body'>, error: unknown): Promise<void> {
@@ -143,7 +156,9 @@ export class StepRunner {
       'the body of a chord cannot be called; it has failed',
     )
     const failure = { message: `The body cannot be called: ${wordsOf(error)}` }
-    await this.tell(failChord(chord, failure, this.context, this.isInline))
+    const steps = failChord(chord, failure, this.context, this.isInline)
+    await failReplacedBody(chord, steps, this.#call, this.#deps)
+    await this.tell(steps)
   }
 
   async #perform(step: Exclude<CanvasStep, PublishStep>): Promise<void> {
@@ -222,7 +237,12 @@ export class StepRunner {
       logger.error({ task_id: part.taskId, backend: app.backend.name }, 'this result backend has no chords')
       return
     }
+    if (body.options?.[failedPartOption] !== undefined) {
+      const chord = await addRetriedPart(step, { rootId: this.#call.rootId, queue: this.#queue }, this.#deps)
+      return chord === null ? undefined : this.completeChord(chord)
+    }
     const { groupId } = part
+    await noteCause(step, this.#call, this.#deps)
     if (step.isSensitive) await this.#deps.writer.store({ replyTo: null, meta: chordMarker(groupId) })
     try {
       for (;;) {

@@ -1,0 +1,42 @@
+/** A call that has replaced itself has no message any more, so the tasks of its replacement carry what is known of it. */
+import { flowHeader } from '@celeriac/celery'
+import { z } from 'zod'
+import type { HasHeaders } from '../revocation/call-time.ts'
+
+const replacedCallSchema = z.object({
+  id: z.string(),
+  task: z.string(),
+  queue: z.string(),
+  token: z.string(),
+  /** When it was made, or 0. Only a later revocation covers its replacement. */
+  time: z.number(),
+  /** How often the call has been replaced. */
+  nesting: z.int32().nonnegative(),
+  /** Maps each unique key that it holds to the arrival of the holder, which tells this hold from earlier ones. */
+  holds: z.record(z.string().regex(/^[\w:-]{1,64}$/), z.number()),
+})
+const flowSchema = z.array(replacedCallSchema)
+
+export type ReplacedCall = z.output<typeof replacedCallSchema>
+
+const none: readonly ReplacedCall[] = []
+
+/** Lists the calls whose replacement this message is part of, outermost first. */
+export function readReplacedCalls({ headers }: HasHeaders): readonly ReplacedCall[] {
+  const text = headers?.[flowHeader]
+  try {
+    return typeof text === 'string' ? flowSchema.parse(JSON.parse(text)) : none
+  } catch {
+    return none
+  }
+}
+
+/** A call that is replaced again keeps its one entry, so the header does not grow with each page of a long job. */
+export function addReplacedCall(
+  calls: readonly ReplacedCall[],
+  added: ReplacedCall,
+): readonly ReplacedCall[] {
+  const first = calls.find(({ id }) => id === added.id) ?? added
+  const merged = { ...first, nesting: added.nesting, holds: { ...added.holds, ...first.holds } }
+  return [...calls.filter((each) => each !== first), merged]
+}

@@ -1,0 +1,70 @@
+/** Presents a stored failure in the forms of the scheduler's history, so that both share the planner and the output. */
+import type { TaskCallFilter, TaskCallSummaryView } from '@celeriac/contracts'
+import { retryOfHeader, type HistoryRecord } from '@celeriac/contracts/messages'
+import { isoOf, isoOrNull } from '@celeriac/runtime'
+import type { RetriedCall } from './retry/retry-plan.ts'
+
+export const toRetriedCall = (record: HistoryRecord): RetriedCall => ({
+  taskId: record.id,
+  name: record.name,
+  state: 'failed',
+  source: 'record',
+  queue: record.queue ?? null,
+  reason: record.reason ?? null,
+  rootId: record.root_id ?? null,
+  parentId: record.parent_id ?? null,
+  args: null,
+  kwargs: null,
+  message: record.message ? JSON.stringify(record.message) : (record.message_omitted ?? null),
+})
+
+export function toSummary(record: HistoryRecord): TaskCallSummaryView {
+  const retryOf = record.message?.headers[retryOfHeader]
+  return {
+    id: record.id,
+    name: record.name,
+    queue: record.queue ?? null,
+    attempt: record.retries,
+    state: record.state === 'rejected' ? 'rejected' : 'failed',
+    worker: record.worker ?? null,
+    sent_at: null,
+    eta: isoOrNull(record.eta ?? null),
+    started_at: isoOrNull(record.started_at ?? null),
+    finished_at: isoOf(record.at),
+    runtime_ms: record.runtime_ms ?? null,
+    reason: record.reason ?? null,
+    changed_at: isoOf(record.at),
+    source: 'record',
+    args: record.args ?? null,
+    kwargs: record.kwargs ?? null,
+    result: null,
+    error: toError(record),
+    root_id: record.root_id ?? null,
+    parent_id: record.parent_id ?? null,
+    group_id: record.group_id ?? null,
+    retry_of: typeof retryOf === 'string' ? retryOf : null,
+    retried_as: null,
+    revoked_at: null,
+  }
+}
+
+export const toError = (record: HistoryRecord): { type: string; message: string } => ({
+  type: record.exception_type ?? 'Exception',
+  message: record.exception_message ?? '',
+})
+
+const exactFilters = ['queue', 'worker', 'root_id', 'parent_id', 'group_id'] as const
+
+/** Applies the filters that the store has no index for. */
+export function matchesFilter(record: HistoryRecord, filter: TaskCallFilter): boolean {
+  const { type, message } = toError(record)
+  const { error = '', search = '', error_type: errorType = type } = filter
+  const has = (text: string, part: string): boolean => text.toLowerCase().includes(part.toLowerCase())
+  return (
+    exactFilters.every((name) => filter[name] === undefined || filter[name] === record[name]) &&
+    (filter.state?.some((state) => state === record.state) ?? true) &&
+    errorType === type &&
+    has(`${type}: ${message}`, error) &&
+    (record.id.startsWith(search) || has(record.name, search) || has(`${type}: ${message}`, search))
+  )
+}

@@ -1,0 +1,95 @@
+import type { TaskCall } from '@celeriac/celery'
+import { retryOfHeader, type HistoryRecord } from '@celeriac/contracts/messages'
+import { AppError, isAppError, type Instant, type StoredFailure } from '@celeriac/core'
+import { backoffMs, within } from '@celeriac/runtime'
+import type { AppJournal } from '../journal/app-journal.ts'
+import { CallBatcher } from '../result/postgres/call-batcher.ts'
+import { retryBackoff } from '../worker/delivery/patience.ts'
+import type { WorkerNode } from '../worker/node/worker-node.ts'
+import { resumesHeader } from './failure-headers.ts'
+import { failureBounds, markRetried, readRecord, toKey, toStoredFailure } from './stored-failure.ts'
+
+type WriterNode = Pick<WorkerNode, 'clock' | 'logger' | 'patience'>
+
+/** A write waits this long for the store, which covers a restart. */
+const waitMs = 10_000
+/** After that, one write in this time tries the store. */
+const probeIntervalMs = 1_000
+const warningIntervalMs = 60_000
+const batchSize = 50
+
+/** Writes a worker's failures to the journal. Plain calls do not depend on that store, so no method rejects or waits long. */
+export class FailureWriter {
+  readonly journal: AppJournal
+  readonly #node: WriterNode
+  readonly #batches = new CallBatcher<StoredFailure, null>(async (failures) => {
+    await (await this.journal.open()).addFailures(failures, failureBounds)
+    return failures.map(() => null)
+  }, batchSize)
+  /** It is null while the store works. */
+  #probeAt: Instant | null = null
+  #warnedAt = Number.NEGATIVE_INFINITY
+
+  constructor(journal: AppJournal, node: WriterNode) {
+    this.journal = journal
+    this.#node = node
+  }
+
+  async add(record: HistoryRecord, token: string): Promise<void> {
+    const failure = toStoredFailure(record, token)
+    await this.attempt(() => this.#batches.add(failure))
+  }
+
+  /** Removes the failure that this call was sent to retry. The scheduler cannot, because it has no access to the journal. */
+  async removeRetried({ id, headers }: TaskCall): Promise<void> {
+    const callId = headers[retryOfHeader]
+    if (typeof callId !== 'string') return
+    const key = toKey(callId, headers[resumesHeader])
+    await this.attempt(async () => {
+      const failures = await (await this.journal.open()).listFailures({ callId, limit: batchSize })
+      const retried = failures.find((each) =>
+        resumesHeader in headers ? each.key === key : readRecord(each).reason === 'dependency',
+      )
+      if (retried !== undefined) await markRetried(this.journal, retried, id)
+    })
+  }
+
+  /** Resolves with undefined if the store is unreachable, full or not migrated. */
+  async attempt<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
+    const { clock, patience } = this.#node
+    const giveUpAt = clock.now() + waitMs
+    if (this.#probeAt !== null && clock.now() < this.#probeAt) return undefined
+    if (this.#probeAt !== null) this.#probeAt = giveUpAt
+    for (let tries = 0; ; tries++) {
+      try {
+        const boxed = work().then((result) => ({ result }))
+        // After a handler has blocked the event loop, the timer fires before the answer is read.
+        const answer = (await within(waitMs, boxed, clock)) ?? (await within(waitMs / 10, boxed, clock))
+        if (answer === undefined) throw new AppError('STORE_UNAVAILABLE', 'the store did not answer in time')
+        this.#probeAt = null
+        return answer.result
+      } catch (err) {
+        const mayWait = this.#probeAt === null && clock.now() < giveUpAt && !patience.isAbandoned
+        if (!mayWait || !isPassing(err)) return void this.#giveUp(err)
+        await patience.pause(backoffMs(retryBackoff, tries))
+      }
+    }
+  }
+
+  #giveUp(err: unknown): void {
+    const now = this.#node.clock.now()
+    this.#probeAt = now + probeIntervalMs
+    if (now - this.#warnedAt < warningIntervalMs) return
+    this.#warnedAt = now
+    this.#node.logger.warn(
+      { err },
+      'failed calls are not being kept for app.failures(); check the limit store, and on PostgreSQL run celeriac migrate',
+    )
+  }
+}
+
+const isPassing = (error: unknown): boolean =>
+  isAppError(error) &&
+  error.code === 'STORE_UNAVAILABLE' &&
+  error.details['refusal'] !== 'NOPERM' &&
+  error.details['refusal'] !== 'OOM'
