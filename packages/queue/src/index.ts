@@ -117,7 +117,9 @@ export {
   type AnySignature,
   type GroupSignature,
   type ResultOf,
+  type Settled,
 } from './canvas/signature.ts'
+export type { FailedCall, FailureFilter, FailureRetryOptions } from './failures/failed-call.ts'
 export {
   ControlClient,
   type CommandOptions,

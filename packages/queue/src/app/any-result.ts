@@ -7,6 +7,8 @@ export interface RevokeOptions {
   readonly terminate?: boolean
   /** With `terminate`. @default `SIGTERM` */
   readonly signal?: string
+  /** True also revokes all earlier steps, and false nothing else. @default only the members of its chord */
+  readonly flow?: boolean
 }
 
 export interface GetOptions extends WaitOptions {

@@ -8,6 +8,7 @@ import {
   exceptionStates,
   toTaskError,
 } from '@celeriac/celery'
+import { listRevokedIds } from '../canvas/flow-ids.ts'
 import { completions } from '../result/completions.ts'
 import type { AnyResult, GetOptions, ResultAccess, RevokeOptions } from './any-result.ts'
 
@@ -82,8 +83,8 @@ export class AsyncResult<Value = unknown> implements AnyResult<Value> {
   }
 
   /** Workers do not start the task any more; with `terminate`, the one that runs it ends it. */
-  revoke(options: RevokeOptions = {}): Promise<void> {
-    return this.#access.revoke([this.id], options)
+  revoke({ flow, ...options }: RevokeOptions = {}): Promise<void> {
+    return this.#access.revoke(listRevokedIds(this.toJSON(), flow), options)
   }
 
   /** Deletes the result, and those of the steps before. */

@@ -5,6 +5,7 @@ import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { QueueHandle } from '../control/queue-handle.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
+import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
 import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
 import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
@@ -168,6 +169,12 @@ export class Celeriac {
   /** Gives the result of the task with this id, without asking the backend. */
   result<Result = unknown>(taskId: string): AsyncResult<Result> {
     return new AsyncResult(taskId, this.#access)
+  }
+
+  /** Lists the calls that have failed and were not retried, newest first. @throws AppError CONFIG_INVALID, STORE_UNAVAILABLE */
+  async *failures(filter: FailureFilter = {}): AsyncGenerator<FailedCall, void> {
+    const { listFailedCalls } = await import('../failures/app-failures.ts')
+    yield* listFailedCalls(filter, this.#connections, this.#limits.journal, (id) => this.result(id))
   }
 
   /** Restores a result from its JSON, with the steps before it. */

@@ -163,22 +163,33 @@ end
 local function remove(key)
   local json = call('HGET', list, key)
   if json then call('ZREM', index, membersOf(cjson.decode(json))) end
+  if json then call('DECRBY', list .. '-bytes', #json) end
   return call('HDEL', list, key)
 end`
 
 /** ARGV: max, time to keep, and each failure as JSON. */
 const addFailures = `${failures}
 if call('EXISTS', list, index) == 1 then call('DEL', list, index) end
+if call('EXISTS', list) == 0 then call('DEL', list .. '-bytes') end
 for at = 3, #ARGV do
   local f = cjson.decode(ARGV[at])
   local all, task, id = membersOf(f)
-  if call('HSETNX', list, f.key, ARGV[at]) == 1 then call('ZADD', index, 0, all, 0, task, 0, id) end
+  if call('HSETNX', list, f.key, ARGV[at]) == 1 then
+    call('ZADD', index, 0, all, 0, task, 0, id)
+    call('INCRBY', list .. '-bytes', #ARGV[at])
+  end
 end
 for _, member in ipairs(call('ZRANGEBYLEX', index, '[all', '(all' .. positionOf(now - ARGV[2], ''))) do remove(keyOf(member)) end
 local excess = call('HLEN', list) - ARGV[1]
 if excess > 0 then
   for _, member in ipairs(call('ZRANGE', index, 0, excess - 1)) do remove(keyOf(member)) end
   call('INCRBY', prefix .. 'failure-drops', excess)
+end
+-- This server may be the broker too, so failures must not crowd out calls.
+local memory = tonumber(tostring(redis.pcall('INFO', 'memory')):match('maxmemory:([1-9]%d*)') or '') or math.huge
+while call('INCRBY', list .. '-bytes', 0) > math.min(memory / 10, 128 * 2 ^ 20) do
+  if remove(keyOf(call('ZRANGE', index, 0, 0)[1] or '')) == 0 then break end
+  call('INCRBY', prefix .. 'failure-drops', 1)
 end
 call('PEXPIRE', list, ARGV[2])
 call('PEXPIRE', index, ARGV[2])`

@@ -9,6 +9,7 @@ import type { LimitedCall } from './limited-call.ts'
 import type { RunDeps } from './limited-run.ts'
 import type { LimiterHost } from './limiter-host.ts'
 import type { Filing, LineFeed } from './line-feed.ts'
+import { reviewHold } from './replacement-hold.ts'
 import type { SafetyCopies } from './safety-copies.ts'
 import { entryPrefixOf } from './stored-call.ts'
 import type { MergeLimit } from './task-limits.ts'
@@ -93,7 +94,8 @@ export class CallIntake {
     if (awayUntil !== undefined || limits.merge === null) {
       // A retry that is overdue may only be in a long queue. It is lost if it has not come by the time that queue has passed.
       const leftMs = (awayUntil ?? 0) - clock.now()
-      const delayMs = leftMs > 0 ? leftMs : await markers.waitForBacklog(call)
+      const review = () => (call.note.replaced ? reviewHold(call, this.#deps) : markers.waitForBacklog(call))
+      const delayMs = leftMs > 0 ? leftMs : await review()
       if (delayMs !== null) return () => this.#put(call, call.findPlace(delayMs))
       return () => {
         this.#host.held.release(task)

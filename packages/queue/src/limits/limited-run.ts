@@ -15,10 +15,11 @@ import type { LimitedCall } from './limited-call.ts'
 import type { LineFeed } from './line-feed.ts'
 import type { TaskLimitMetrics } from './metrics.ts'
 import type { QueueMarkers } from './queue-markers.ts'
+import { beginHold, type HoldDeps } from './replacement-hold.ts'
 import { isRateKey, parseLine } from './stores/line-text.ts'
 import type { LeaseLimit, MergeLimit } from './task-limits.ts'
 
-export interface RunDeps extends LeaseDeps {
+export interface RunDeps extends LeaseDeps, Pick<HoldDeps, 'app'> {
   readonly logger: Logger
   readonly patience: Patience
   readonly metrics: TaskLimitMetrics
@@ -144,6 +145,7 @@ export class LimitedRun implements LeaseListener {
     if (limits.merge !== null && this.position !== null) {
       this.#deps.free(task)
       await this.#record(limits.merge, this.position, ended, delayMs)
+      if (end.kind === 'replaced') await beginHold(this.#call, this.position, end.signature, this.#deps)
       releaseLater(() => true)
     }
     const call = this.#call

@@ -2,12 +2,14 @@ import type { Delivery } from '@celeriac/core'
 import type { HandlerOutcome } from '../worker/plain/handler-outcome.ts'
 import type { HeldTasks } from '../worker/plain/held-tasks.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { TaskApp } from '../worker/plain/task-app.ts'
 import type { FeedHost } from './line-feed.ts'
 import type { TaskLimitMetrics } from './metrics.ts'
 import type { CopiesHost } from './safety-copies.ts'
 
 /** The worker, as its limits need it. */
 export interface LimiterHost extends CopiesHost, Pick<FeedHost, 'isTaking' | 'pump' | 'returnSlots'> {
+  readonly app: Pick<TaskApp, 'backend' | 'tasks'>
   readonly held: HeldTasks
   readonly metrics: TaskLimitMetrics
   queues(): readonly string[]

@@ -1,18 +1,21 @@
 import { WorkerLostError } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
 import { ChurnMap, silentLogger, sleep } from '@celeriac/runtime'
+import type { ReplacedCall } from '../canvas/replaced-calls.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import type { AppLimits } from './app-limits.ts'
 import { CallIntake } from './call-intake.ts'
 import { readNote } from './call-note.ts'
 import { KeyRecords } from './key-records.ts'
+import type { Outcome } from './key-state.ts'
 import { LeaseThread } from './lease-thread.ts'
 import { LimitedCall } from './limited-call.ts'
 import { LimitedRun, releaseTurn, type RunDeps, type Turn } from './limited-run.ts'
 import type { LimiterHost } from './limiter-host.ts'
 import { LineFeed, type Filing } from './line-feed.ts'
 import { markerHeader, QueueMarkers } from './queue-markers.ts'
+import { endHolds, withoutHeldKey } from './replacement-hold.ts'
 import { SafetyCopies } from './safety-copies.ts'
 import { StoreLink } from './store-link.ts'
 import { entryPrefixOf, StoredCall } from './stored-call.ts'
@@ -134,7 +137,7 @@ export class Limiter {
     let call: LimitedCall
     try {
       const note = stored?.note ?? readNote(task.call)
-      const limits = this.#limits.resolve(task.call, note.key)
+      const limits = withoutHeldKey(this.#limits.resolve(task.call, note.key), task)
       call = new LimitedCall(task, limits, note, stored, this.#host.broker.isLowPriorityFirst === true)
       if (
         stored !== undefined &&
@@ -172,6 +175,11 @@ export class Limiter {
     }
     // A call that is not woken is still refused when its turn comes.
     this.#host.track(wake().catch(() => undefined))
+  }
+
+  async endHolds(replaced: ReplacedCall, outcome: Outcome | null): Promise<void> {
+    await endHolds(replaced, outcome, this.#deps.link)
+    this.poll()
   }
 
   async stopTaking(): Promise<void> {

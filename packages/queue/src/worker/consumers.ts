@@ -1,6 +1,7 @@
 import { createMetrics } from '@celeriac/runtime'
 import { backlogMetricTable, reportBacklog } from '../backlog/metrics.ts'
 import { createWorkerBacklog } from '../backlog/worker-backlog.ts'
+import { FailureWriter } from '../failures/failure-writer.ts'
 import { WorkerHistory } from '../history/worker-history.ts'
 import { taskLimitMetricTable } from '../limits/metrics.ts'
 import type { ReceivedTask } from './delivery/received-task.ts'
@@ -96,7 +97,8 @@ export class Consumers {
     this.plain?.limiter?.withdraw(ids)
     const isRevoked = ({ id, deliveries }: ReceivedTask): boolean =>
       // A command may name more ids than the worker remembers.
-      ids.has(id) && (!this.#revoked.has(id) || this.#revoked.findCovering(id, deliveries) !== undefined)
+      (ids.has(id) && (!this.#revoked.has(id) || this.#revoked.findCovering(id, deliveries) !== undefined)) ||
+      ids.has(this.#revoked.findOfReplaced(deliveries[0])?.id ?? '')
     return this.withSlots.flatMap((each) => each.revoke(isRevoked, terminate))
   }
 
@@ -120,7 +122,8 @@ export class Consumers {
     await this.#history?.stop()
   }
 
-  #createHistory({ broker, topology, clock, logger, worker }: WorkerNode, app: TaskApp): WorkerHistory {
+  #createHistory(node: WorkerNode, app: TaskApp): WorkerHistory {
+    const { broker, topology, clock, logger, worker } = node
     return new WorkerHistory({
       broker,
       prefix: topology.prefix,
@@ -129,6 +132,7 @@ export class Consumers {
       worker,
       settings: app.historySettings ?? {},
       codec: app.codec,
+      failures: app.limits?.journal.isAvailable ? new FailureWriter(app.limits.journal, node) : null,
       tasks: { find: (name) => this.plain?.tasks.find(name) ?? null },
       active: () => this.plain?.held.all('active') ?? [],
     })

@@ -1,5 +1,6 @@
 import type { Clock } from '@celeriac/core'
 import { z } from 'zod'
+import { readReplacedCalls } from '../../canvas/replaced-calls.ts'
 import type { Revocation } from '../../result/result-backend.ts'
 import { madeAt, type HasHeaders } from '../../revocation/call-time.ts'
 import { IdFilter } from '../../revocation/id-filter.ts'
@@ -94,7 +95,17 @@ export class RevokedIds {
   /** Finds the revocation that covers a task. If one of its messages is a later call, the task runs for that call. */
   findCovering(id: string, messages: readonly HasHeaders[]): Revocation | undefined {
     const known = this.#find(id)
-    return known !== undefined && messages.every((each) => madeAt(each) <= known.at) ? known : undefined
+    if (known !== undefined && messages.every((each) => madeAt(each) <= known.at)) return known
+    return messages[0] && this.findOfReplaced(messages[0])
+  }
+
+  /** Finds the revocation of a call whose replacement this message is part of. */
+  findOfReplaced(message: HasHeaders): Revocation | undefined {
+    for (const { id, time } of readReplacedCalls(message)) {
+      const known = this.#find(id)
+      if (known?.isReplaced === false && time <= known.at) return known
+    }
+    return undefined
   }
 
   #revoked(): readonly Entry[] {

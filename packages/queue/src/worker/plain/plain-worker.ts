@@ -78,6 +78,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       delayQueueType: this.options.app.delayQueueType ?? 'quorum',
       declarations: this.options.app.queueDeclarations ?? new Map(),
     }),
+    endHolds: (replaced, outcome) => this.limiter?.endHolds(replaced, outcome),
     park: async (received) => this.#quarantine?.park(received),
     writer: new ResultWriter(this.options.app.backend, this.options.patience),
     onExecuted: (received, durationMs) => {
@@ -239,7 +240,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     const { revoked, clock } = this.options
     if (revoked.findCovering(call.id, [delivery]) || this.stamps.has(call))
       return this.#refuseCall(delivery, call, 'revoked')
-    if (isExpired(call, clock)) return this.#refuseCall(delivery, call, 'expired')
+    // A call that holds its key for its replacement has started in time.
+    if (isExpired(call, clock) && !StoredCall.of(delivery)?.note.replaced)
+      return this.#refuseCall(delivery, call, 'expired')
     const task = this.tasks.find(call.task)
     if (task === null) return this.#refuseCall(delivery, call, 'unknown')
     const received = this.held.hold(delivery, call, task, key)

@@ -1,6 +1,7 @@
 import {
   addToChord,
   exceptionRepr,
+  flowHeader,
   planApply,
   pythonRepr,
   readStamp,
@@ -13,6 +14,7 @@ import {
 } from '@celeriac/celery'
 import { maskedValue, messageOf, traceFields } from '@celeriac/core'
 import { activeTracer, errorTypeOf, startRunSpan, type Logger, type Span } from '@celeriac/runtime'
+import { endReplacedCalls } from '../../failures/replaced-ends.ts'
 import { hidePrivateOutcome, isSensitiveCall } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { saltCanvas, saltChild } from '../../identity/salt-canvas.ts'
@@ -146,6 +148,7 @@ export class TaskRun implements JobHost {
       try {
         const value = end.kind === 'returned' ? end.value : undefined
         settlement = hidePrivateOutcome(settle(end, received, steps, limitS), value, received, this.#deps)
+        if (flowHeader in received.call.headers) await endReplacedCalls(received, settlement, end, this.#deps)
         await (end.kind === 'refused' ? steps.tell(settlement.steps) : steps.run(settlement.steps))
       } catch (err) {
         if (err instanceof Abandoned || end.kind === 'refused') throw err
@@ -156,6 +159,7 @@ export class TaskRun implements JobHost {
           received,
           this.#deps,
         )
+        await endReplacedCalls(received, settlement, end, this.#deps)
         await steps.tell(settlement.steps)
       }
       const recording = this.#record(settlement, end)
@@ -306,7 +310,8 @@ export class TaskRun implements JobHost {
     received.running = null
     if (received.startedAt !== null) this.#durationMs = this.#deps.clock.now() - received.startedAt
     this.#deps.onExecuted(received, this.#durationMs)
-    if (end.kind !== 'returned' || !received.succeedsSilently) return this.settle(end, limits.hard)
+    if (end.kind !== 'returned' || !received.succeedsSilently || flowHeader in received.call.headers)
+      return this.settle(end, limits.hard)
     void this.#record(silentSuccess, end)
     this.#finish(silentSuccess, end)
   }
