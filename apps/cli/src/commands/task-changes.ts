@@ -8,6 +8,8 @@ import { connect } from '../client/connect.ts'
 import { isTyped } from '../client/read-secret.ts'
 import { defineClientCommand, exampleId, type CliCommand } from '../define-command.ts'
 import { outcomeLines } from '../output/call-lines.ts'
+import { defineCallCommand, withCalls } from '../tasks/call-source.ts'
+import type { CallSource } from '../tasks/journal-calls.ts'
 import { hasFilter, toFilter, withFilters, type FilterFlags } from './task-filters.ts'
 import { explainNothing } from './task-history.ts'
 
@@ -27,7 +29,7 @@ interface RetryFlags extends ChangeFlags {
 
 interface Change {
   readonly verb: 'retry' | 'revoke'
-  readonly client: Client
+  readonly client: Client | null
   readonly send: (selection: Omit<BodyOf<'revokeTaskCalls'>, 'terminate'>) => Promise<TaskCallChangesView>
 }
 
@@ -41,13 +43,13 @@ const withSelection = (command: CliCommand, all: string): CliCommand =>
     .option('--dry-run', 'count and check the calls, and change nothing')
     .option('-y, --yes', 'do not ask before changing the calls that filters select')
 
-export const taskChangeCommands: AddCommands = (task, cli) => {
+export const taskRetryCommand: AddCommands = (task, cli) => {
   withSelection(
-    defineClientCommand(task, 'retry', { json: 'taskCallChanges' }),
+    defineCallCommand(task, 'retry', { json: 'taskCallChanges' }, cli),
     'all failed and rejected calls that were not retried yet',
   )
     .description('send finished calls again; filters select failed and rejected ones by default')
-    .commonOptions('--name', '--state', '--since', '--all', '--dry-run', '--yes')
+    .commonOptions('--name', '--state', '--since', '--all', '--dry-run', '--yes', '--import')
     .examples(
       `celeriac task retry ${exampleId} --args '[2, 3]'`,
       'celeriac task retry --error timeout --since 1h',
@@ -61,17 +63,20 @@ export const taskChangeCommands: AddCommands = (task, cli) => {
     .action(async (ids: readonly string[], flags: RetryFlags) => {
       checkSelection(ids, flags)
       const options = { queue: flags.toQueue, detach: flags.detach, from_repr: flags.fromRepr }
-      if ((flags.args ?? flags.kwargs) !== undefined)
-        return report(await retryWithArguments(ids, options, flags), 'retry', flags, cli)
-      const client = await connect(flags)
-      await change(
-        ids,
-        { verb: 'retry', client, send: (each) => client.retryTaskCalls({ ...each, ...options }) },
-        flags,
-        cli,
-      )
+      await withCalls(flags, cli, async (calls, client) => {
+        if ((flags.args ?? flags.kwargs) !== undefined)
+          return report(await retryWithArguments(ids, options, flags, calls), 'retry', flags, cli)
+        await change(
+          ids,
+          { verb: 'retry', client, send: (each) => calls.retryTaskCalls({ ...each, ...options }) },
+          flags,
+          cli,
+        )
+      })
     })
+}
 
+export const taskRevokeCommand: AddCommands = (task, cli) => {
   withSelection(
     defineClientCommand(task, 'revoke', { json: 'taskCallChanges' }),
     'all unfinished calls in the history',
@@ -102,6 +107,7 @@ async function retryWithArguments(
   [id, ...others]: readonly string[],
   options: BodyOf<'retryTaskCall'>,
   flags: RetryFlags,
+  calls: CallSource,
 ): Promise<TaskCallChangesView> {
   if (id === undefined || others.length > 0 || flags.dryRun === true)
     throw usageFault('--args and --kwargs need exactly one id, and have no --dry-run')
@@ -109,7 +115,7 @@ async function retryWithArguments(
   const { argsOf } = await import('../tasks/call-arguments.ts')
   const { args, kwargs } = argsOf({ args: flags.args ?? '[]', kwargs: flags.kwargs ?? '{}' })
   const body = { ...options, args_json: stringifyDecoded(args), kwargs_json: stringifyDecoded(kwargs) }
-  const outcome = await (await connect(flags)).retryTaskCall(id, body)
+  const outcome = await calls.retryTaskCall(id, body)
   return { dry_run: false, matched: 1, until: null, items: [outcome], next_cursor: null }
 }
 

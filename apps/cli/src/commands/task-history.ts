@@ -7,6 +7,7 @@ import { readTaskBrokerState } from '../client/task-broker-state.ts'
 import { defineClientCommand } from '../define-command.ts'
 import { callTable, statsTable } from '../output/call-lines.ts'
 import { localTime } from '../output/duration.ts'
+import { defineCallCommand, withCalls } from '../tasks/call-source.ts'
 import { withPage, type PageFlags } from './options.ts'
 import { toFilter, withFilters, withScope, type FilterFlags } from './task-filters.ts'
 
@@ -25,21 +26,28 @@ const explainEmptyHistory = async (client: Client): Promise<string> =>
     '  Python workers must send events: start them with -E.',
   ].join('\n')
 
-export const taskHistoryCommands: AddCommands = (task, { io }) => {
-  withFilters(withPage(defineClientCommand(task, 'list', { json: 'taskCallPage' })))
-    .description('list recorded calls of plain tasks, the most recently changed first')
+export const taskListCommand: AddCommands = (task, cli) => {
+  const { io } = cli
+  withFilters(withPage(defineCallCommand(task, 'list', { json: 'taskCallPage' }, cli)))
+    .description(
+      'list recorded calls of plain tasks, the most recently changed first; without a scheduler, the failures',
+    )
+    .commonOptions('--name', '--queue', '--state', '--since', '--error', '--search', '--limit', '--import')
     .examples('celeriac task list --name shop.charge --state failed --since 2h')
-    .action(async (flags: FilterFlags & PageFlags) => {
-      const client = await connect(flags)
-      const { limit, cursor, state } = flags
-      const page = await client.listTaskCalls({ ...toFilter(flags), state: state?.join(','), limit, cursor })
-      const text = callTable(page.items, io) || (await explainNothing(client))
-      printResult(io, flags, page, () => text)
-      if (page.is_sampled === true && flags.json !== true)
-        io.err('some successes were sampled out; celeriac task stats counts them all')
-      if (page.next_cursor !== null && flags.json !== true) io.err(`more: add --cursor ${page.next_cursor}`)
-    })
+    .action((flags: FilterFlags & PageFlags) =>
+      withCalls(flags, cli, async (calls, client) => {
+        const { limit, cursor, state } = flags
+        const page = await calls.listTaskCalls({ ...toFilter(flags), state: state?.join(','), limit, cursor })
+        const text = callTable(page.items, io) || (await explainNothing(client))
+        printResult(io, flags, page, () => text)
+        if (page.is_sampled === true && flags.json !== true)
+          io.err('some successes were sampled out; celeriac task stats counts them all')
+        if (page.next_cursor !== null && flags.json !== true) io.err(`more: add --cursor ${page.next_cursor}`)
+      }),
+    )
+}
 
+export const taskStatsCommand: AddCommands = (task, { io }) => {
   withScope(defineClientCommand(task, 'stats', { json: 'taskStats' }))
     .description('count and time the calls of each plain task, by default over the last 24 hours')
     .examples('celeriac task stats --since 7d')
@@ -52,7 +60,8 @@ export const taskHistoryCommands: AddCommands = (task, { io }) => {
     })
 }
 
-export async function explainNothing(client: Client): Promise<string> {
+export async function explainNothing(client: Client | null): Promise<string> {
+  if (client === null) return 'no failures match'
   const { items } = await client.listTaskCalls({ limit: 1 })
   return items.length === 0 ? explainEmptyHistory(client) : 'no calls match'
 }

@@ -9,8 +9,14 @@ import { callLines } from '../output/call-lines.ts'
 import { taskLines } from '../output/task-lines.ts'
 import { printLog } from './logs.ts'
 import { wholeNumber } from './options.ts'
-import { taskChangeCommands } from './task-changes.ts'
-import { findCall, hasOutcome, taskHistoryCommands, withRecordedOutcome } from './task-history.ts'
+import { taskRetryCommand, taskRevokeCommand } from './task-changes.ts'
+import {
+  findCall,
+  hasOutcome,
+  taskListCommand,
+  taskStatsCommand,
+  withRecordedOutcome,
+} from './task-history.ts'
 import { followTask } from './train.ts'
 
 /** How often a plain task is asked for; its worker tells nobody but the database. */
@@ -28,8 +34,7 @@ export const taskCommand: AddCommands = (program, cli) => {
     .description('search, retry and revoke plain tasks; follow and cancel training tasks and other runs')
     .examples('celeriac task list --state failed', `celeriac task show ${exampleId}`)
 
-  taskHistoryCommands(task, cli)
-  taskChangeCommands(task, cli)
+  for (const add of [taskListCommand, taskStatsCommand, taskRetryCommand, taskRevokeCommand]) add(task, cli)
 
   defineClientCommand(task, 'show', { json: 'task' })
     .description(

@@ -68,6 +68,7 @@ describe('a chord', () => {
     await retryAll()
     const error = { type: 'ChordError', message: expect.stringContaining('apply the chord again') }
     expect(await failures()).toMatchObject([{ task: 'finish', error }])
+    await expect(retryAll()).rejects.toMatchObject({ details: { reason: 'dependency' } })
   })
 
   it.each([
@@ -150,6 +151,28 @@ describe('the unique key of a replaced task', () => {
     const calls = [await sync.delay(0), await sync.delay(0)]
     await pass(4_000)
     expect([await calls[0].result(), await calls[1].result(), ran.length]).toEqual([3, 3, 7])
+  })
+
+  it('is freed by the result that a Python worker stores', async () => {
+    const { app, sync, ran, pass, clock } = await setUp(
+      (each) => each.app.signature('py', { queue: 'python' }),
+      unique,
+    )
+    const [{ id }, duplicate] = [await sync.delay(0), await sync.delay(0)]
+    await pass(3_000)
+    const meta = {
+      task_id: id,
+      status: 'SUCCESS',
+      result: 7,
+      traceback: null,
+      children: [],
+      date_done: new Date(clock.now()).toISOString(),
+    }
+    await (await app.forWorker()).backend.store([{ meta, replyTo: null }])
+    await pass(100)
+    await sync.delay(0)
+    await pass(3_000)
+    expect([await duplicate.result(), ran]).toEqual([7, ['sync', 'sync']])
   })
 
   it('outlasts the expiry of the call', async () => {

@@ -1,0 +1,76 @@
+/** Answers the requests of `task list` and `task retry` from the journal, as the scheduler does from its history. */
+import type { BodyOf, Client } from '@celeriac/client'
+import { maxCallsPerChange, type TaskCallChangesView, type TaskCallFilter } from '@celeriac/contracts/http'
+import type { CallState, StoredFailure } from '@celeriac/core'
+import { readRecord, refused, requireRetried, toSummary, type FailureList } from '@celeriac/queue/failures'
+import { usageFault } from '../cli-fault.ts'
+
+export type CallSource = Pick<Client, 'listTaskCalls' | 'retryTaskCall' | 'retryTaskCalls'>
+
+const defaultLimit = 50
+
+export const serveFailures = (failures: FailureList): CallSource => ({
+  async listTaskCalls({ limit = defaultLimit, cursor, state, ...given } = {}) {
+    const filter = { ...given, state: state?.split(',') as CallState[] | undefined }
+    return mapPage(select(failures, filter, cursor), Number(limit), (each) => toSummary(readRecord(each)))
+  },
+  async retryTaskCall(id, body) {
+    const [outcome = refused(String(id), null, 'not_found')] = await failures.retryIds([String(id)], {
+      ...body,
+      detach: body?.detach === true,
+      from_repr: false,
+    })
+    return requireRetried(outcome)
+  },
+  retryTaskCalls: (body = {}) => retryMany(failures, body),
+})
+
+async function retryMany(
+  failures: FailureList,
+  { ids, filter: given, cursor, queue, detach = false, dry_run: isDryRun = false }: BodyOf<'retryTaskCalls'>,
+): Promise<TaskCallChangesView> {
+  const request = { queue, detach, from_repr: false, dry_run: isDryRun }
+  if (ids !== undefined) {
+    const items = await failures.retryIds(ids, request)
+    return { dry_run: isDryRun, matched: items.length, until: null, items, next_cursor: null }
+  }
+  const filter = {
+    ...given,
+    state: given?.state?.slice(),
+    until: given?.until ?? new Date(Date.now() + 1).toISOString(),
+  }
+  let matched = 0
+  if (isDryRun) for await (const _ of select(failures, filter)) matched += 1
+  const page = await mapPage(select(failures, filter, cursor), maxCallsPerChange, (each) =>
+    failures.retry(each, request),
+  )
+  return { dry_run: isDryRun, matched: isDryRun ? matched : null, until: filter.until, ...page }
+}
+
+function select(
+  failures: FailureList,
+  filter: TaskCallFilter,
+  cursor?: string,
+): AsyncIterable<StoredFailure> {
+  if (filter.state?.some((state) => state !== 'failed' && state !== 'rejected') === true)
+    throw usageFault('without a scheduler, only failed and rejected calls are kept; leave out --state')
+  if (cursor === undefined) return failures.list(filter)
+  const [, at, key] = /^(\d{1,15})\.([\w-]+)$/.exec(cursor) ?? []
+  if (key === undefined) throw usageFault('--cursor takes the next_cursor of an earlier list')
+  return failures.list(filter, { at: Number(at), key })
+}
+
+async function mapPage<Item>(
+  failures: AsyncIterable<StoredFailure>,
+  limit: number,
+  toItem: (failure: StoredFailure) => Item | Promise<Item>,
+): Promise<{ items: Item[]; next_cursor: string | null }> {
+  const items: Item[] = []
+  let cursor: string | null = null
+  for await (const failure of failures) {
+    if (items.length >= limit) return { items, next_cursor: cursor }
+    items.push(await toItem(failure))
+    cursor = `${failure.at}.${failure.key}`
+  }
+  return { items, next_cursor: null }
+}

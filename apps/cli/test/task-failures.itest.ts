@@ -1,0 +1,71 @@
+import { silentLogger } from '@celeriac/runtime'
+import { Celeriac, chord } from '@celeriac/tasks'
+import { createTestDatabase, useTestRedis } from '@celeriac/testkit'
+import { expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
+import { jsonOutputs, runCommandLine } from '../src/index.ts'
+import { recordedIo } from './cli-harness.ts'
+
+const patience = { timeout: 20_000 }
+
+async function setUp(store: string) {
+  const [redis, database] = [await useTestRedis(), store === 'Redis' ? null : await createTestDatabase()]
+  const broker = `${redis.url}?global_keyprefix=${redis.keyPrefix}`
+  const backend = database?.url ?? broker
+  const app = new Celeriac({ broker, backend, logger: silentLogger() })
+  onTestFinished(async () => {
+    await app.stop()
+    await Promise.all([redis.close(), database?.drop()])
+  })
+  const run = async (...args: string[]) => {
+    const io = recordedIo()
+    const interrupt = { signal: () => new AbortController().signal, isInterrupted: () => false }
+    const code = await runCommandLine(
+      ['task', ...args, '--broker-url', broker, '--result-backend', backend],
+      { io, interrupt },
+    )
+    return { code, out: io.outLines.join('\n'), err: io.errLines.join('\n') }
+  }
+  const json = async (name: string, ...args: string[]) =>
+    jsonOutputs[`task ${name}`].schema.parse(JSON.parse((await run(name, ...args, '--json')).out))
+  return { app, run, json }
+}
+
+test.each(['Redis', 'PostgreSQL'])(
+  'a failed flow is listed and finished without a scheduler, on %s',
+  async (store) => {
+    const { app, run, json } = await setUp(store)
+    const [ran, finished, broken] = [[], [], new Set([2, 3])]
+    const part = app.task('part', z.tuple([z.number()]), ([n]) => {
+      ran.push(n)
+      if (broken.has(n)) throw new RangeError(`no ${n}`)
+      return n
+    })
+    const finish = app.task('finish', z.tuple([z.any()]), ([values]) => finished.push(values))
+    const fanOut = (_, context) => context.replace(chord([part.s(1), part.s(2), part.s(3)], finish.s()))
+    const sync = app.task('sync', z.tuple([]), fanOut, { unique: { key: () => 'one' } })
+    await app.worker()
+    const { id } = await sync.delay()
+    const list = async (...args: string[]) => (await json('list', ...args)).items
+    await expect.poll(list, patience).toHaveLength(3)
+    const { next_cursor: cursor } = await json('list', '--limit', '2')
+    expect(await list('--cursor', cursor)).toHaveLength(1)
+    const [third] = await list('--error', 'NO 3')
+    expect(third).toMatchObject({ name: 'part', args: '(3,)', state: 'failed' })
+    expect((await run('list', '--state', 'running')).err).toContain('only failed and rejected')
+    expect((await run('retry', '--all')).err).toContain('would retry 3 calls')
+    expect((await run('retry', 'nobody')).out).toContain('not_found')
+
+    broken.delete(2)
+    expect((await run('retry', third.id, '--args', '[4]')).code).toBe(0)
+    expect((await json('retry', '--name', 'sync', '--yes')).items).toMatchObject([{ id, outcome: 'retried' }])
+    await expect.poll(() => finished, patience).toEqual([[1, 2, 4]])
+    expect((await json('retry', id)).items).toMatchObject([{ reason: 'already_retried' }])
+    expect([ran.toSorted((a, b) => a - b), (await run('list')).out]).toEqual([
+      [1, 2, 2, 3, 4],
+      'no failures match',
+    ])
+    await expect((await sync.delay()).get({ timeout: 20 })).rejects.toThrow('no 3')
+    expect(ran).toHaveLength(8)
+  },
+)
