@@ -790,7 +790,11 @@ pages:
           - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that is revoked
       - says: [ends with ctx.replace]
         tests:
-          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that ends with %s
+          - packages/queue/test/failures/flows.test.ts > holds its unique key until that %s
+          - packages/queue/test/failures/flows.test.ts > is freed if the replacement %s
+      - says: [ends with Ignore]
+        tests:
+          - packages/queue/test/limits/unique-and-debounce.test.ts > lets a duplicate run in place of a call that ends with Ignore
       - says: [is purged |]
         tests:
           - packages/queue/test/limits/memory-limit-store.test.ts
@@ -864,6 +868,7 @@ pages:
             repr_only,
             queue_unknown,
             chord_member |,
+            dependency |,
             part_of_run |,
             signed |,
             unreadable |,
@@ -872,6 +877,8 @@ pages:
         tests:
           - packages/queue/test/failures/retry-plan.test.ts > a retry is refused as %s
           - packages/queue/test/failures/retry-plan.test.ts > %s of a chord is retried only alone
+          - packages/queue/test/failures/flows.test.ts > refuses the retry of a member if it is %s
+          - packages/queue/test/failures/flows.test.ts > lists its body as failed if the results of the other members were not kept
           - packages/queue/test/failures/retry-plan.test.ts > a pickle is sent unchanged, unless it may belong to a chord
           - apps/scheduler/test/tasks/task-calls.itest.ts > a call whose queue is missing stays retryable
       - says: [A task's history takes]

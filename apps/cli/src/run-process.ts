@@ -21,7 +21,9 @@ function processInterrupt(): Interrupt {
 export async function runProcess(build?: BuildProgram): Promise<number> {
   const context = { io: processIo(processEnv()), interrupt: processInterrupt() }
   const code = await runCommandLine(process.argv.slice(2), context, build)
-  // A task module that was refused may have left timers or connections, which would keep the process alive.
-  if (code === exitCodes.config.code) setTimeout(() => process.exit(code), 1_000).unref()
+  const mayHaveImported = process.argv[2] === 'task'
+  // A task module may have left timers or connections, which would keep the process alive.
+  if (code === exitCodes.config.code || mayHaveImported)
+    setTimeout(() => process.stdout.write('', () => process.exit(code)), 1_000).unref()
   return code
 }

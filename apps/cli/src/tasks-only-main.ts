@@ -1,6 +1,7 @@
 /** The command of the tasks-only package: workers, migrations, and the commands that need only a broker. */
 import { usageFault } from './cli-fault.ts'
 import { migrateCommand } from './commands/migrate.ts'
+import { taskAloneCommand } from './commands/task-alone.ts'
 import { taskCommands } from './commands/tasks.ts'
 import { workerCommand } from './commands/worker.ts'
 import { CliCommand } from './define-command.ts'
@@ -11,7 +12,7 @@ import { cliVersion } from './version.ts'
 const buildProgram: BuildProgram = async (cli, [name = 'help']) => {
   const program = assemble(
     cli,
-    [workerCommand, migrateCommand, taskCommands],
+    [workerCommand, migrateCommand, taskAloneCommand, taskCommands],
     ['celeriac worker --import ./tasks.mjs'],
   )
   // The few commands fit on the first screen. `partitions` concerns only the DAG engine.

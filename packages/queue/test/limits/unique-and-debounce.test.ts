@@ -103,11 +103,9 @@ describe('a unique task', () => {
     expect([await first.status(), await duplicate.result()]).toEqual(['REVOKED', 2])
   })
 
-  it.each(['Ignore', 'replace'])('lets a duplicate run in place of a call that ends with %s', async (end) => {
-    const { app, ran, call, pass } = await setUp(unique, (context) => {
-      if (ran.length > 1) return
-      if (end === 'Ignore') throw new Ignore()
-      context.replace(app.signature('other'))
+  it('lets a duplicate run in place of a call that ends with Ignore', async () => {
+    const { ran, call, pass } = await setUp(unique, () => {
+      if (ran.length === 1) throw new Ignore()
     })
     await call(1)
     const duplicate = await call(2)
