@@ -43,7 +43,7 @@ test.each(['Redis', 'PostgreSQL'])(
     })
     const finish = app.task('finish', z.tuple([z.any()]), ([values]) => finished.push(values))
     const fanOut = (_, context) => context.replace(chord([part.s(1), part.s(2), part.s(3)], finish.s()))
-    const sync = app.task('sync', z.tuple([]), fanOut, { unique: { key: () => 'one' } })
+    const sync = app.task('sync', z.tuple([]), fanOut, { unique: { for: 0 } })
     await app.worker()
     const { id } = await sync.delay()
     const list = async (...args: string[]) => (await json('list', ...args)).items

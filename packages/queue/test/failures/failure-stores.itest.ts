@@ -39,7 +39,7 @@ test('calls go on, with one warning, if the store is not migrated', async () => 
 })
 
 test('failures take a tenth of a Redis at most, and calls go on when it is full', async () => {
-  const server = await OwnRedis.start(['--maxmemory', '10000000'])
+  const server = await OwnRedis.start(['maxmemory 10000000'])
   onTestFinished(() => server.kill())
   const url = `redis://127.0.0.1:${server.port}`
   const { app, failAll } = await setUp(url)
