@@ -1,4 +1,5 @@
 /** Plans what a running task can do to the canvas that it is part of. */
+import { callHeader, readStamp, writeIdentity } from '../call/call-identity.ts'
 import { defined } from '../protocol/defined.ts'
 import type { TaskCall } from '../protocol/task-call.ts'
 import { ImproperlyConfigured } from '../result/task-errors.ts'
@@ -50,7 +51,7 @@ export function replaceTask(
   if (replacement.kind === 'chain' && replacement.steps.length === 0)
     throw new ImproperlyConfigured(['Cannot replace with an empty chain'])
 
-  const called = (call.callbacks ?? []).reduce<Node>(link, inFlow(withOneResult(replacement), flow))
+  const called = (call.callbacks ?? []).reduce<Node>(link, inFlow(withOneResult(replacement, call), flow))
   const linked = (call.errbacks ?? []).reduce<Node>(linkError, called)
   const ids = { ...placeOf(call), taskId: call.id }
   const nesting = { replaced_task_nesting: call.replacedTaskNesting + 1 }
@@ -72,15 +73,22 @@ const inFlow = (node: Node, flow: unknown): Node =>
   typeof flow === 'string' ? addHeaders(node, { [flowHeader]: flow }) : node
 
 /** A group has no result that could take the place of a task's; its members' results as a list can. */
-function withOneResult(node: Node): Node {
-  if (node.kind === 'group') return accumulated(node)
+function withOneResult(node: Node, call: TaskCall): Node {
+  if (node.kind === 'group') return accumulated(node, call)
   const last = node.kind === 'chain' ? node.steps.at(-1) : undefined
   if (node.kind !== 'chain' || last?.kind !== 'group') return node
-  return chainNode([...node.steps.slice(0, -1), accumulated(last)], node.options)
+  return chainNode([...node.steps.slice(0, -1), accumulated(last, call)], node.options)
 }
 
-const accumulated = (group: GroupNode): Node =>
-  chordNode(group.members, taskNode('celery.accumulate', { kwargs: { index: 0 } }))
+/** The body stores the call's result, so it needs the salt by which the call's handle knows that result. */
+function accumulated(group: GroupNode, call: TaskCall): Node {
+  const body = taskNode('celery.accumulate', { kwargs: { index: 0 } })
+  const { salt } = readStamp(call)
+  return chordNode(
+    group.members,
+    salt === '' ? body : addHeaders(body, { [callHeader]: writeIdentity(null, salt) }),
+  )
+}
 
 /** Callbacks of a chain would follow whatever is chained to it; they belong to its last step. */
 function callbacksAtTheEnd(node: Node): Node {

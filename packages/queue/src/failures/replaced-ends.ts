@@ -23,6 +23,14 @@ export interface FlowDeps extends WorkerNode {
   readonly endHolds: (replaced: ReplacedCall, outcome: Outcome | null) => Promise<void> | undefined
 }
 
+const finalOutcomes: ReadonlySet<Settlement['outcome']> = new Set([
+  'succeeded',
+  'failed',
+  'rejected',
+  'revoked',
+  'ignored',
+])
+
 /** Gives the ids of these signatures' tasks, and of the steps that follow them. An invalid canvas has none. */
 export function listTaskIds(signatures: readonly SignatureDict[]): readonly string[] {
   const list = (node: Node): string[] => [
@@ -43,7 +51,7 @@ export async function endReplacedCalls(
   end: TaskEnd,
   deps: FlowDeps,
 ): Promise<void> {
-  if (outcome === 'retried' || outcome === 'replaced' || acknowledgement === 'requeue') return
+  if (!finalOutcomes.has(outcome) || acknowledgement === 'requeue') return
   const { id, call } = task
   const hasFailed = outcome === 'failed' || outcome === 'rejected'
   const endedIds = outcome === 'succeeded' ? [id] : [id, ...listTaskIds(call.chain ?? [])]

@@ -233,3 +233,12 @@ describe('a revocation', () => {
     expect(ran.slice(2)).toEqual(['sync', 'a', 'b'])
   })
 })
+
+it('gives each call of a reused id the result of the group that replaces it', async () => {
+  const { sync, pass } = await setUp(({ job, page }) => group(job.si('a'), job.si(`${page}`)))
+  for (const page of [1, 2]) {
+    const call = await sync.applyAsync({ args: [page], taskId: 'x' })
+    await pass(500)
+    expect(await call.result()).toEqual(['A', `${page}`])
+  }
+})
