@@ -105,34 +105,31 @@ async function ask<Answer>(database: Database, statement: Statement, ...params: 
 /** Journals on PostgreSQL, over connections of their own. `start` needs a migrated database. */
 export function createPgTaskJournalStore(options: PgDatabaseOptions, prefix: string): TaskJournalStore {
   const scope = `${prefix} `
-  return bindOperations<Omit<TaskJournalStore, 'findEvictionPolicy' | 'watchWaits'>>(
-    new PgDatabase(options),
-    {
-      start: (database) => openUsable(database),
-      stop: (database) => database.close(),
-      writeJournals: (database, writes) => ask(database, writeJournals, scope, JSON.stringify(writes)),
-      readJournals: (database, keys) => database.call<JournalContents>(readJournals, [scope, keys]),
-      findJournals: (database, start) => ask(database, findJournals, scope, start),
-      wakeJournals: async (database, prefixes) => void (await database.call(wakeJournals, [scope, prefixes])),
-      takeDueCalls: (database, queue, limit, leaseMs) =>
-        ask(database, takeDueCalls, scope, queue, limit, leaseMs),
-      countWaits: (database, queue) => ask(database, countWaits, scope + queue),
-      purgeWaits: (database, queue, limit) => ask(database, purgeWaits, scope + queue, limit),
-      removeExpired: (database, limit) => ask(database, removeExpired, limit),
-      addFailures: async (database, failures, { max, keepMs }) =>
-        void (await database.call(addFailures, [scope, JSON.stringify(failures), max, keepMs])),
-      listFailures: (database, { task, callId, since = 0, before, limit }) =>
-        database.call<StoredFailure>(listFailures, [
-          scope,
-          task,
-          callId,
-          since,
-          before?.at,
-          before?.key,
-          limit,
-        ]),
-      removeFailure: async (database, key) => (await database.call(removeFailure, [scope, key])).length > 0,
-      countFailures: (database) => ask(database, countFailures, scope),
-    },
-  )
+  return bindOperations<Omit<TaskJournalStore, 'watchWaits'>>(new PgDatabase(options), {
+    start: (database) => openUsable(database),
+    stop: (database) => database.close(),
+    writeJournals: (database, writes) => ask(database, writeJournals, scope, JSON.stringify(writes)),
+    readJournals: (database, keys) => database.call<JournalContents>(readJournals, [scope, keys]),
+    findJournals: (database, start) => ask(database, findJournals, scope, start),
+    wakeJournals: async (database, prefixes) => void (await database.call(wakeJournals, [scope, prefixes])),
+    takeDueCalls: (database, queue, limit, leaseMs) =>
+      ask(database, takeDueCalls, scope, queue, limit, leaseMs),
+    countWaits: (database, queue) => ask(database, countWaits, scope + queue),
+    purgeWaits: (database, queue, limit) => ask(database, purgeWaits, scope + queue, limit),
+    removeExpired: (database, limit) => ask(database, removeExpired, limit),
+    addFailures: async (database, failures, { max, keepMs }) =>
+      void (await database.call(addFailures, [scope, JSON.stringify(failures), max, keepMs])),
+    listFailures: (database, { task, callId, since = 0, before, limit }) =>
+      database.call<StoredFailure>(listFailures, [
+        scope,
+        task,
+        callId,
+        since,
+        before?.at,
+        before?.key,
+        limit,
+      ]),
+    removeFailure: async (database, key) => (await database.call(removeFailure, [scope, key])).length > 0,
+    countFailures: (database) => ask(database, countFailures, scope),
+  })
 }

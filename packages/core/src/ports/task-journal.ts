@@ -138,8 +138,6 @@ export interface TaskJournalStore extends TaskFailureList {
   purgeWaits(queue: string, limit: number): Promise<number>
   /** Deletes up to `limit` expired journals, and resolves with their number. */
   removeExpired(limit: number): Promise<number>
-  /** Resolves with the server's policy if it may evict keys, and with null otherwise. */
-  findEvictionPolicy?(): Promise<string | null>
   /** Reports every change of a wait, and returns the removal of the listener. Without it, workers poll. */
   watchWaits?(listener: () => void): () => void
 }

@@ -76,6 +76,12 @@ export class AppJournal {
     return this.#reads.add(key)
   }
 
+  /** Makes the calls under these prefixes of keys due. */
+  async wake(prefixes: readonly string[]): Promise<void> {
+    for (let from = 0; from < prefixes.length; from += batch.reads)
+      await (await this.open()).wakeJournals(prefixes.slice(from, from + batch.reads))
+  }
+
   /** Counts the queue's durable calls that wait. Its backlog in the store is `countCalls - inLine + due`. */
   async countWaits(queue: string): Promise<WaitCounts> {
     return this.isAvailable ? (await this.open()).countWaits(queue) : { waiting: 0, due: 0, inLine: 0 }

@@ -113,13 +113,6 @@ export class RedisJournalStore implements TaskJournalStore {
     return this.#run('removeExpired', limit)
   }
 
-  /** A server that does not allow INFO counts as one that does not evict. */
-  async findEvictionPolicy(): Promise<string | null> {
-    const info = (await this.#client?.info('memory').catch(() => '')) ?? ''
-    const policy = /^maxmemory_policy:(\S+)/m.exec(info)?.[1] ?? 'noeviction'
-    return policy === 'noeviction' || /^maxmemory:0\s/m.test(info) ? null : policy
-  }
-
   async addFailures(failures: readonly StoredFailure[], { max, keepMs }: FailureBounds): Promise<void> {
     await this.#run('addFailures', max, Math.ceil(keepMs), ...failures.map((each) => JSON.stringify(each)))
   }

@@ -3,11 +3,13 @@ import {
   encodeException,
   encodeMeta,
   exceptionOf,
+  isStepAnswer,
   TimeLimitExceeded,
   toTaskError,
 } from '@celeriac/celery'
 import type { TaskFailure, TaskMeta, TaskObject, TaskValue } from '@celeriac/celery'
 import type { Clock } from '@celeriac/core'
+import { Suspended } from '../durable/step-protocol.ts'
 import { runAsCurrentTask } from '../worker/plain/current-task.ts'
 import type { RegisteredTask } from '../worker/plain/registered-task.ts'
 import { InlinePool } from '../worker/pool/inline-pool.ts'
@@ -23,7 +25,7 @@ export interface TaskAttempt<Result = unknown> {
   readonly queue: string
   readonly retries: number
   readonly startedAt: Date
-  /** A task that has replaced itself is `IGNORED`, as in Celery. */
+  /** A task that has replaced itself is `IGNORED`, as in Celery. The run of a durable task that ends in a wait stays `STARTED`. */
   readonly state: 'STARTED' | 'SUCCESS' | 'FAILURE' | 'RETRY' | 'REVOKED' | 'IGNORED' | 'REJECTED'
   /** The return value, as a caller would receive it. */
   readonly result: Result | undefined
@@ -56,6 +58,7 @@ export class AttemptLog extends InlinePool {
   }
 
   override run(job: Job): RunningJob {
+    if (isStepAnswer(job.task.name)) return super.run(job)
     const { id, task: name, args, kwargs, retries, deliveryInfo, timelimit } = job.request
     const attempt: Attempt = {
       id,
@@ -91,7 +94,7 @@ export class AttemptLog extends InlinePool {
   noteCall(held: HeldCall): void {
     const { id, task, retries, parentId, replacedTaskNesting } = held.call
     const key = JSON.stringify([id, task, retries, replacedTaskNesting])
-    if (this.#seenCalls.has(key)) return
+    if (this.#seenCalls.has(key) || isStepAnswer(task)) return
     this.#seenCalls.add(key)
     const calls = describeCall(held, this.#clock.now())
     const own = this.#latest.get(id)
@@ -136,6 +139,7 @@ const observeHost = (host: JobHost, attempt: Attempt): JobHost => ({
     return host.logger
   },
   apply: (signature, options) => host.apply(signature, options),
+  askJournal: host.askJournal,
   addToChord: (signature) => host.addToChord(signature),
   async updateState(state, meta) {
     await host.updateState(state, meta)
@@ -158,7 +162,9 @@ function describeEnd(end: JobEnd, thrown: unknown, limitS: number | null): Parti
       return { state: 'REJECTED', error: thrown }
     case 'replaced':
     case 'ignored':
-      return { state: 'IGNORED' }
+      return thrown instanceof Suspended ? {} : { state: 'IGNORED' }
+    case 'waiting':
+      return {}
     case 'lost':
       return { state: 'REJECTED' }
     case 'killed':

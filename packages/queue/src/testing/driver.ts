@@ -8,6 +8,8 @@
  */
 import timers from 'node:timers'
 import { AppError, messageOf, type Instant } from '@celeriac/core'
+import { never } from '../durable/journal-records.ts'
+import type { MemoryJournalStore } from '../journal/memory-journal-store.ts'
 import { currentHandler } from '../worker/plain/current-task.ts'
 import type { PlainWorker } from '../worker/plain/plain-worker.ts'
 import type { AttemptLog, TaskAttempt } from './attempt-log.ts'
@@ -19,6 +21,7 @@ export interface DriverDeps {
   readonly broker: TestBroker
   readonly log: AttemptLog
   readonly worker: PlainWorker
+  readonly journal: MemoryJournalStore | null
   readonly maxAttempts: number
   readonly timeoutMs: number
 }
@@ -89,12 +92,12 @@ export class Driver {
     for (let moves = 0; ; moves++) {
       await this.#settle(goal, first)
       const calls = this.#select(goal)
-      const isIdle = calls.length === 0 && worker.held.all().length === 0 && !worker.limiter?.waiting
+      const isIdle = calls.length === 0 && worker.held.all().length === 0 && !this.#hasStoredWork()
       if (goal.isReached?.() === true || (isIdle && until === Infinity)) break
       const later = calls.map(({ dueAt }) => dueAt).filter((dueAt) => dueAt > clock.now())
       const next = later.reduce((min, dueAt) => Math.min(min, dueAt), clock.nextDueAt)
       if (next > until && clock.now() === until) break
-      if (Math.min(next, until) === Infinity || moves === maxClockMoves) throw this.#explainDeadlock(calls)
+      if (Math.min(next, until) >= never || moves === maxClockMoves) throw this.#explainDeadlock(calls)
       clock.moveTo(Math.min(next, until))
     }
     return log.attempts.slice(first)
@@ -114,13 +117,24 @@ export class Driver {
       if (goal.waitsForHandlers === false && ++progress.turns > busyTurns) return
       const working = goal.waitsForHandlers === false ? [] : this.#findWorking()
       const [isQuiet, isWaiting] = [
-        this.#activity === before && worker.limiter?.isBusy !== true && !worker.schedules.isBusy,
+        this.#activity === before &&
+          worker.limiter?.isBusy !== true &&
+          worker.durable?.isBusy !== true &&
+          !worker.schedules.isBusy,
         working.length > 0,
       ]
       if (isWaiting && realNow() - progress.at > timeoutMs) throw stillRunning(working, timeoutMs)
       quiet = isQuiet && !isWaiting ? quiet + 1 : 0
       if (isQuiet && isWaiting) await new Promise((resolve) => realTimeout(resolve, 1))
     }
+  }
+
+  /** Time does nothing for a call that waits for an event without a timeout, nor for the calls that follow it. */
+  #hasStoredWork(): boolean {
+    const { journal, worker, clock } = this.#deps
+    const waits = journal?.listWaits() ?? []
+    if (waits.some(({ dueAt }) => dueAt < never)) return true
+    return Boolean(worker.limiter?.waiting) && (waits.length === 0 || clock.nextDueAt < never)
   }
 
   get #activity(): number {

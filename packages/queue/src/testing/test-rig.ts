@@ -1,6 +1,6 @@
 import { buildTopology, isRedisUrl, parseRedisUrl } from '@celeriac/broker'
 import { createMessageCodec, defined, readTask, ResultTimeoutError, serializerNames } from '@celeriac/celery'
-import { AppError, type OutgoingMessage } from '@celeriac/core'
+import { AppError, type LineEntry, type OutgoingMessage } from '@celeriac/core'
 import { createMetrics, silentLogger, type Logger } from '@celeriac/runtime'
 import { queueDeclaration, type CeleriacOptions } from '../app/app-options.ts'
 import type { Celeriac } from '../app/celeriac.ts'
@@ -99,6 +99,7 @@ export async function startRig(
   const listLimited = (): readonly HeldCall[] =>
     limitStore
       .listWaiting()
+      .filter(({ id }) => !isParked(id))
       // Such a call only holds the place of its retry, which is at the broker.
       .filter(({ note }) => (JSON.parse(note) as CallNote).awayUntil === undefined)
       .map(({ message: text, queue, dueAt }) => {
@@ -147,6 +148,9 @@ export async function startRig(
 
   const { hooks: appHooks, ...taskApp } = await app.forWorker()
   if (options.schedules === false) delete taskApp.schedules
+  const journal = taskApp.limits?.journal.inMemory ?? null
+  const isParked = (id: string): boolean =>
+    journal?.listWaits().some(({ message }) => (JSON.parse(message) as LineEntry).id === id) === true
   const stubs = new Map<string, RegisteredTask>()
   const tasks: TaskRegistry = {
     find: (name) => stubs.get(name) ?? taskApp.tasks.find(name),
@@ -177,6 +181,7 @@ export async function startRig(
     broker,
     log,
     worker: plain,
+    journal,
     maxAttempts,
     timeoutMs: timeout * 1_000,
   })

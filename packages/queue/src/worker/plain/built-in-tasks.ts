@@ -20,7 +20,11 @@ import type { TaskContext } from './task-context.ts'
 type Run = RegisteredTask['run']
 
 /** Adds the built-in tasks, which run in the process of the worker. A user's task of the same name wins. */
-export function withBuiltIns(tasks: TaskRegistry, deps: () => StepDeps): TaskRegistry {
+export function withBuiltIns(
+  tasks: TaskRegistry,
+  deps: () => StepDeps,
+  findAnswer?: TaskRegistry['find'],
+): TaskRegistry {
   const runs: Readonly<Record<string, Run>> = {
     'celery.ping': () => 'pong',
     'celery.accumulate': (args, kwargs) => accumulate(args, kwargs),
@@ -36,7 +40,7 @@ export function withBuiltIns(tasks: TaskRegistry, deps: () => StepDeps): TaskReg
   const options = { isolation: 'inline' } as const
   const builtIns = new Map(Object.entries(runs).map(([name, run]) => [name, { name, run, options }]))
   return {
-    find: (name) => tasks.find(name) ?? builtIns.get(name) ?? null,
+    find: (name) => tasks.find(name) ?? builtIns.get(name) ?? findAnswer?.(name) ?? null,
     names: () => [...new Set([...tasks.names(), ...builtIns.keys()])].sort(),
   }
 }

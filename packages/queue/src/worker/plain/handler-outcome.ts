@@ -12,6 +12,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import { retriedMark, StepError } from '../../durable/step-protocol.ts'
 import type { RegisteredTask, TaskOptions } from './registered-task.ts'
 import type { JobSignal } from '../pool/job-signal.ts'
 import { runAsCurrentTask, type RunningHandler } from './current-task.ts'
@@ -103,6 +104,7 @@ function outcomeOfThrown(thrown: unknown, { task, context }: RunningHandler): Ha
 
 function classifyThrown(thrown: unknown, task: RegisteredTask, context: TaskContext): HandlerOutcome {
   const { request } = context
+  if (thrown instanceof StepError) return { kind: 'failed', failure: failureOf(thrown) }
   if (thrown instanceof Replaced) return { kind: 'replaced', signature: thrown.signature }
   if (thrown instanceof Retry) {
     const asked = thrown instanceof RetryRequested ? thrown.options : retryOptionsOf(thrown)
@@ -114,7 +116,7 @@ function classifyThrown(thrown: unknown, task: RegisteredTask, context: TaskCont
   const { signal } = context
   // An API that was given the signal may wrap its reason in an AbortError.
   const cause = signal.aborted && isAbortError(thrown) ? (signal.reason as unknown) : thrown
-  if (task.options.retryFor?.(cause) === true)
+  if ((cause instanceof Error && retriedMark in cause) || task.options.retryFor?.(cause) === true)
     return retried({ cause, ...backoffOf(task.options, request.retries) }, task, request.retries)
   return { kind: 'failed', failure: failureOf(cause) }
 }

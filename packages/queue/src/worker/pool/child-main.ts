@@ -1,7 +1,7 @@
 /** Entry of a child process or thread of a pool: loads the modules with the tasks, then runs one handler at a time. */
 import process from 'node:process'
 import { parentPort } from 'node:worker_threads'
-import { NotRegistered, wordsOf, type ResultTuple } from '@celeriac/celery'
+import { NotRegistered, wordsOf } from '@celeriac/celery'
 import { AppError } from '@celeriac/core'
 import { activeTracer, startChildTracing } from '@celeriac/runtime'
 import { startWatchdog } from '@celeriac/runtime/threads'
@@ -15,6 +15,7 @@ import {
   encodeFrame,
   type ChildRequest,
   type FromChild,
+  type HostReply,
   type ToChild,
 } from './child-protocol.ts'
 import { abortReason, jobContext } from './job-context.ts'
@@ -29,7 +30,7 @@ const send = (frame: FromChild): void => {
 }
 
 interface Asked {
-  readonly resolve: (result: ResultTuple | null) => void
+  readonly resolve: (result: HostReply) => void
   readonly reject: (error: Error) => void
 }
 
@@ -88,14 +89,15 @@ async function run({ job, request }: Extract<ToChild, { kind: 'run' }>): Promise
 }
 
 const hostOf = (job: number): JobHost => {
-  const ask = (what: ChildRequest): Promise<ResultTuple | null> =>
+  const ask = <Reply extends HostReply>(what: ChildRequest): Promise<Reply> =>
     new Promise((resolve, reject) => {
       const id = ++asks
       send({ kind: 'ask', ask: id, job, what })
-      asked.set(id, { resolve, reject })
+      asked.set(id, { resolve: resolve as Asked['resolve'], reject })
     })
   return {
     logger: loggerOf(job),
+    askJournal: (request) => ask({ kind: 'journal', request }),
     updateState: async (state, meta) => void (await ask({ kind: 'state', state, meta })),
     apply: (signature, options) => ask({ kind: 'apply', signature, options }),
     addToChord: (signature) => ask({ kind: 'add_to_chord', signature }),

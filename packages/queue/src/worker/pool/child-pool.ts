@@ -1,4 +1,3 @@
-import type { ResultTuple } from '@celeriac/celery'
 import { AppError, messageOf, type Clock } from '@celeriac/core'
 import {
   acceptsRelayedSpans,
@@ -8,7 +7,13 @@ import {
   type Logger,
   type PooledChild,
 } from '@celeriac/runtime'
-import { decodeFrame, encodeFrame, type ChildRequest, type FromChild } from './child-protocol.ts'
+import {
+  decodeFrame,
+  encodeFrame,
+  type ChildRequest,
+  type FromChild,
+  type HostReply,
+} from './child-protocol.ts'
 import type { Child, SpawnChild } from './spawn-child.ts'
 import type { Job, JobEnd, JobHost, RunningJob, TaskPool } from './task-pool.ts'
 
@@ -238,11 +243,15 @@ async function answer(slot: Slot, host: JobHost, frame: Extract<FromChild, { kin
 const stoppedEarly = (): AppError =>
   new AppError('EXECUTOR_UNAVAILABLE', 'the pool was stopped while it started')
 
-async function perform(host: JobHost, what: ChildRequest): Promise<ResultTuple | null> {
+async function perform(host: JobHost, what: ChildRequest): Promise<HostReply> {
   switch (what.kind) {
     case 'state':
       await host.updateState(what.state, what.meta)
       return null
+    case 'journal':
+      if (host.askJournal === undefined)
+        throw new TypeError('the task is not durable in its worker; restart the worker')
+      return host.askJournal(what.request)
     case 'apply':
       return host.apply(what.signature, what.options)
     case 'add_to_chord':

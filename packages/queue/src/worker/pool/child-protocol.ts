@@ -8,6 +8,7 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import type { TraceContext } from '@celeriac/core'
+import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { TaskRequest } from '../plain/task-context.ts'
 
@@ -21,7 +22,7 @@ export type ToChild =
       readonly trace?: TraceContext
     }
   | { readonly kind: 'abort'; readonly job: number }
-  | { readonly kind: 'reply'; readonly ask: number; readonly result: ResultTuple | null }
+  | { readonly kind: 'reply'; readonly ask: number; readonly result: HostReply }
   | { readonly kind: 'refusal'; readonly ask: number; readonly message: string }
 
 export type FromChild =
@@ -44,7 +45,10 @@ export type FromChild =
       readonly message: string
     }
 
+export type HostReply = ResultTuple | StepReply | null
+
 export type ChildRequest =
+  | { readonly kind: 'journal'; readonly request: StepRequest }
   | { readonly kind: 'state'; readonly state: string; readonly meta: TaskValue }
   | { readonly kind: 'apply'; readonly signature: SignatureDict; readonly options: SignatureOptions }
   | { readonly kind: 'add_to_chord'; readonly signature: SignatureDict }

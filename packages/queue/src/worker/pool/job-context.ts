@@ -78,6 +78,9 @@ export function jobContext(request: TaskRequest, host: JobHost, source: JobSigna
   return Object.defineProperty(context, 'logger', loggerProperty) as TaskContext
 }
 
+export const hostOf = (context: TaskContext): JobHost | undefined =>
+  (context as { readonly [hostKey]?: JobHost })[hostKey]
+
 /** The reason that a handler finds in its signal. */
 export function abortReason(why: 'soft_time_limit' | KillReason): Error {
   switch (why) {

@@ -1,5 +1,6 @@
 import type { ResultTuple, SignatureDict, SignatureOptions, TaskValue } from '@celeriac/celery'
 import type { TraceContext } from '@celeriac/core'
+import type { StepReply, StepRequest } from '../../durable/step-protocol.ts'
 import type { HandlerOutcome } from '../plain/handler-outcome.ts'
 import type { RegisteredTask } from '../plain/registered-task.ts'
 import type { TaskLogger, TaskRequest } from '../plain/task-context.ts'
@@ -10,6 +11,8 @@ export interface JobHost {
   updateState(state: string, meta: TaskValue): Promise<void>
   apply(signature: SignatureDict, options: SignatureOptions): Promise<ResultTuple | null>
   addToChord(signature: SignatureDict): Promise<ResultTuple | null>
+  /** Only the call of a durable task has a journal. */
+  readonly askJournal?: ((request: StepRequest) => Promise<StepReply>) | undefined
 }
 
 export interface Job {
@@ -27,6 +30,8 @@ export type KillReason = 'time_limit' | 'terminated' | 'handed_back'
 
 export type JobEnd =
   | HandlerOutcome
+  /** A durable call is stored, and goes on in a later run. */
+  | { readonly kind: 'waiting' }
   | { readonly kind: 'killed'; readonly reason: KillReason }
   /** Its process or thread ended by itself. */
   | { readonly kind: 'lost'; readonly detail: string }

@@ -1,0 +1,175 @@
+import { randomUUID } from 'node:crypto'
+import { decodeJson, identifyCall } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
+import {
+  AppError,
+  maskedValue,
+  type JournalAnswer,
+  type JournalEntry,
+  type JournalWrite,
+} from '@celeriac/core'
+import { resumesHeader } from '../failures/failure-headers.ts'
+import { CallDisplay } from '../history/call-display.ts'
+import { isMaskedKey } from '../history/find-secrets.ts'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { DurableDeps } from './durable-deps.ts'
+import {
+  callPrefixOf,
+  CallState,
+  decodeRecord,
+  encodeRecord,
+  journalKeyOf,
+  keptMs,
+} from './journal-records.ts'
+import type { JournalRecord, StepState } from './journal-records.ts'
+import { journalFull, journalLimits, StepError, type StepKind, type StepOutcome } from './step-protocol.ts'
+
+/** The message of a call that has waited names its journal here. */
+export const waitedHeader = 'celeriac_waited'
+
+/** Another run has opened the journal. */
+export class TakenOver extends Error {}
+
+const sizeOf = ({ value }: Pick<JournalEntry, 'value'>): number => Buffer.byteLength(value)
+
+/** One run's hold on the journal of its call. The run that has opened it last is the only one that can write. */
+export class CallJournal {
+  readonly key: string
+  readonly run = randomUUID()
+  state = new CallState()
+  readonly #task: PlainTask
+  readonly #deps: DurableDeps
+  readonly #display: CallDisplay
+  #bytes = 0
+
+  /** Make it before the handler runs, which may change the arguments. */
+  constructor(task: PlainTask, deps: DurableDeps) {
+    this.key = journalKeyOf(task.call)
+    this.#task = task
+    this.#deps = deps
+    this.#display = new CallDisplay(task.call, deps.history.policies)
+  }
+
+  get isSensitive(): boolean {
+    return this.#display.secrets.hidesAll || this.#task.hasPrivateOutcome
+  }
+
+  /** Takes the journal as it is, and gives its entries. @throws what the store throws */
+  async take(first: readonly JournalRecord[] = []): Promise<readonly JournalEntry[]> {
+    const { key, run } = this
+    const write = { key, run, entries: first.map(encodeRecord), keepMs: keptMs.open, needsRoom: true }
+    const { isAccepted, entries } = await this.#deps.journal.write({ ...write, action: 'open' })
+    if (!isAccepted) throw new AppError('STORE_UNAVAILABLE', 'Redis is full; raise maxmemory')
+    this.state = new CallState(entries)
+    this.#bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0)
+    return entries
+  }
+
+  /** Takes the journal for a handler. @throws StepError, TakenOver, and what the store throws */
+  async open(): Promise<void> {
+    const { call, returns } = this.#task
+    const head: JournalRecord = { type: 'call', task: call.task, seed: this.run }
+    const hasWaited = call.headers[waitedHeader] === this.key
+    await this.take(hasWaited ? [] : [...(await this.#readResumed()), head])
+    if (this.state.seed === '')
+      throw new StepError(
+        'the journal of this call is lost; check that the limit store keeps its data, and call the task again',
+      )
+    // A caller that stamps no token can make the same call again.
+    const isNewCall = !hasWaited && returns === 0 && call.retries === 0
+    if (this.state.end !== null && isNewCall && identifyCall(call).time === null) {
+      this.state = new CallState()
+      this.#bytes = 0
+      await this.append([head], 'reset')
+    }
+    for (const {
+      name,
+      label,
+      kind,
+      attempt,
+      at,
+      failedRetries = Infinity,
+      outcome,
+    } of this.state.steps.values()) {
+      this.#notePrivacy(outcome)
+      if (failedRetries < call.retries)
+        this.state.steps.set(name, { name, label, kind, attempt: attempt + 1, at })
+    }
+  }
+
+  /** The fields that every record of the step has. */
+  identify(name: string, kind: StepKind): StepState {
+    const { label = this.#maskName(name, kind), attempt = 0 } = this.state.steps.get(name) ?? {}
+    return { name, label, kind, attempt }
+  }
+
+  /** The worker masks the outcome, because only it knows the task's declaration and its own secrets. */
+  recordOutcome(name: string, kind: StepKind, outcome: StepOutcome): JournalRecord {
+    this.#notePrivacy(outcome)
+    const record = { type: 'ended', ...this.identify(name, kind), outcome } as const
+    if (outcome.failure !== undefined) {
+      const shown = this.#display.failure(outcome.failure, false)
+      return { ...record, shown: `${shown.exception_type}: ${shown.exception_message}` }
+    }
+    if (outcome.text === undefined) return record
+    const isSecret = isMaskedKey(name, this.#deps.history.policies.of(this.#task.name))
+    return { ...record, shown: isSecret ? maskedValue : this.#display.result(decodeJson(outcome.text)) }
+  }
+
+  /** Writes the records that fit. @throws TakenOver, Abandoned; StepError if one does not fit */
+  async append(records: readonly JournalRecord[], action: 'append' | 'reset' = 'append'): Promise<void> {
+    const fitting = new Map<JournalRecord, Omit<JournalEntry, 'at'>>()
+    let tooLarge: string | undefined
+    for (const record of records) {
+      const entry = encodeRecord(record)
+      const bytes = this.#bytes + sizeOf(entry)
+      if (bytes > journalLimits.bytes && (record.type === 'began' || record.type === 'ended'))
+        tooLarge ??= record.label
+      else {
+        this.#bytes = bytes
+        fitting.set(record, entry)
+      }
+    }
+    const { isAccepted, now } = await this.write({ action, entries: [...fitting.values()] })
+    if (!isAccepted) throw new TakenOver()
+    for (const record of fitting.keys()) this.state.add(record, now)
+    if (tooLarge !== undefined) throw journalFull(tooLarge, '4 MiB')
+  }
+
+  /** @throws Abandoned */
+  write(given: Pick<JournalWrite, 'action'> & Partial<JournalWrite>): Promise<JournalAnswer> {
+    const write = { key: this.key, run: this.run, entries: [], keepMs: keptMs.open, ...given }
+    return this.#deps.insist(() => this.#deps.journal.write(write))
+  }
+
+  /** The retry of a failed call begins with that call's records. */
+  async #readResumed(): Promise<readonly JournalRecord[]> {
+    const { journal, logger } = this.#deps
+    const { id, task, headers, retries } = this.#task.call
+    const { [resumesHeader]: token, [retryOfHeader]: failedId = id } = headers
+    if (typeof token !== 'string' || typeof failedId !== 'string' || retries > 0) return []
+    const key = (await (await journal.open()).findJournals(callPrefixOf(failedId, token, task))).at(-1)
+    if (key === undefined) {
+      logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
+      return []
+    }
+    const { entries } = await journal.read(key)
+    if (new CallState(entries).end === 'succeeded') return []
+    return entries
+      .map(decodeRecord)
+      .filter(({ type }) => type !== 'end')
+      .map((record) => (record.type === 'blamed' ? { ...record, failedRetries: -1 } : record))
+  }
+
+  #notePrivacy(outcome: StepOutcome | undefined): void {
+    if (outcome?.isPrivate !== true) return
+    this.#task.hasPrivateOutcome = true
+    this.#display.hideOutput()
+  }
+
+  #maskName(name: string, kind: StepKind): string {
+    if (kind === 'waitFor' && this.isSensitive) return maskedValue
+    const exception = { exc_type: '', exc_module: null, exc_message: name }
+    return this.#display.failure({ exception, traceback: null }, true).exception_message ?? ''
+  }
+}

@@ -1,0 +1,122 @@
+/**
+ * A child reports to its parent through a callback and an errback, which every Celery worker publishes with any result
+ * backend. They are tasks in the parent's queue that store the outcome as an event. Each member of a group has its own.
+ */
+import {
+  encodeJson,
+  endsInGroup,
+  flatMembers,
+  link,
+  linkError,
+  nodeFromDict,
+  nodeToDict,
+  pipe,
+  planNode,
+} from '@celeriac/celery'
+import {
+  chunksGroup,
+  isStepAnswer,
+  stepFailedName,
+  stepSucceededName,
+  taskNode,
+  withOptions,
+} from '@celeriac/celery'
+import type {
+  CanvasPlan,
+  Node,
+  PlanContext,
+  ResultTuple,
+  SignatureDict,
+  SignatureOptions,
+} from '@celeriac/celery'
+import { z } from 'zod'
+import type { JournalWrite } from '@celeriac/core'
+import type { RegisteredTask } from '../worker/plain/registered-task.ts'
+import { derivedIds } from '../worker/plain/step-runner.ts'
+import { digest, type Children, type StepState } from './journal-records.ts'
+import type { StepOutcome } from './step-protocol.ts'
+
+/** Celery passes only an id to an errback that it does not know. */
+export type Answer = StepOutcome & { readonly failedId?: string }
+
+/** Answers go through an exchange, because Celery would declare a named queue with other arguments than it has. */
+export const answerExchangeOf = (prefix: string): string => `${prefix}celeriac.steps`
+
+export const answerKeyOf = (seed: string, { name, attempt }: StepState, member: number): string =>
+  `answer:${digest(seed, name, attempt, member)}`
+
+export interface ChildOrder {
+  readonly seed: string
+  readonly step: StepState
+  /** Leads to the parent's queue. */
+  readonly route: SignatureOptions
+  readonly keepMs: number
+}
+
+/** Plans the same ids whenever it is repeated. @throws AppError TASK_CANVAS_INVALID */
+export function planChildren(
+  signature: SignatureDict,
+  { seed, step, route, keepMs }: ChildOrder,
+  context: PlanContext,
+): { readonly plan: CanvasPlan; readonly children: Children } {
+  const withAnswers = (node: Node, member: number): Node => {
+    const kwargs = { answer: answerKeyOf(seed, step, member), keep_ms: keepMs }
+    const answer = (task: string): SignatureDict =>
+      nodeToDict(taskNode(task, { kwargs, options: { ...route, ignore_result: true } }))
+    const collect = taskNode('celery.accumulate', { kwargs: { index: 0 }, options: route })
+    const single = endsInGroup(node) ? pipe(node, collect) : node
+    return linkError(link(single, answer(stepSucceededName)), answer(stepFailedName))
+  }
+  const given = cutChunks(nodeFromDict(signature))
+  const isGroup = given.kind === 'group'
+  const node = isGroup ? { ...given, members: flatMembers(given).map(withAnswers) } : withAnswers(given, 0)
+  const plan = planNode(node, {}, { ...context, newId: derivedIds(answerKeyOf(seed, step, 0)) })
+  if (plan.result === null) throw new TypeError('an empty chain has no result')
+  const results = (plan.result[1] ?? [plan.result]).map(([[id]]) => id)
+  const others = new Set(listIds(plan.result))
+  for (const id of results) others.delete(id)
+  return { plan, children: { results, others: [...others], isGroup } }
+}
+
+const cutChunks = (node: Node): Node =>
+  node.kind === 'task' && node.task === 'celery.chunks'
+    ? withOptions(chunksGroup(node.kwargs), node.options)
+    : node
+
+const listIds = ([[id, parent], members]: ResultTuple): readonly string[] => [
+  ...(parent === null ? [] : listIds(parent)),
+  ...(members === null ? [id] : members.flatMap(listIds)),
+]
+
+const answerSchema = z.object({
+  answer: z.string().regex(/^answer:[\w-]{22}$/),
+  keep_ms: z.int().positive(),
+  exception: z
+    .object({
+      exc_type: z.string(),
+      exc_message: z.string().or(z.array(z.any())),
+      exc_module: z.string().nullable(),
+    })
+    .optional(),
+  traceback: z.string().nullish(),
+})
+
+/** Makes the built-in task of this name, if it is one of the two answers. */
+export function createAnswerTask(
+  name: string,
+  write: (write: JournalWrite) => Promise<void>,
+): RegisteredTask | null {
+  if (!isStepAnswer(name)) return null
+  const run: RegisteredTask['run'] = ([value = null], kwargs, { request }) => {
+    const { answer: key, keep_ms: keepMs, exception, traceback = null } = answerSchema.parse(kwargs)
+    const answer: Answer =
+      name === stepSucceededName
+        ? { text: encodeJson(value, { nonFinite: 'write' }) }
+        : exception === undefined
+          ? { failedId: z.string().parse(value) }
+          : { failure: { exception, traceback } }
+    const text = encodeJson({ ...answer, isPrivate: request.argsrepr === '(...)' }, { nonFinite: 'write' })
+    return write({ key, action: 'put', entries: [{ name: 'outcome', value: text }], keepMs })
+  }
+  return { name, run, options: { isolation: 'inline', ignoreResult: true, sensitive: true, history: false } }
+}

@@ -1,0 +1,67 @@
+import type { AppJournal } from '../journal/app-journal.ts'
+import { CallState, journalPrefixOf, never, type CallEnd, type StepState } from './journal-records.ts'
+import type { StepKind } from './step-protocol.ts'
+
+/** All texts are masked. Times are epoch milliseconds. @internal */
+export interface StepDescription {
+  readonly name: string
+  readonly kind: StepKind
+  /** A wait is `abandoned` if its call has ended without it. */
+  readonly state: 'waiting' | 'succeeded' | 'failed' | 'timed_out' | 'abandoned'
+  /** When it got this state. */
+  readonly at: number
+  /** The end of a sleep, or the timeout. */
+  readonly dueAt: number | null
+  /** The value or the error. */
+  readonly outcome: string | null
+  readonly childIds: readonly string[]
+}
+
+/** @internal */
+export interface DurableCallDescription {
+  readonly task: string
+  /** An `active` call is running, or in its queue. */
+  readonly state: 'active' | 'waiting' | CallEnd
+  /** A `ctx.step` appears when it has ended. */
+  readonly steps: readonly StepDescription[]
+}
+
+/**
+ * Describes the latest durable call with this id, or gives null if it has no journal. The worker has masked the texts, so
+ * this needs no declaration of the task.
+ * @internal
+ */
+export async function describeDurableCall(
+  journal: AppJournal,
+  callId: string,
+): Promise<DurableCallDescription | null> {
+  if (!journal.isAvailable) return null
+  const store = await journal.open()
+  // A call that keeps replacing itself leaves a journal each time. Their keys differ only in the last nine digits.
+  const keys = new Map(
+    (await store.findJournals(journalPrefixOf(callId))).map((key) => [key.slice(0, -9), key]),
+  )
+  const found = await Promise.all([...keys.values()].map((key) => journal.read(key)))
+  const latest = found.sort((left, right) => (left.entries[0]?.at ?? 0) - (right.entries[0]?.at ?? 0)).at(-1)
+  if (latest === undefined || latest.entries.length === 0) return null
+  const { task, end, steps } = new CallState(latest.entries)
+  return {
+    task,
+    state: end ?? (latest.isWaiting ? 'waiting' : 'active'),
+    steps: [...steps.values()].map((step) => ({
+      name: step.label,
+      kind: step.kind,
+      state: stateOf(step, end !== null),
+      at: step.at,
+      dueAt: step.dueAt === never ? null : (step.dueAt ?? null),
+      outcome: step.shown ?? null,
+      childIds: step.children?.results ?? [],
+    })),
+  }
+}
+
+function stateOf({ kind, outcome }: StepState, hasCallEnded: boolean): StepDescription['state'] {
+  if (outcome === undefined) return hasCallEnded ? 'abandoned' : 'waiting'
+  if (outcome.failure !== undefined) return 'failed'
+  return kind === 'waitFor' && outcome.text === undefined ? 'timed_out' : 'succeeded'
+}

@@ -1,0 +1,185 @@
+import { isAppError } from '@celeriac/core'
+import { backoffMs } from '@celeriac/runtime'
+import { ControlClient } from '../control/control-client.ts'
+import type { AppLimits } from '../limits/app-limits.ts'
+import type { Limiter } from '../limits/limiter.ts'
+import type { StoredRevocations } from '../revocation/stored-revocations.ts'
+import { refuseEviction } from '../schedules/refuse-eviction.ts'
+import { Abandoned, retryBackoff } from '../worker/delivery/patience.ts'
+import type { TaskOutcome } from '../worker/plain/metrics.ts'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import type { RegisteredTask } from '../worker/plain/registered-task.ts'
+import type { TaskEnd } from '../worker/plain/settlement.ts'
+import type { TaskRunDeps } from '../worker/plain/task-run.ts'
+import type { Job, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
+import { CallJournal } from './call-journal.ts'
+import { answerExchangeOf, createAnswerTask } from './children.ts'
+import { DueFeed } from './due-feed.ts'
+import type { DurableDeps } from './durable-deps.ts'
+import { DurableRun } from './durable-run.ts'
+import { recordEnd } from './end-call.ts'
+import { journalPrefixOf, keptMs } from './journal-records.ts'
+
+const warningIntervalMs = 60_000
+
+/** The durable calls of one worker. It touches no server unless the application has a durable task. */
+export class DurableCalls {
+  readonly #limits: AppLimits
+  readonly #limiter: Limiter
+  readonly #deps: DurableDeps
+  readonly #feeds = new Map<string, DueFeed>()
+  readonly #runs = new WeakMap<PlainTask, DurableRun>()
+  #stopWatching: (() => void) | undefined
+  #isStopped = false
+  #warnedAt = Number.NEGATIVE_INFINITY
+
+  constructor(limits: AppLimits, limiter: Limiter, revocations: StoredRevocations, deps: TaskRunDeps) {
+    this.#limits = limits
+    this.#limiter = limiter
+    this.#deps = {
+      ...deps,
+      journal: limits.journal,
+      leases: limiter.leaseDeps,
+      insist: (work) => this.#insist(work),
+      reportStore: (err) => this.#reportStore(err),
+      revoke: (ids, terminate = false) => this.#revoke(ids, terminate, revocations),
+      poll: (queue) => this.#feeds.get(queue)?.request(),
+    }
+  }
+
+  get isBusy(): boolean {
+    return [...this.#feeds.values()].some(({ isBusy }) => isBusy)
+  }
+
+  /** An unreachable store does not stop the other tasks. @throws AppError CONFIG_INVALID, STORE_SCHEMA_OLDER */
+  async start(): Promise<void> {
+    if (!this.#limits.hasDurable) return
+    try {
+      await refuseEviction(this.#limits.address, 'durable tasks')
+      await this.#deps.journal.open()
+    } catch (error) {
+      if (!isAppError(error) || !error.retryable) throw error
+    }
+  }
+
+  /** Rejects with BROKER_UNAVAILABLE. */
+  async addQueue(queue: string): Promise<void> {
+    if (!this.#limits.hasDurable) return
+    const { broker, topology, journal } = this.#deps
+    const exchange = answerExchangeOf(topology.prefix)
+    await broker.declare({
+      exchanges: [{ name: exchange, type: 'direct', isDurable: true }],
+      bindings: [{ exchange, queue, routingKey: queue }],
+    })
+    if (this.#isStopped || this.#feeds.has(queue)) return
+    this.#feeds.set(queue, new DueFeed(queue, this.#deps, () => this.#limiter.poll()))
+    this.#stopWatching ??= journal.inMemory?.watchWaits(() => this.#poll())
+    this.#deps.poll(queue)
+  }
+
+  stopTaking(): void {
+    this.#isStopped = true
+    this.#stopWatching?.()
+    for (const feed of this.#feeds.values()) feed.stop()
+  }
+
+  /** Finds the built-in tasks by which children answer. */
+  findTask(name: string): RegisteredTask | null {
+    return createAnswerTask(name, async (write) => {
+      await this.#insist(() => this.#deps.journal.write(write))
+      this.#poll()
+    })
+  }
+
+  /** Wraps the pool of a durable task, so that its handler has a journal. */
+  guard(task: PlainTask, pool: TaskPool): TaskPool {
+    if (task.task.options.durable !== true) return pool
+    const { isolation, children } = pool
+    const durable = new DurableRun(task, this.#deps)
+    this.#runs.set(task, durable)
+    const run = (job: Job): RunningJob => durable.start(pool, job)
+    return { isolation, children, run, resize: (size) => pool.resize(size), stop: () => pool.stop() }
+  }
+
+  onEnded(task: PlainTask, outcome: TaskOutcome): void {
+    const run =
+      task.task.options.durable === true && outcome !== 'returned' ? this.#runs.get(task) : undefined
+    if (run !== undefined) this.#deps.leases.track(run.release())
+  }
+
+  /** Settles a call that does not run. One that has run before ends its journal and its children first. */
+  async endUnrun(task: PlainTask, end: TaskEnd, settle: () => Promise<void>): Promise<void> {
+    const deps = this.#deps
+    if (end.kind !== 'refused' || deps.tasks.find(task.name)?.options.durable !== true) return settle()
+    const journal = new CallJournal(task, deps)
+    const report = (err: unknown): void => {
+      if (!(err instanceof Abandoned))
+        deps.logger.warn(
+          { err, task: task.name, task_id: task.id },
+          "a revoked call's journal was not closed",
+        )
+    }
+    const close = async (): Promise<void> => {
+      if ((await deps.journal.read(journal.key)).entries.length === 0) return
+      await journal.take()
+      await recordEnd(journal, task, end, [], deps)
+    }
+    await this.#insist(close).catch(report)
+    await settle()
+    if (journal.state.end !== null)
+      await journal.write({ action: 'release', keepMs: keptMs.failed }).catch(report)
+  }
+
+  /** Wakes these calls, so that revoked ones end now. */
+  withdraw(taskIds: Iterable<string>): void {
+    if (this.#feeds.size === 0) return
+    const prefixes = [...taskIds].map(journalPrefixOf)
+    const woken = this.#insist(() => this.#deps.journal.wake(prefixes))
+    // A call that is not woken is still refused when it is due.
+    this.#deps.leases.track(
+      woken.then(
+        () => this.#poll(),
+        () => undefined,
+      ),
+    )
+  }
+
+  #poll(): void {
+    for (const feed of this.#feeds.values()) feed.request()
+  }
+
+  async #revoke(ids: readonly string[], terminate: boolean, revocations: StoredRevocations): Promise<void> {
+    const { app, broker, topology, clock, logger, patience } = this.#deps
+    const { controlSerializer: serializer = 'json' } = app
+    const control = new ControlClient({
+      broker: async () => broker,
+      prefix: topology.prefix,
+      clock,
+      logger,
+      serializer,
+    })
+    await revocations.keep(ids, clock.now() + 1)
+    await patience.call(() => control.revoke(ids, { terminate })).finally(() => control.stop())
+  }
+
+  async #insist<Result>(work: () => Promise<Result>): Promise<Result> {
+    const { patience } = this.#deps
+    for (let tries = 0; !patience.isAbandoned; tries++) {
+      try {
+        return await work()
+      } catch (error) {
+        if (!isAppError(error) || !error.retryable) throw error
+        this.#reportStore(error)
+        await patience.pause(backoffMs(retryBackoff, tries))
+      }
+    }
+    throw new Abandoned()
+  }
+
+  #reportStore(err: unknown): void {
+    const { clock, logger } = this.#deps
+    if (clock.now() - this.#warnedAt < warningIntervalMs) return
+    this.#warnedAt = clock.now()
+    logger.warn({ err }, 'the limit store cannot keep journals; durable tasks wait for it')
+  }
+}

@@ -1,0 +1,17 @@
+import type { AppJournal } from '../journal/app-journal.ts'
+import type { LeaseDeps } from '../limits/lease.ts'
+import type { TaskRunDeps } from '../worker/plain/task-run.ts'
+
+/** The worker, as its durable calls need it. */
+export interface DurableDeps extends TaskRunDeps {
+  readonly journal: AppJournal
+  readonly leases: LeaseDeps
+  /** Repeats a call of the journal until the store answers. @throws Abandoned */
+  insist<Result>(work: () => Promise<Result>): Promise<Result>
+  /** Logs a problem of the store, at most once a minute. */
+  reportStore(err: unknown): void
+  /** @throws Abandoned */
+  revoke(taskIds: readonly string[], terminate?: boolean): Promise<void>
+  /** A call of this queue may be due. */
+  poll(queue: string): void
+}

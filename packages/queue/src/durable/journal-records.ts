@@ -1,0 +1,91 @@
+/** The format of a durable call's journal. Waiting calls outlive releases, so records may only gain optional fields. */
+import { hash } from 'node:crypto'
+import { decodeJson, encodeJson, identifyCall, type TaskCall } from '@celeriac/celery'
+import type { JournalEntry } from '@celeriac/core'
+import type { StepKind, StepOutcome } from './step-protocol.ts'
+
+export const dayMs = 86_400_000
+/** The due time of a wait without a timeout. */
+export const never = Date.UTC(9999, 0)
+
+/** A journal in which no call waits is kept this long. A purge at the broker leaves an open one behind. */
+export const keptMs = { open: 30 * dayMs, failed: 14 * dayMs, succeeded: dayMs, event: 7 * dayMs }
+
+export interface Children {
+  /** The task whose result each member of the group has, or the only task. */
+  readonly results: readonly string[]
+  /** The other tasks of chains and chords. */
+  readonly others: readonly string[]
+  readonly isGroup: boolean
+}
+
+export interface StepState {
+  readonly name: string
+  /** The name, masked for display. */
+  readonly label: string
+  readonly kind: StepKind
+  /** Grows when a retry runs a failed step again. */
+  readonly attempt: number
+  readonly dueAt?: number
+  readonly children?: Children
+  readonly isSent?: boolean
+  readonly outcome?: StepOutcome
+  /** The outcome, masked for display. */
+  readonly shown?: string
+  /** The call had this many retries when the step's failure ended the handler. */
+  readonly failedRetries?: number
+}
+
+export type CallEnd = 'succeeded' | 'failed' | 'revoked' | 'replaced'
+
+/** The records of one step add up to its state. */
+export type JournalRecord =
+  /** The ids of children and the keys of steps are derived from the seed. */
+  | { readonly type: 'call'; readonly task: string; readonly seed: string }
+  | ({ readonly type: 'began' | 'sent' | 'ended' | 'blamed' } & StepState)
+  | { readonly type: 'end'; readonly state: CallEnd }
+
+export const digest = (...parts: readonly (string | number)[]): string =>
+  hash('sha256', JSON.stringify(parts), 'base64url').slice(0, 22)
+
+/** The journals of all calls with this id begin with this. */
+export const journalPrefixOf = (callId: string): string => `call:${digest(callId)}`
+
+/** A call and its replacements share this. */
+export const callPrefixOf = (callId: string, token: string, task: string): string =>
+  journalPrefixOf(callId) + digest(token, task)
+
+export const journalKeyOf = (call: TaskCall): string =>
+  callPrefixOf(call.id, identifyCall(call).token, call.task) +
+  String(call.replacedTaskNesting).padStart(9, '0')
+
+export const encodeRecord = (record: JournalRecord): Omit<JournalEntry, 'at'> => ({
+  name: 'name' in record ? `${record.type}:${digest(record.name, record.attempt)}` : record.type,
+  value: encodeJson(record, { nonFinite: 'write' }),
+})
+
+export const decodeRecord = ({ value }: Pick<JournalEntry, 'value'>): JournalRecord =>
+  decodeJson(value) as unknown as JournalRecord
+
+/** The sum of a journal's records. */
+export class CallState {
+  task = ''
+  seed = ''
+  end: CallEnd | null = null
+  /** The latest attempt of each step. Those with an outcome are in the order of their outcomes. */
+  readonly steps = new Map<string, StepState & { readonly at: number }>()
+
+  constructor(entries: readonly JournalEntry[] = []) {
+    for (const entry of entries) this.add(decodeRecord(entry), entry.at)
+  }
+
+  add(record: JournalRecord, at: number): void {
+    if (record.type === 'call') [this.task, this.seed] = [record.task, record.seed]
+    else if (record.type === 'end') this.end ??= record.state
+    else {
+      const known = this.steps.get(record.name)
+      if (record.type === 'ended') this.steps.delete(record.name)
+      this.steps.set(record.name, { ...(known?.attempt === record.attempt && known), ...record, at })
+    }
+  }
+}

@@ -1,0 +1,118 @@
+import { wordsOf, type CanvasPlan, type SignatureDict } from '@celeriac/celery'
+import { Abandoned } from '../worker/delivery/patience.ts'
+import type { PlainTask } from '../worker/plain/plain-task.ts'
+import { markSensitive } from '../worker/plain/sensitive-steps.ts'
+import { StepRunner } from '../worker/plain/step-runner.ts'
+import type { CallJournal } from './call-journal.ts'
+import { checkWait } from './check-wait.ts'
+import { answerExchangeOf, answerKeyOf, planChildren } from './children.ts'
+import type { DurableDeps } from './durable-deps.ts'
+import { keptMs, never, type JournalRecord, type StepState } from './journal-records.ts'
+import { StepError, type WaitRequest } from './step-protocol.ts'
+
+const explainUnsent = ({ label }: StepState, error: unknown): Error =>
+  error instanceof Abandoned
+    ? error
+    : new StepError(`the call of the step "${label}" cannot be sent: ${wordsOf(error)}`)
+
+/** The sleeps, events and children that one run of a handler has asked for, and that are not over. */
+export class OpenWaits {
+  readonly #task: PlainTask
+  readonly #journal: CallJournal
+  readonly #deps: DurableDeps
+  /** The journals that each step watches. */
+  readonly #open = new Map<StepState, readonly string[]>()
+
+  constructor(task: PlainTask, journal: CallJournal, deps: DurableDeps) {
+    this.#task = task
+    this.#journal = journal
+    this.#deps = deps
+  }
+
+  get dueAt(): number {
+    return Math.min(never, ...[...this.#open.keys()].map(({ dueAt = never }) => dueAt))
+  }
+
+  get watches(): readonly string[] {
+    return [...this.#open.values()].flat()
+  }
+
+  /** Begins the new waits, and gives the records of all that are over, earliest first. */
+  async update(requests: readonly WaitRequest[]): Promise<readonly JournalRecord[]> {
+    if (requests.length + this.#open.size === 0) return []
+    const [journal, deps] = [this.#journal, this.#deps]
+    const { now } = await deps.insist(() => deps.journal.read('clock'))
+    await this.#begin(requests, now)
+    const checks = [...this.#open.keys()].map(async (step) => {
+      const check = await checkWait(step, journal.state.seed, now, deps)
+      if ('watches' in check) this.#open.set(step, check.watches)
+      else this.#open.delete(step)
+      return 'watches' in check ? [] : [{ ...check, step }]
+    })
+    const over = (await Promise.all(checks)).flat().sort((left, right) => left.at - right.at)
+    return over.map(({ step, outcome }) => journal.recordOutcome(step.name, step.kind, outcome))
+  }
+
+  /** Lets the answers of a step expire now that its outcome is recorded. They expire later if this fails. */
+  dropAnswers(name: string): void {
+    const { state, run } = this.#journal
+    const step = state.steps.get(name)
+    step?.children?.results.forEach((_, member) => {
+      const key = answerKeyOf(state.seed, step, member)
+      this.#deps.journal.write({ key, action: 'open', run, entries: [], keepMs: 0 }).catch(() => undefined)
+    })
+  }
+
+  /** A child is recorded, published, and recorded as sent. A crash in between publishes it again under the same id. */
+  async #begin(requests: readonly WaitRequest[], now: number): Promise<void> {
+    const journal = this.#journal
+    const runner = new StepRunner(this.#deps, this.#task.call, this.#task.queue)
+    const began: JournalRecord[] = []
+    const unsent = new Map<StepState, CanvasPlan>()
+    for (const { name, kind, seconds, signature } of requests) {
+      const known = journal.state.steps.get(name)
+      const isSent = known?.isSent === true
+      const ownDueAt = Math.min(never, now + Math.ceil(Math.max(0, seconds ?? Infinity) * 1_000))
+      const dueAt = kind === 'call' && !isSent ? ownDueAt : (known?.dueAt ?? ownDueAt)
+      let step: StepState = isSent ? known : { ...journal.identify(name, kind), dueAt }
+      if (signature !== undefined && !isSent) {
+        const { plan, children } = this.#plan(step, signature, dueAt - now, runner)
+        unsent.set((step = { ...step, children }), plan)
+      }
+      if (known?.dueAt === undefined) began.push({ ...step, type: 'began' })
+      this.#open.set(step, [])
+    }
+    if (began.length + unsent.size > 0) await journal.append(began)
+    const sending = [...unsent].map(async ([step, { steps }]) => {
+      await runner
+        .run(journal.isSensitive ? markSensitive(steps, () => true) : steps)
+        .catch((error: unknown) => {
+          throw explainUnsent(step, error)
+        })
+      await journal.append([{ ...step, type: 'sent', isSent: true }])
+    })
+    for (const sent of await Promise.allSettled(sending)) if (sent.status === 'rejected') throw sent.reason
+  }
+
+  #plan(
+    step: StepState,
+    signature: SignatureDict,
+    timeoutMs: number,
+    runner: StepRunner,
+  ): ReturnType<typeof planChildren> {
+    const { queue, deliveries } = this.#task
+    const route = {
+      exchange: answerExchangeOf(this.#deps.topology.prefix),
+      routing_key: queue,
+      // The child's worker may prefer pickle. An application that does not use JSON may not accept it either.
+      ...(deliveries[0].contentType === 'application/json' && { serializer: 'json' }),
+      ...(this.#journal.isSensitive && { argsrepr: '(...)', kwargsrepr: '{...}' }),
+    }
+    const order = { seed: this.#journal.state.seed, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
+    try {
+      return planChildren(signature, order, runner.context)
+    } catch (error) {
+      throw explainUnsent(step, error)
+    }
+  }
+}

@@ -1,0 +1,20 @@
+import type { MiddlewareStack } from '../app/middleware.ts'
+import type { RegisteredTask } from '../worker/plain/registered-task.ts'
+import type { TaskContext } from '../worker/plain/task-context.ts'
+import type { DurableTask } from './handler-steps.ts'
+
+/** Wraps a durable handler, inside its middleware. A program that only calls the task never loads the steps. */
+export function withSteps<Args, Result>(
+  handler: (args: Args, context: TaskContext) => Result | Promise<Result>,
+  { name, options: { retryFor } }: Pick<RegisteredTask, 'name' | 'options'>,
+  middleware: MiddlewareStack | null,
+): (args: Args, context: TaskContext) => Promise<Result> {
+  let loaded: Promise<typeof import('./handler-steps.ts')> | undefined
+  return async (args, context) => {
+    const { HandlerSteps } = await (loaded ??= import('./handler-steps.ts'))
+    const prepare: DurableTask['prepare'] = async (signature) =>
+      middleware?.call(signature, {}, context.request, async (wrapped) => wrapped) ?? signature
+    const steps = new HandlerSteps({ name, prepare, ...(retryFor && { retryFor }) }, context)
+    return (await steps.run((durable) => handler(args, durable))) as Result
+  }
+}
