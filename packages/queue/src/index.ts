@@ -147,3 +147,6 @@ export { ClusterState, hasEnded, isAlive, type SeenTask, type SeenWorker } from 
 export type { EventHandlers, EventReceiver, EventReceiverOptions } from './events/event-receiver.ts'
 export type { UserControlCommand, WorkerInfo } from './worker/plain/task-app.ts'
 export type { TaskContext, TaskRequest } from './worker/plain/task-context.ts'
+export { describeDurableCall, type DurableCallDescription } from './durable/describe-call.ts'
+export type { DurableContext } from './durable/durable-context.ts'
+export { emitEvent } from './durable/events.ts'

@@ -1,3 +1,4 @@
+import { stepFailedName, stepSucceededName } from '@celeriac/celery'
 import {
   explainTaskName,
   operatorTaskName,
@@ -12,6 +13,8 @@ import { reportsPerWrite, type DecodedHistory } from './recorder-buffer.ts'
 
 /** The platform's own messages have the form of tasks, but belong to runs and predictions. */
 const internalNames: ReadonlySet<string | undefined> = new Set([
+  stepSucceededName,
+  stepFailedName,
   operatorTaskName,
   taskSucceededName,
   taskFailedName,

@@ -3,7 +3,7 @@ import type { TaskObject, TaskValue } from '../protocol/task-value.ts'
 import { groupNode, nodeFromDict, withOptions, type Node } from '../canvas/node.ts'
 import { applyNode } from './plan.ts'
 import type { PlanDraft } from './plan-draft.ts'
-import { taskFailedName, type SignatureDict } from '../protocol/signature-dict.ts'
+import { stepFailedName, taskFailedName, type SignatureDict } from '../protocol/signature-dict.ts'
 
 /**
  * Tells whether the worker calls an errback itself, with `(request, exception, traceback)`: it knows the task, and the
@@ -68,7 +68,8 @@ export function applyErrbacks(failed: FailedTask, isInline: IsInline, draft: Pla
   )
 }
 
-const isOfEngine = (errback: SignatureDict): boolean => errback.task === taskFailedName
+const isOfEngine = (errback: SignatureDict): boolean =>
+  [taskFailedName, stepFailedName].includes(errback.task)
 const isMarked = (errback: SignatureDict): boolean => takesFailure(nodeFromDict(errback).options.headers)
 
 /** Calls only the DAG engine's errback. Without `rpc://` the engine has no other way to learn of a revocation. */

@@ -58,3 +58,8 @@ type OtherOptions = { readonly [option: string]: TaskValue }
 
 /** The DAG engine links an errback of this name to its plain tasks. Our workers pass it the error as well as the id. */
 export const taskFailedName = 'celeriac.task_failed'
+
+/** The callback and the errback by which a child answers a durable call. */
+export const stepSucceededName = 'celeriac.step_succeeded'
+export const stepFailedName = 'celeriac.step_failed'
+export const isStepAnswer = (task: string): boolean => task === stepSucceededName || task === stepFailedName

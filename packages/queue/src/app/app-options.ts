@@ -172,6 +172,7 @@ const taskDefaults = z.strictObject({
   sensitive: flag,
   history: historyOptionsSchema.optional(),
   takesFailure: flag,
+  durable: flag,
   ...taskLimitSchemas,
 })
 

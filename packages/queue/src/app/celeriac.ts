@@ -4,11 +4,13 @@ import { exposeBacklog } from '../backlog/app-backlog.ts'
 import { signature, Signature, signatureFromDict } from '../canvas/signature.ts'
 import { ControlClient } from '../control/control-client.ts'
 import { QueueHandle } from '../control/queue-handle.ts'
+import type { DurableContext } from '../durable/durable-context.ts'
+import { emitEvent } from '../durable/events.ts'
 import { receiveEvents, type EventReceiver, type EventReceiverOptions } from '../events/event-receiver.ts'
 import type { FailedCall, FailureFilter } from '../failures/failed-call.ts'
 import { reportPurge } from '../history/report-purge.ts'
 import { AppLimits } from '../limits/app-limits.ts'
-import { dictOf, type SignatureLike } from '../worker/plain/task-context.ts'
+import { dictOf, type SignatureLike, type TaskContext } from '../worker/plain/task-context.ts'
 import type { TaskApp } from '../worker/plain/task-app.ts'
 import { checkOptions, checkTaskOptions, type CeleriacOptions } from './app-options.ts'
 import type { AnyResult, ResultAccess, RevokeOptions } from './any-result.ts'
@@ -82,11 +84,14 @@ export class Celeriac {
    * what the schema gives, and the context.
    * @throws AppError CONFIG_INVALID
    */
-  task<const Schema extends TaskSchema, Result>(
+  task<const Schema extends TaskSchema, Result, const Durable extends boolean = false>(
     name: string,
     schema: Schema,
-    handler: TaskHandler<Schema, Result>,
-    options: TaskDeclarationOptions<z.output<Schema>> = {},
+    handler: (
+      args: z.output<Schema>,
+      context: Durable extends true ? DurableContext : TaskContext,
+    ) => Result | Promise<Result>,
+    options: TaskDeclarationOptions<z.output<Schema>> & { readonly durable?: Durable } = {},
   ): Task<Schema, Awaited<Result>> {
     checkTaskOptions(name, options)
     const declared = { ...this.#options.taskDefaults, ...options }
@@ -189,6 +194,14 @@ export class Celeriac {
     return result instanceof GroupResult ? result : null
   }
 
+  /**
+   * Gives a value to every `ctx.waitFor` of this event, now and in the next seven days. Resolves with false if the event
+   * already has one. @throws AppError CONFIG_INVALID, BROKER_MESSAGE_UNENCODABLE, STORE_UNAVAILABLE
+   */
+  emit(event: string, value?: Sendable): Promise<boolean> {
+    return emitEvent(this.#limits.journal, event, value)
+  }
+
   /** Listens to the events of workers and tasks until it is stopped. */
   async events(options: Omit<EventReceiverOptions, 'broker' | 'prefix'>): Promise<EventReceiver> {
     return receiveEvents({
@@ -252,7 +265,10 @@ export class Celeriac {
 
   /** Gives what a worker needs to run the tasks. The worker starts and stops the backend. */
   async forWorker(): Promise<TaskApp> {
-    const described = await this.#connections.describeForWorker()
+    const described = {
+      ...(await this.#connections.describeForWorker()),
+      controlSerializer: controlSerializer(this.#options),
+    }
     this.#caller.isServed = true
     return { ...described, tasks: this.#tasks, limits: this.#limits, hooks: this.#middleware.createHooks() }
   }

@@ -1,5 +1,6 @@
 import type { z } from 'zod'
 import { decodeJson, encodeJson, TaskError, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { withSteps } from '../durable/with-steps.ts'
 import type { TaskLimitOptions } from '../limits/limit-options.ts'
 import type { RegisteredTask, TaskOptions } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
@@ -79,7 +80,7 @@ export class TaskDeclaration<
     this.takesFailure = declared.takesFailure ?? false
     this.#schema = schema
     this.#parameters = parametersOf(checkedSchema(name, schema))
-    this.#handler = handler
+    this.#handler = declared.durable === true ? withSteps(handler, this, middleware) : handler
     this.#middleware = middleware
   }
 

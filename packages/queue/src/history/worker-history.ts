@@ -93,7 +93,7 @@ export class WorkerHistory {
     const { isRecorded, isDeclared } = this.policies.of(task.name)
     if (!isRecorded && !this.policies.undeclared.isRecorded) return undefined
     const isWanted = isRecorded && this.#sender.takesRecords
-    if (settlement.acknowledgement === 'requeue' || outcome === 'returned') {
+    if (settlement.acknowledgement === 'requeue' || outcome === 'returned' || outcome === 'waiting') {
       if (isWanted) this.#add(task, 'waiting')
       return undefined
     }

@@ -3,6 +3,8 @@ import type { TaskCall } from '@celeriac/celery'
 import { AppError, type Broker, type Clock, type TaskLimitStore, type TaskLineStore } from '@celeriac/core'
 import { silentLogger, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
+import { checkDurable } from '../durable/check-durable.ts'
+import { journalPrefixOf } from '../durable/journal-records.ts'
 import { AppJournal } from '../journal/app-journal.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
@@ -35,6 +37,7 @@ export class AppLimits {
   /** The values of all declared limits. */
   rules: Readonly<Record<string, number>> = {}
   hasOrdered = false
+  hasDurable = false
   readonly journal = new AppJournal(() => ({ ...this.#options(), location: chooseStore(this.#options()) }))
   readonly #options: () => AppLimitsOptions
   readonly #tasks = new Map<string, LimitedDeclaration>()
@@ -57,6 +60,7 @@ export class AppLimits {
 
   /** Checks the limits of a task that is about to be declared. @throws AppError CONFIG_INVALID */
   check(task: LimitedDeclaration): void {
+    checkDurable(task, this.journal)
     if (!hasLimits(task.declared)) return
     const problems = this.#findProblems(task)
     if (problems.length > 0)
@@ -69,6 +73,7 @@ export class AppLimits {
   }
 
   add(task: LimitedDeclaration): void {
+    this.hasDurable ||= task.declared.durable === true
     if (!hasLimits(task.declared)) return
     this.#tasks.set(task.name, task)
     const rules = Object.entries({ ...this.rules, ...describeRules(task) })
@@ -77,7 +82,7 @@ export class AppLimits {
   }
 
   get isUsed(): boolean {
-    return this.#tasks.size > 0
+    return this.#tasks.size > 0 || this.hasDurable
   }
 
   has(task: string): boolean {
@@ -134,14 +139,17 @@ export class AppLimits {
     return !(isOnRedis && isRedisUrl(location) && describeServer(url) === describeServer(location))
   }
 
-  /** Counts the calls of a queue that wait in the store. */
-  countWaiting(queue: string): Promise<number> {
-    return this.#askStore((store) => store.countCalls(queue))
+  /** Counts the calls of a queue that wait in the store. A durable call counts only when it is due. */
+  async countWaiting(queue: string): Promise<number> {
+    const { due, inLine } = await this.journal.countWaits(queue)
+    return Math.max(0, due - inLine + (await this.#askStore((store) => store.countCalls(queue))))
   }
 
   /** Deletes the calls of a queue that wait in the store, and returns their number. */
   purge(queue: string): Promise<number> {
-    return this.#askStore((store) => store.purgeCalls(queue)).catch((error: unknown) => {
+    const purge = async (store: TaskLineStore): Promise<number> =>
+      (await this.journal.purge(queue)) + (await store.purgeCalls(queue))
+    return this.#askStore(purge).catch((error: unknown) => {
       // The store of an application without limited tasks may never have been set up for them.
       if (this.isUsed) throw error
       return 0
@@ -149,7 +157,8 @@ export class AppLimits {
   }
 
   /** Has a worker look at these stored calls at once, so that revoked ones end without waiting for their turn. */
-  withdraw(taskIds: readonly string[]): Promise<number> {
+  async withdraw(taskIds: readonly string[]): Promise<number> {
+    if (this.hasDurable) await this.journal.wake(taskIds.map(journalPrefixOf))
     return this.#askStore((store) => store.wakeCalls(taskIds.map(entryPrefixOf)))
   }
 

@@ -19,7 +19,7 @@ import { endHolds, withoutHeldKey } from './replacement-hold.ts'
 import { SafetyCopies } from './safety-copies.ts'
 import { StoreLink } from './store-link.ts'
 import { entryPrefixOf, StoredCall } from './stored-call.ts'
-import { isRateKey, parseLine } from './stores/line-text.ts'
+import { freeLine, isRateKey, parseLine } from './stores/line-text.ts'
 
 /** A turn that is used later than this would crowd the next ones, so the call waits for another. */
 const staleTurnMs = 250
@@ -77,6 +77,10 @@ export class Limiter {
     return [...this.#feeds.values()].reduce((sum, feed) => sum + (feed.wantsSlot ? feed.waiting : 0), 0)
   }
 
+  get leaseDeps(): RunDeps {
+    return this.#deps
+  }
+
   get isBusy(): boolean {
     return [...this.#feeds.values()].some(({ isBusy }) => isBusy)
   }
@@ -128,6 +132,11 @@ export class Limiter {
   tryAdmit(task: PlainTask): boolean {
     const stored = StoredCall.of(task.deliveries[0])
     if (!this.#limits.has(task.name)) {
+      if (stored?.claim.line === freeLine && stored.claim.holder === this.#turn?.claim.holder) {
+        this.#turn = null
+        this.#host.start(task)
+        return true
+      }
       if (stored?.note.awayUntil === undefined) return false
       // It only held the place of its retry.
       this.#host.held.release(task)
@@ -270,6 +279,8 @@ export class Limiter {
     const attempt = new LimitedRun(call, turn, this.#deps)
     this.#turn = null
     call.task.limited = {
+      group: call.stored === undefined ? '' : call.group,
+      findPlace: () => call.findPlace(),
       waits: call.stored === undefined ? call.note.waits : 1,
       start: (run) => this.#start(call, turn, attempt, run).finally(() => attempt.abandon()),
       guard: (pool, limitS) => attempt.guard(pool, limitS),

@@ -264,9 +264,11 @@ export class LineFeed {
     if (!host.isTaking(this.queue)) return
     const untilReady = this.#isReady ? Infinity : (readyInMs ?? Infinity)
     const untilReview = this.#reviews < most.reviews ? (reviewInMs ?? Infinity) : Infinity
+    // Nothing is claimed or at a gate, so the stored calls only wait for a distant time.
+    const isAsleep = readyInMs === null && (reviewInMs ?? 0) > host.leaseMs
     const untilPoll = host.link.isWatched
       ? Infinity
-      : answer.waiting > 0 && !this.#isReady
+      : answer.waiting > 0 && !this.#isReady && !isAsleep
         ? pollMs.waiting
         : pollMs.idle
     const delayMs = Math.min(untilReady, untilReview, untilPoll)

@@ -10,6 +10,7 @@ export interface LimitedDeclaration {
   readonly declared: TaskLimitOptions & {
     readonly takesFailure?: boolean
     readonly acksLate?: boolean
+    readonly durable?: boolean
     readonly rateLimit?: unknown
   }
   /** Binds the arguments to their parameters. */

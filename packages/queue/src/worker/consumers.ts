@@ -95,6 +95,7 @@ export class Consumers {
   /** Returns the ids of the tasks that were running and are terminated. */
   revoke(ids: ReadonlySet<string>, terminate: boolean): readonly string[] {
     this.plain?.limiter?.withdraw(ids)
+    this.plain?.durable?.withdraw(ids)
     const isRevoked = ({ id, deliveries }: ReceivedTask): boolean =>
       // A command may name more ids than the worker remembers.
       (ids.has(id) && (!this.#revoked.has(id) || this.#revoked.findCovering(id, deliveries) !== undefined)) ||

@@ -18,3 +18,6 @@ export const isRateKey = (key: string): boolean => key.startsWith('rate:')
 
 /** A call's end is remembered until its copy has come back, and a little longer in case it comes twice. */
 export const endKeptMs = { unchecked: 30 * 86_400_000, checked: 3 * 3_600_000 }
+
+/** The line of a call that waits only for a slot. No worker has its rule. */
+export const freeLine = 'free=free'

@@ -10,6 +10,7 @@ const outcomes = [
   'replaced',
   'rejected',
   'returned',
+  'waiting',
 ] as const
 export type TaskOutcome = (typeof outcomes)[number]
 
@@ -21,7 +22,7 @@ export const plainTaskMetricTable = {
   finished: {
     type: 'counter',
     name: 'plain_tasks_finished_total',
-    help: 'Plain tasks that ended, by queue and outcome; `returned` went back to their queue.',
+    help: 'Plain tasks that ended, by queue and outcome; `returned` went back to their queue, and `waiting` are runs of durable tasks that ended in a wait.',
     labels: { queue: 'open', outcome: outcomes },
   },
   runDuration: {

@@ -1,5 +1,5 @@
 import { pythonRepr, returnsHeader, type ResultTuple, type TaskCall } from '@celeriac/celery'
-import type { Delivery, JsonObject, JsonValue } from '@celeriac/core'
+import type { CallPlace, Delivery, JsonObject, JsonValue } from '@celeriac/core'
 import { ReceivedTask } from '../delivery/received-task.ts'
 import { notedReturns, returnsOf } from '../delivery/redelivery.ts'
 import type { RunningJob, TaskPool } from '../pool/task-pool.ts'
@@ -10,6 +10,9 @@ import type { TaskRequest } from './task-context.ts'
 export interface TaskLimitState {
   /** How often the task has waited at the broker. */
   readonly waits: number
+  /** The group that it leads in the store, or ''. */
+  readonly group: string
+  findPlace(): CallPlace
   /** Calls `run` if the limits let the task start. Otherwise frees its slot and lets it wait. */
   start(run: () => void | Promise<void>): Promise<void>
   /** Wraps the pool, so that the handler runs under the task's leases. `limitS` is its hard time limit. */

@@ -2,6 +2,7 @@ import { parkMalformed } from '@celeriac/broker'
 import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery, type JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
+import { DurableCalls } from '../../durable/durable-calls.ts'
 import { hasSecrets } from '../../history/shared-outcomes.ts'
 import type { WorkerHistory } from '../../history/worker-history.ts'
 import { stampReceived } from '../../identity/stamp-calls.ts'
@@ -54,7 +55,11 @@ export interface PlainWorkerOptions extends WorkerNode, PlainTasksOptions {
 export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   readonly held = new HeldTasks(this.options.worker)
   readonly revocations = new StoredRevocations(this.options)
-  readonly tasks: TaskRegistry = withBuiltIns(this.options.app.tasks, () => this.#deps)
+  readonly tasks: TaskRegistry = withBuiltIns(
+    this.options.app.tasks,
+    () => this.#deps,
+    (name) => this.durable?.findTask(name) ?? null,
+  )
   readonly rates = new RateLimits()
   readonly stamps = new RevokedStamps()
   /** Remote control sets these by the name of a task. They hold for later runs whose call sets none. */
@@ -88,7 +93,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     onEnded: (received, outcome) => {
       this.ended(received)
       this.options.meters.finished(received, outcome)
-      if (outcome !== 'returned' && outcome !== 'rejected') this.held.remember(received)
+      this.durable?.onEnded(received, outcome)
+      if (outcome !== 'returned' && outcome !== 'rejected' && outcome !== 'waiting')
+        this.held.remember(received)
     },
   }
   readonly limiter: Limiter | undefined =
@@ -119,6 +126,10 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
       answer: (received, outcome) => this.#endUnrun(received, outcome),
       track: (work) => this.track(work),
     })
+  readonly durable: DurableCalls | undefined =
+    this.options.app.limits &&
+    this.limiter &&
+    new DurableCalls(this.options.app.limits, this.limiter, this.revocations, this.#deps)
   readonly schedules = new WorkerSchedules({ ...this.options, destinations: this.#deps.destinations })
 
   get queues(): readonly string[] {
@@ -142,6 +153,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
+    await this.durable?.start()
     await this.revocations.start()
     this.options.app.outbox?.start()
     await this.options.app.hooks?.start({ name: this.options.worker })
@@ -154,8 +166,14 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async addQueue(queue: string): Promise<void> {
     if (this.isStopping || this.subscriptions.has(queue)) return
     await this.#deps.destinations.prepareQueue(queue)
+    await this.durable?.addQueue(queue)
     await this.consume(queue)
     await this.limiter?.addQueue(queue)
+  }
+
+  override stopTaking(): Promise<void> {
+    this.durable?.stopTaking()
+    return super.stopTaking()
   }
 
   /** Ends the pools and the backend, once the worker is drained. */
@@ -285,7 +303,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   #endUnrun(received: PlainTask, end: TaskEnd): void {
     this.held.withdraw(received)
-    this.track(new TaskRun(received, this.#deps).settle(end))
+    const settle = (): Promise<void> => new TaskRun(received, this.#deps).settle(end)
+    this.track(this.durable?.endUnrun(received, end, settle) ?? settle())
   }
 
   protected giveBack(delivery: Delivery, isLost = false): void {
@@ -383,7 +402,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     const { timeLimit = null, softTimeLimit = null } = this.options
     const set = this.timeLimits.get(task.name)
     const hard = call.timelimit[0] ?? set?.hard ?? task.options.timeLimit ?? timeLimit
-    return new TaskRun(received, this.#deps).run(received.limited?.guard(pool, hard) ?? pool, {
+    const inner = this.durable?.guard(received, pool) ?? pool
+    return new TaskRun(received, this.#deps).run(received.limited?.guard(inner, hard) ?? inner, {
       hard,
       soft: call.timelimit[1] ?? set?.soft ?? task.options.softTimeLimit ?? softTimeLimit,
     })

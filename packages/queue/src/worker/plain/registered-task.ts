@@ -39,6 +39,8 @@ export interface TaskOptions {
   readonly isolation?: Isolation
   /** Answer a redelivered task whose result is stored without running it. @default true */
   readonly deduplicate?: boolean
+  /** Gives the handler `ctx.step`, `ctx.sleep`, `ctx.waitFor` and `ctx.call`. @default false */
+  readonly durable?: boolean
   /** Hides the arguments, the result and error messages from the log, monitors, the history and the API. @default false */
   readonly sensitive?: boolean
   /** How its calls are recorded in the task history, or false for not at all. @default the application's */

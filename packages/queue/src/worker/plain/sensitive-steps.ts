@@ -1,5 +1,6 @@
 /** Marks whatever carries the outcome of a sensitive call, so that other workers and the scheduler hide it too. */
 import {
+  stepFailedName,
   takesFailure,
   taskFailedName,
   type CanvasStep,
@@ -18,7 +19,8 @@ export const markSensitive = (
     if (step.kind === 'store' || step.kind === 'return_part' || step.kind === 'call_errback')
       return { ...step, isSensitive: true }
     if (step.kind !== 'publish') return step
-    const getsFailure = step.call.task === taskFailedName || takesFailure(step.call.headers)
+    const getsFailure =
+      [taskFailedName, stepFailedName].includes(step.call.task) || takesFailure(step.call.headers)
     if (!getsFailure && !getsOutcome(step.call)) return step
     return { ...step, call: { ...step.call, argsrepr: '(...)', kwargsrepr: '{...}' } }
   })

@@ -74,6 +74,8 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
         outcome: 'replaced',
         steps: replaceTask(ended, saltCanvas(end.signature, {}, readStamp(task.call).salt)[0], context, JSON.stringify(describeReplaced(task))).steps,
       }
+    case 'waiting':
+      return { outcome: 'waiting', steps: [] }
     case 'ignored':
       return { outcome: 'ignored', steps: [] }
     case 'rejected':

@@ -50,6 +50,8 @@ export interface TaskApp {
   readonly limits?: AppLimits
   readonly historySettings?: HistorySettings
   readonly codec: MessageCodec
+  /** The format of the worker's own control messages. @default `json` */
+  readonly controlSerializer?: string
   /** Where and how a call goes: routes, serializer, delays. */
   readonly messageOf: (step: PublishStep, now: Instant) => OutgoingMessage
   /** Queues that are more than a name, by their names: declared so where they do not exist. */

@@ -71,6 +71,7 @@ const celeryStates: Readonly<Record<TaskOutcome, string>> = {
   replaced: 'IGNORED',
   rejected: 'REJECTED',
   returned: 'REJECTED',
+  waiting: 'STARTED',
 }
 
 const silentSuccess: Settlement = { outcome: 'succeeded', steps: [] }
@@ -363,6 +364,7 @@ export class TaskRun implements JobHost {
       case 'rejected':
       case 'returned':
         return events.send('task-rejected', id, { requeue: acknowledgement === 'requeue' })
+      case 'waiting':
       case 'ignored':
       case 'replaced':
     }
