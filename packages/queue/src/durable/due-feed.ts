@@ -87,7 +87,7 @@ export class DueFeed {
       leaseMs,
       entries,
     }
-    const { refused = [] } = await link.call((store) =>
+    await link.call((store) =>
       store.exchangeCalls({ ...exchange, releases: [], ends: [], slots: 0, reviews: 0 }),
     )
     // The entry of a stale run is too old to replace the place that its call has kept.
@@ -95,11 +95,9 @@ export class DueFeed {
     if (leaders.length > 0) await link.call((store) => store.wakeCalls(leaders))
     this.#onFiled()
     await Promise.all(
-      calls
-        .filter((_, index) => !refused.includes(index))
-        .map(({ key, run }) =>
-          journal.write({ key, run, action: 'resumed', entries: [], keepMs: keptMs.open }),
-        ),
+      calls.map(({ key, run }) =>
+        journal.write({ key, run, action: 'resumed', entries: [], keepMs: keptMs.open }),
+      ),
     )
   }
 }

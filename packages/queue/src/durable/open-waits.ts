@@ -1,4 +1,5 @@
 import { wordsOf, type CanvasPlan, type SignatureDict } from '@celeriac/celery'
+import { saltChild } from '../identity/stamp-calls.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { markSensitive } from '../worker/plain/sensitive-steps.ts'
@@ -110,7 +111,8 @@ export class OpenWaits {
     }
     const order = { seed: this.#journal.state.seed, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
     try {
-      return planChildren(signature, order, runner.context)
+      const [salted] = saltChild(this.#task.call, signature, {})
+      return planChildren(salted, order, runner.context)
     } catch (error) {
       throw explainUnsent(step, error)
     }

@@ -87,6 +87,10 @@ export class AppJournal {
     return this.isAvailable ? (await this.open()).countWaits(queue) : { waiting: 0, due: 0, inLine: 0 }
   }
 
+  async countSleeping(queue: string): Promise<number> {
+    return (await this.countWaits(queue)).waiting
+  }
+
   /** Deletes the queue's waiting calls with their journals, and counts those that are not in a line too. */
   async purge(queue: string): Promise<number> {
     const { waiting, due, inLine } = await this.countWaits(queue)
