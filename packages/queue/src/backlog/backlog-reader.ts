@@ -9,6 +9,7 @@ export interface QueueBacklog {
   readonly consumers: number
   readonly oldestAgeS: number | undefined
   readonly limited: number | undefined
+  readonly sleeping?: number | undefined
 }
 
 export interface BacklogReaderDeps {
@@ -16,6 +17,7 @@ export interface BacklogReaderDeps {
   /** Callers stamp their calls by the wall clock, so this must be one too. */
   readonly clock: Clock
   readonly countLimited?: (queue: string) => Promise<number> | undefined
+  readonly countSleeping?: (queue: string) => Promise<number> | undefined
 }
 
 /** RabbitMQ closes a channel and logs an error whenever it is asked for a missing queue. */
@@ -50,8 +52,12 @@ export class BacklogReader {
     return Promise.all(
       reachable.map(async (queue) => {
         const { messages = 0, consumers = 0 } = depths.get(queue) ?? {}
-        const [oldestAgeS, limited] = await Promise.all([this.#readAge(queue), this.#countLimited(queue)])
-        return { queue, messages, consumers, oldestAgeS, limited }
+        const [oldestAgeS, limited, sleeping] = await Promise.all([
+          this.#readAge(queue),
+          this.#awaitStore(this.#deps.countLimited?.(queue)),
+          this.#awaitStore(this.#deps.countSleeping?.(queue)),
+        ])
+        return { queue, messages, consumers, oldestAgeS, limited, sleeping }
       }),
     )
   }
@@ -64,8 +70,7 @@ export class BacklogReader {
     return Math.max(0, Math.round(this.#deps.clock.now() - Math.min(...times))) / 1_000
   }
 
-  async #countLimited(queue: string): Promise<number | undefined> {
-    const count = this.#deps.countLimited?.(queue)
+  async #awaitStore(count: Promise<number> | undefined): Promise<number | undefined> {
     return count && within(storeWaitMs, count, systemClock).catch(() => undefined)
   }
 }

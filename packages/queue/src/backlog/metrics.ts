@@ -26,7 +26,13 @@ export const backlogMetricTable = {
   limited: {
     type: 'gauge',
     name: 'task_queue_limited',
-    help: 'Calls of a task queue that wait for a limit in the limit store, which schedulers do not read. Use max.',
+    help: 'Calls of a task queue that wait for a limit or a slot in the limit store, which schedulers do not read. Use max.',
+    labels,
+  },
+  sleeping: {
+    type: 'gauge',
+    name: 'task_queue_sleeping',
+    help: 'Durable calls of a task queue that wait for a time, an event or a child. They are not backlog. Use max.',
     labels,
   },
 } as const

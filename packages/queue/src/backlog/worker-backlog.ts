@@ -20,7 +20,11 @@ export function createWorkerBacklog(deps: WorkerBacklogDeps): () => Promise<read
   const { broker, clock, app, random = Math.random } = deps
   const countLimited = (queue: string): Promise<number> | undefined =>
     app.limits?.isUsed === true && deps.served().length > 0 ? app.limits.countWaiting(queue) : undefined
-  const reader = new BacklogReader({ broker, clock, countLimited })
+  const countSleeping = (queue: string): Promise<number> | undefined =>
+    app.limits?.hasDurable === true && deps.served().length > 0
+      ? app.limits.journal.countSleeping(queue)
+      : undefined
+  const reader = new BacklogReader({ broker, clock, countLimited, countSleeping })
   const last = new Map<string, { readonly consumers: number; readonly at: Instant }>()
   const countPeers = (queue: string): number => last.get(queue)?.consumers ?? 0
   return async () => {
