@@ -1,5 +1,5 @@
 import { wordsOf, type CanvasPlan, type SignatureDict } from '@celeriac/celery'
-import { saltChild } from '../identity/stamp-calls.ts'
+import { saltChild } from '../identity/salt-canvas.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { markSensitive } from '../worker/plain/sensitive-steps.ts'
