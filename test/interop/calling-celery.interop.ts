@@ -10,7 +10,8 @@ import {
   type TaskValue,
 } from '@celeriac/tasks'
 import { useTestRedis, type TestRedis } from '@celeriac/testkit'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { z } from 'zod'
 import { ownNames, StockCelery } from './stock-celery.ts'
 import { testWhere } from './support/test-where.ts'
 
@@ -35,7 +36,7 @@ describe.each(['redis', 'rpc'] as const)(
     const s = (name: string, ...args: readonly number[]) => app.signature(`tasks.${name}`, { args })
 
     beforeAll(async () => {
-      names = await ownNames()
+      names = await ownNames(['flows', 'celeriac.steps', 'celeriac.copies.flows'])
       const { prefix } = names
       const backend = kind === 'redis' ? redis.url : 'rpc://'
       worker = await StockCelery.start(
@@ -58,6 +59,34 @@ describe.each(['redis', 'rpc'] as const)(
       await app?.stop()
       await worker?.stop()
       await names?.close()
+    })
+
+    test('its tasks and groups answer the steps of a durable task', async () => {
+      const { broker, prefix } = names
+      const queue = `${prefix}flows`
+      const parent = new Celeriac({
+        broker,
+        prefix,
+        backend: hasChords ? redis.url : 'rpc://',
+        limitStore: redis.url,
+        keyPrefix: redis.keyPrefix,
+        delayQueueType: 'classic',
+      })
+      onTestFinished(() => parent.stop())
+      const flow = parent.task(
+        'flow',
+        z.tuple([]),
+        (_, { call }) =>
+          Promise.all([
+            call('one', s('add', 1, 2)),
+            call('many', group(s('add', 1, 1), chain(s('add', 2, 2), s('add', 3)))),
+            call('bad', s('fail', 7)).catch(String),
+          ]),
+        { durable: true, queue },
+      )
+      await parent.worker({ queues: [queue] })
+      const error = hasChords ? 'ValueError: 7, 42' : expect.stringContaining('of the step "bad" failed')
+      expect(await (await flow.delay()).get({ timeout })).toEqual([3, [2, 7], error])
     })
 
     test('arguments of every JSON type, and those that Celery adds, arrive and return as they were', async () => {

@@ -1,8 +1,10 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { createPgStore, migrate, migrationStatus } from '@celeriac/store'
+import { createPgTaskJournalStore } from '@celeriac/store/queue'
 import { createTestDatabase, exerciseStore } from '@celeriac/testkit'
 import { dumpDatabase } from '../../apps/cli/src/backup/postgres-client.ts'
+import { exerciseJournalStore } from '../../packages/queue/test/journal/exercise-journal-store.ts'
 import { PgDatabase } from '../../packages/store/src/pg-database.ts'
 import { documentOf } from '../chaos/run-plans.ts'
 import { finalStates } from '../support/api-client.ts'
@@ -34,6 +36,14 @@ exerciseStore('PgBouncer in transaction mode', async () => {
       await store.stop()
       await database.drop()
     },
+  }
+})
+
+exerciseJournalStore('PgBouncer', async () => {
+  const database = await createTestDatabase()
+  return {
+    create: (scope) => createPgTaskJournalStore({ url: pooler.through(database.url) }, scope),
+    close: () => database.drop(),
   }
 })
 

@@ -36,7 +36,7 @@ async function setup(handler, options = {}) {
 const fail = (message) => () => Promise.reject(new RangeError(message))
 
 it('sleeps on the test clock without a slot or a retry, past its expiry, and repeats no step', async () => {
-  const { queue, ran, start, double, limits } = await setup(async ({ note, sleep, step, request }) => {
+  const { app, queue, ran, start, double } = await setup(async ({ note, sleep, step, request }) => {
     await note('before')
     const date = await step('date', () => new Date(5))
     await sleep('pause', 90 * day).finally(() => ran.push('finally'))
@@ -47,7 +47,7 @@ it('sleeps on the test clock without a slot or a retry, past its expiry, and rep
   expect(await (await double.delay(1)).get()).toBe(2)
   await queue.advance(90 * day - 1)
   expect(ran).toEqual(['before'])
-  expect(await limits.journal.countWaits('celery')).toMatchObject({ waiting: 1 })
+  expect(await app.metrics()).toMatch(/limited\{queue="celery"\} 0.*sleeping\{queue="celery"\} 1/s)
   expect(await result.get()).toEqual(['after', 5, 0])
   expect(ran).toEqual(['before', 'finally', 'after'])
 })
@@ -220,6 +220,12 @@ it.each([
   await app.emit('go')
   await second.get()
   expect(ran.join(' ')).toBe(order)
+})
+
+it('gives each call with a reused id its own steps', async () => {
+  const { start, ran } = await setup(({ note }) => note('a'))
+  for (let count = 0; count < 2; count++) await start({}, { taskId: 'x' })
+  expect(ran).toEqual(['a', 'a'])
 })
 
 it('begins a new journal for a replacement', async () => {
