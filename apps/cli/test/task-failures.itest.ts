@@ -69,3 +69,26 @@ test.each(['Redis', 'PostgreSQL'])(
     expect(ran).toHaveLength(8)
   },
 )
+
+test('a durable call is shown, gets its event, and goes on after its last step when it is retried', async () => {
+  const { app, run, json } = await setUp('Redis')
+  let [created, isBroken] = [0, true]
+  const onboard = async (_, context) => {
+    await context.step('create', () => ++created)
+    const form = await context.waitFor('form', { timeout: 600 })
+    return context.step('save', () => (isBroken ? Promise.reject(new RangeError('no room')) : form))
+  }
+  const task = app.task('onboard', z.tuple([]), onboard, { durable: true })
+  await app.worker()
+  const { id } = await task.delay()
+  const show = async () => (await run('show', id)).out
+  await expect.poll(show, patience).toMatch(/create +step +succeeded[^]*form +waitFor +waiting/)
+  expect((await run('emit', 'form', 'pro')).err).toContain('not valid JSON')
+  expect(await json('emit', 'form', '{"plan": "pro"}')).toEqual({ is_new: true })
+  expect(await json('emit', 'form')).toEqual({ is_new: false })
+  await expect.poll(show, patience).toMatch(/RangeError: no room[^]*save +step +failed/)
+  jsonOutputs['task show --import'].schema.parse(JSON.parse((await run('show', id, '--json')).out))
+  isBroken = false
+  const [{ retried_as: retryId }] = (await json('retry', id)).items
+  expect([await app.result(retryId).get({ timeout: 20 }), created]).toEqual([{ plan: 'pro' }, 1])
+})

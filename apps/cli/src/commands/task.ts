@@ -7,6 +7,7 @@ import { taskArgument, taskIdOf } from '../client/run-reference.ts'
 import { defineClientCommand, defineCommand, exampleId } from '../define-command.ts'
 import { callLines } from '../output/call-lines.ts'
 import { taskLines } from '../output/task-lines.ts'
+import { defineCallCommand, findScheduler } from '../tasks/call-source.ts'
 import { printLog } from './logs.ts'
 import { wholeNumber } from './options.ts'
 import { taskRetryCommand, taskRevokeCommand } from './task-changes.ts'
@@ -17,6 +18,7 @@ import {
   taskStatsCommand,
   withRecordedOutcome,
 } from './task-history.ts'
+import { showFromJournal, taskEmitCommand } from './task-journal.ts'
 import { followTask } from './train.ts'
 
 /** How often a plain task is asked for; its worker tells nobody but the database. */
@@ -34,18 +36,21 @@ export const taskCommand: AddCommands = (program, cli) => {
     .description('search, retry and revoke plain tasks; follow and cancel training tasks and other runs')
     .examples('celeriac task list --state failed', `celeriac task show ${exampleId}`)
 
-  for (const add of [taskListCommand, taskStatsCommand, taskRetryCommand, taskRevokeCommand]) add(task, cli)
+  for (const add of [taskListCommand, taskStatsCommand, taskRetryCommand, taskRevokeCommand, taskEmitCommand])
+    add(task, cli)
 
-  defineClientCommand(task, 'show', { json: 'task' })
+  defineCallCommand(task, 'show', { json: 'task' }, cli)
     .description(
       'show a task: state, progress, stages and result, or the arguments and attempts of a plain task',
     )
     .examples(`celeriac task show ${exampleId} --json`)
     .jsonWith('--history', 'taskCall')
+    .jsonWith('--import', 'journalCall', 'Printed whenever the command works without a scheduler.')
     .argument(...taskArgument)
     .option('--history', 'show only the record in the task history, also with --json')
     .action(async (given: string, flags: RemoteFlags & { readonly history?: boolean }) => {
-      const client = await connect(flags)
+      const client = await findScheduler(flags, cli)
+      if (client === null) return showFromJournal(given, flags, cli)
       if (flags.history === true) {
         const call = await client.getTaskCall(given)
         return printResult(io, flags, call, () => callLines(call, io))

@@ -47,6 +47,10 @@ export function argsOf(
   }
 }
 
+/** @throws CliFault usage */
+export const parseEventValue = (text: string): TaskValue =>
+  parsed(text, z.json(), 'an event', `JSON such as '"yes"'`)
+
 function parsed<Schema extends z.ZodType>(
   text: string,
   schema: Schema,

@@ -1,8 +1,16 @@
 import { buildTopology, createBroker } from '@celeriac/broker'
-import { FailureList } from '@celeriac/queue/failures'
+import type { TaskCallView } from '@celeriac/contracts/http'
+import { FailureList, readRecord, toCallView } from '@celeriac/queue/failures'
 import { silentLogger, systemClock } from '@celeriac/runtime'
 import type { LoadedConfig } from '@celeriac/runtime/config'
-import { Celeriac, loadTaskApp, type TaskApp } from '@celeriac/tasks'
+import {
+  Celeriac,
+  describeDurableCall,
+  emitEvent,
+  loadTaskApp,
+  type DurableCallDescription,
+  type TaskApp,
+} from '@celeriac/tasks'
 import { chosenBrokerUrl, requireBrokerUrl, type callConfigSchema } from '../broker-config.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
 
@@ -12,8 +20,10 @@ type Settings = LoadedConfig<typeof callConfigSchema> & {
 
 /** An application as the `task` commands reach it without a scheduler. */
 export interface JournalApp {
-  readonly journal: NonNullable<TaskApp['limits']>['journal']
   readonly failures: FailureList
+  findFailure(id: string): Promise<TaskCallView | null>
+  describe(id: string): Promise<DurableCallDescription | null>
+  emit(event: string, value: unknown): Promise<boolean>
   stop(): Promise<void>
 }
 
@@ -29,16 +39,19 @@ export async function openJournalApp(settings: Settings): Promise<JournalApp> {
   const adapter = createBroker({ url, topology, name: 'celeriac-cli', logger: silentLogger() })
   let started: Promise<typeof adapter> | undefined
   const broker = (): Promise<typeof adapter> => (started ??= adapter.start().then(() => adapter))
-  return {
+  const failures = new FailureList({
     journal,
-    failures: new FailureList({
-      journal,
-      clock: systemClock,
-      prefix,
-      signer: codec.signer,
-      replyTo: null,
-      broker,
-    }),
+    clock: systemClock,
+    prefix,
+    signer: codec.signer,
+    replyTo: null,
+    broker,
+  })
+  return {
+    failures,
+    findFailure: (id) => failures.find(id).then((found) => (found ? toCallView(readRecord(found)) : null)),
+    describe: (id) => describeDurableCall(journal, id),
+    emit: (event, value) => emitEvent(journal, event, value),
     stop: async () => void (await Promise.all([journal.stop(), adapter.stop()])),
   }
 }

@@ -17,6 +17,7 @@ export const serveFailures = (failures: FailureList): CallSource => ({
   async retryTaskCall(id, body) {
     const [outcome = refused(String(id), null, 'not_found')] = await failures.retryIds([String(id)], {
       ...body,
+      args: body?.args?.slice(),
       detach: body?.detach === true,
       from_repr: false,
     })

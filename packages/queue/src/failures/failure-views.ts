@@ -1,5 +1,5 @@
 /** Presents a stored failure in the forms of the scheduler's history, so that both share the planner and the output. */
-import type { TaskCallFilter, TaskCallSummaryView } from '@celeriac/contracts'
+import type { TaskCallFilter, TaskCallSummaryView, TaskCallView } from '@celeriac/contracts'
 import { retryOfHeader, type HistoryRecord } from '@celeriac/contracts/messages'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { RetriedCall } from './retry/retry-plan.ts'
@@ -46,6 +46,15 @@ export function toSummary(record: HistoryRecord): TaskCallSummaryView {
     retried_as: null,
     revoked_at: null,
   }
+}
+
+/** Only the last attempt is kept. */
+export function toCallView(record: HistoryRecord): TaskCallView {
+  const summary = toSummary(record)
+  const { attempt, state, worker, sent_at, eta, started_at, finished_at, runtime_ms, reason } = summary
+  const error = { ...toError(record), traceback: record.traceback ?? null }
+  const last = { attempt, state, worker, sent_at, eta, started_at, finished_at, runtime_ms, reason, error }
+  return { ...summary, attempts: [last], relatives: [] }
 }
 
 export const toError = (record: HistoryRecord): { type: string; message: string } => ({

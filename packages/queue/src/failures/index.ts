@@ -1,6 +1,6 @@
 // The parts of a retry that the scheduler's history and the command line share with `app.failures()`.
 export { FailureList } from './failure-list.ts'
-export { toSummary } from './failure-views.ts'
+export { toCallView, toSummary } from './failure-views.ts'
 export { isPresumed, unfinishedStates } from './retry/call-states.ts'
 export { stringifyExactJson } from './retry/exact-json.ts'
 export { hasNewArguments, readArguments } from './retry/given-arguments.ts'
