@@ -5,6 +5,7 @@ import {
   previewSchema,
   problemSchema,
   runSchema,
+  taskCallSchema,
   taskErrorSchema,
 } from '@celeriac/contracts/http'
 import { z } from 'zod'
@@ -183,6 +184,26 @@ export const eventLineSchema = z.looseObject({
   hostname: z.string().nullish().describe('Node name of the worker.'),
   timestamp: z.number().describe('Unix time in seconds.'),
   clock: z.number().describe('Lamport clock: an event has a higher value than the events that caused it.'),
+})
+
+export const emittedSchema = z.object({ is_new: z.boolean().describe('False if it was emitted before.') })
+
+export const journalCallSchema = z.object({
+  id: z.string(),
+  name: z.string(),
+  state: z.string(),
+  failure: taskCallSchema.nullable().describe('Null unless the call is in the list of failures.'),
+  steps: z.array(
+    z.object({
+      name: z.string(),
+      kind: z.string(),
+      state: z.string(),
+      outcome: z.string().nullable().describe('Display text, masked and shortened.'),
+      changed_at: z.string(),
+      due_at: z.string().nullable().describe('The end of a sleep, or the timeout.'),
+      child_ids: z.array(z.string()),
+    }),
+  ),
 })
 
 export const calledSchema = z.object({ task_id: z.string() })
