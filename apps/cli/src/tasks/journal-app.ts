@@ -10,6 +10,7 @@ import {
   loadTaskApp,
   type DurableCallDescription,
   type TaskApp,
+  type TaskValue,
 } from '@celeriac/tasks'
 import { chosenBrokerUrl, requireBrokerUrl, type callConfigSchema } from '../broker-config.ts'
 import { CliFault, usageFault } from '../cli-fault.ts'
@@ -23,7 +24,7 @@ export interface JournalApp {
   readonly failures: FailureList
   findFailure(id: string): Promise<TaskCallView | null>
   describe(id: string): Promise<DurableCallDescription | null>
-  emit(event: string, value: unknown): Promise<boolean>
+  emit(event: string, value: TaskValue): Promise<boolean>
   stop(): Promise<void>
 }
 

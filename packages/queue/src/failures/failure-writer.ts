@@ -70,7 +70,10 @@ export class FailureWriter {
         return answer.result
       } catch (err) {
         const mayWait = this.#probeAt === null && clock.now() < giveUpAt && !patience.isAbandoned
-        if (!mayWait || !isPassing(err)) return void this.#giveUp(err)
+        if (!mayWait || !isPassing(err)) {
+          this.#giveUp(err)
+          return undefined
+        }
         await patience.pause(backoffMs(retryBackoff, tries))
       }
     }

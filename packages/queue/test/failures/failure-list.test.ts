@@ -40,7 +40,7 @@ it('masks failures like the history', async () => {
     await app.task(`pay${index}`, schema, fail, options).delay({ card: 'hunter2' })
   await pass(500)
   const listed = await failures()
-  expect(listed.map(({ task }) => task).toSorted()).toEqual(['pay0', 'pay1'])
+  expect(listed.map(({ task }) => task).toSorted((a, b) => a.localeCompare(b))).toEqual(['pay0', 'pay1'])
   expect(JSON.stringify(listed)).not.toContain('hunter2')
   for (const failure of listed) {
     await expect(failure.retry()).rejects.toMatchObject({ details: { reason: 'sensitive' } })

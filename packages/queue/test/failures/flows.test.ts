@@ -32,7 +32,7 @@ describe('a chord', () => {
     broken.clear()
     await retryAll()
     expect(finished).toEqual([['A', 'B', 'D']])
-    expect(ran.toSorted().join()).toBe('a,after,b,b,c,c,c,d')
+    expect(ran.toSorted((a, b) => a.localeCompare(b)).join()).toBe('a,after,b,b,c,c,c,d')
     expect(await failures()).toEqual([])
   })
 
