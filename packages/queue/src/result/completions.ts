@@ -45,8 +45,9 @@ export async function* completions(
     arrived.push(meta)
     wake()
   }
-  const unwatch = await backend.watch([...waiting], onMeta, onUnreadable)
+  let unwatch = (): void => undefined
   try {
+    unwatch = await backend.watch([...waiting], onMeta, onUnreadable)
     for (;;) {
       for (let meta = arrived.shift(); meta !== undefined; meta = arrived.shift()) yield meta
       if (waiting.size === 0) return
