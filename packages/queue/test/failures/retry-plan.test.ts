@@ -2,9 +2,12 @@ import {
   createMessageCodec,
   decodeTaskCall,
   encodeTaskCall,
+  markTakesFailure,
   newCall,
+  nodeToDict,
   planApply,
   serializerNames,
+  takesFailure,
 } from '@celeriac/celery'
 import { chain, chord, group, signature } from '@celeriac/queue'
 import { randomUUID } from 'node:crypto'
@@ -199,4 +202,12 @@ test.each([
   ['built_in', failed({ ...add, task: 'celeriac.run_operator' }), {}],
 ])('a retry is refused as %s', (reason, call, options) => {
   expect(plan(call, options)).toBe(reason)
+})
+
+test("an errback still takes the failure after a retry, but loses the old call's stamp", () => {
+  const errback = nodeToDict(
+    markTakesFailure(step('alarm').set({ headers: { celeriac_call: '- old' } }).node),
+  )
+  const [{ options }] = retry(failed({ ...add, errbacks: [errback] })).errbacks
+  expect([takesFailure(options.headers), options.headers.celeriac_call]).toEqual([true, undefined])
 })

@@ -1,6 +1,8 @@
 /** The chain, callbacks and errbacks of a retried call: the third element of its message body. */
 import {
+  callHeader,
   failedPartOption,
+  flowHeader,
   isSettled,
   isTaskObject,
   nodeFromDict,
@@ -99,11 +101,10 @@ export function renewFollowers(embed: TaskObject, retryId: string): TaskObject {
   return mapMembers(embed, Object.keys(noFollowers), renewEach)
 }
 
-/** Celeriac's own headers describe the old call. The step that had a replaced call's id is the retry of that call. */
+/** The stamp and the flow describe the old call. The step that had a replaced call's id is the retry of that call. */
 function renewHeaders(headers: TaskObject, oldId: TaskValue | undefined): TaskObject {
-  const own = Object.keys(headers).filter((name) => name.startsWith('celeriac_') && name !== retryOfHeader)
   const replaced = readReplacedCalls({ headers }).find(({ id }) => id === oldId)
-  return { ...without(headers, ...own), ...(replaced && { [retryOfHeader]: replaced.id }) }
+  return { ...without(headers, callHeader, flowHeader), ...(replaced && { [retryOfHeader]: replaced.id }) }
 }
 
 /** A relative expiry is kept; a point in time has probably passed. */
