@@ -53,7 +53,10 @@ export class PgDatabase implements Database {
       statement_timeout: statementTimeoutMs,
       idle_in_transaction_session_timeout: idleInTransactionTimeoutMs,
     })
-    this.#beginPooled = ['begin', ...limits.map(([name, value]) => `set local ${name} = ${value}`)].join('; ')
+    this.#beginPooled = [
+      'begin isolation level read committed',
+      ...limits.map(([name, value]) => `set local ${name} = ${value}`),
+    ].join('; ')
     this.#limitsStatements = statementTimeoutMs > 0
     const named = { application_name: this.#options.applicationName ?? 'celeriac' }
     const work = {

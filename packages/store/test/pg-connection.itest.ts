@@ -46,6 +46,17 @@ test('connections that the server ends while idle are reported and replaced', as
   await expect(store.ping()).resolves.toBeUndefined()
 })
 
+test('statements and transactions are read committed, whatever the default of the database', async () => {
+  const name = new URL(database.url).pathname.slice(1)
+  await database.sql(`alter database "${name}" set default_transaction_isolation = serializable`)
+  const pg = new PgDatabase({ url: database.url, poolSize: 1 })
+  await pg.open()
+  const text = 'show transaction_isolation'
+  const rows = [...(await pg.call({ name: 'level', text })), ...(await pg.script((run) => run(text)))]
+  await pg.close()
+  expect(rows.map((row) => row.transaction_isolation)).toEqual(['read committed', 'read committed'])
+})
+
 test('a connection that the server ends in use fails that call alone', async () => {
   const pg = new PgDatabase({ url: database.url, poolSize: 1 })
   await pg.open()

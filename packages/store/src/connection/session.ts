@@ -16,6 +16,9 @@ export function readLimits(url: PostgresUrl, defaults: Readonly<Record<string, n
   })
 }
 
+/** A statement that has waited for a lock must see what its holder wrote, which stricter levels hide. */
+const isolation = ['default_transaction_isolation', 'read committed'] as const
+
 export interface Session {
   /** Behind a pooler, each transaction may run in another server process, which other clients use too. */
   readonly isPooled: boolean
@@ -33,7 +36,7 @@ export async function beginSession(
   timeoutMs: number,
 ): Promise<Session> {
   const greetedAs = Number((client as { processID?: number | null }).processID)
-  const settings = limits.map(
+  const settings = [...limits, isolation].map(
     ([name, value]) =>
       `, case when pg_backend_pid() = ${greetedAs} then set_config('${name}', '${value}', false) end`,
   )
