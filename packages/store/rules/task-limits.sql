@@ -67,3 +67,25 @@ BEGIN
 	RETURN v_wait;
 END
 $$;
+
+-- A hold is a late turn that nothing moves, or a lease of the holder 'hold'. It takes the lock of the lines, because an
+-- exchange cannot lock a key that has no row yet.
+CREATE FUNCTION hold_task_key(p_key text, p_hold_ms float8) RETURNS void
+LANGUAGE plpgsql
+SET enable_seqscan = off
+AS $$
+DECLARE
+	v_until float8 := date_part('epoch', clock_timestamp()) * 1000 + p_hold_ms;
+BEGIN
+	PERFORM pg_advisory_xact_lock(32758245649836398);
+	INSERT INTO task_limits AS t (key, expires_at) VALUES (p_key, to_timestamp(ceil(v_until / 60000) * 60))
+	ON CONFLICT (key) DO UPDATE SET expires_at = greatest(t.expires_at, excluded.expires_at);
+	IF starts_with(p_key, 'rate:') THEN
+		UPDATE task_limits SET next_turn_ms = greatest(next_turn_ms, v_until), turn_interval_ms = NULL, turn_holder = NULL
+		WHERE key = p_key;
+	ELSE
+		UPDATE task_limits SET leases = coalesce(leases, '{}') || jsonb_build_object('hold', greatest((leases -> 'hold')::float8, v_until))
+		WHERE key = p_key;
+	END IF;
+END
+$$;

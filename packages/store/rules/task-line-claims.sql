@@ -37,8 +37,8 @@ BEGIN
 		v_heads := ARRAY(
 			SELECT id FROM task_line_calls WHERE queue = v_queue AND line = l.line AND state = 'line' ORDER BY priority, age LIMIT 2);
 		v_stop := NULL;
-		FOR k IN SELECT * FROM task_line_keys(l.line) WHERE cardinality(v_heads) > 0 AND v_rules ? rule LOOP
-			v_until := find_task_stop(v_queue, k.limit_key, (v_rules -> k.rule)::float8, p_now, p_timing);
+		FOR k IN SELECT * FROM task_line_keys(l.line) WHERE cardinality(v_heads) > 0 AND read_task_rule(v_rules, rule) IS NOT NULL LOOP
+			v_until := find_task_stop(v_queue, k.limit_key, read_task_rule(v_rules, k.rule), p_now, p_timing);
 			v_stop := CASE WHEN v_until > p_now THEN k.limit_key END;
 			EXIT WHEN v_stop IS NOT NULL;
 		END LOOP;
@@ -54,13 +54,13 @@ BEGIN
 		END IF;
 		IF v_stop IS NULL AND cardinality(v_heads) > 0 THEN
 			v_holder := (p ->> 'token') || '.' || cardinality(v_claims);
-			v_start := p_now;
+			SELECT coalesce(max(next_task_turn(limit_key, read_task_rule(v_rules, rule), p_now)), p_now) INTO v_start
+			FROM task_line_keys(l.line) WHERE starts_with(limit_key, 'rate:') AND read_task_rule(v_rules, rule) IS NOT NULL;
 			FOR k IN SELECT * FROM task_line_keys(l.line) LOOP
 				UPDATE task_line_gates SET since_ms = NULL WHERE key = k.limit_key AND queue = v_queue;
-				v_limit := (v_rules -> k.rule)::float8;
+				v_limit := read_task_rule(v_rules, k.rule);
 				CONTINUE WHEN v_limit IS NULL;
 				IF starts_with(k.limit_key, 'rate:') THEN
-					v_start := next_task_turn(k.limit_key, v_limit, p_now);
 					INSERT INTO task_limits (key, next_turn_ms, turn_interval_ms, turn_holder, expires_at)
 					VALUES (k.limit_key, v_start + v_limit, v_limit, v_holder, to_timestamp(ceil((v_start + v_limit) / 60000) * 60))
 					ON CONFLICT (key) DO UPDATE SET
@@ -124,7 +124,9 @@ BEGIN
 		v_until := next_task_turn(p_key, p_limit, p_now) - (p_timing -> 'nearTurnMs')::float8;
 	ELSE
 		SELECT leases INTO v_leases FROM task_limits WHERE key = p_key FOR UPDATE;
-		IF (SELECT count(*) FROM jsonb_each(v_leases) l WHERE l.value::float8 > p_now) >= p_limit THEN
+		IF (v_leases -> 'hold')::float8 > p_now THEN
+			v_until := (v_leases -> 'hold')::float8;
+		ELSIF (SELECT count(*) FROM jsonb_each(v_leases) l WHERE l.value::float8 > p_now) >= p_limit THEN
 			v_until := p_now + (p_timing -> 'recheckMs')::float8;
 		END IF;
 	END IF;
@@ -153,3 +155,8 @@ BEGIN
 		SELECT next_turn_ms + coalesce(p_interval_ms - turn_interval_ms, 0) FROM task_limits WHERE key = p_key FOR UPDATE));
 END
 $$;
+
+-- A rule such as #5 is its own value.
+CREATE FUNCTION read_task_rule(p_rules jsonb, p_rule text) RETURNS float8
+LANGUAGE sql IMMUTABLE
+AS $$ SELECT CASE WHEN starts_with(p_rule, '#') THEN substr(p_rule, 2)::float8 ELSE (p_rules -> p_rule)::float8 END $$;

@@ -57,6 +57,7 @@ DECLARE
 	v_fresh text[] := '{}';
 	v_growth int := 0;
 	v_lease_end float8;
+	v_left record;
 	e jsonb;
 	c record;
 BEGIN
@@ -78,8 +79,14 @@ BEGIN
 			END IF;
 		ELSE
 			UPDATE task_line_calls SET returns = returns + (e ->> 'outcome' = 'interrupted')::int
-			WHERE id = e ->> 'id' AND holder = e ->> 'holder';
+			WHERE id = e ->> 'id' AND holder = e ->> 'holder' RETURNING state, line INTO v_left;
 			CONTINUE WHEN NOT FOUND;
+			IF v_left.state = 'runs' AND strpos(v_left.line, '#') > 0 AND e #>> '{place,line}' NOT IN ('', v_left.line) THEN
+				-- The limit is lineTiming.revalued.
+				UPDATE task_line_calls SET state = 'review', at_ms = p_now WHERE id = ANY (ARRAY(
+					SELECT id FROM task_line_calls WHERE queue = v_queue AND line = v_left.line AND state = 'line'
+					ORDER BY priority, age LIMIT 100));
+			END IF;
 			IF e ? 'place' THEN
 				PERFORM move_task_call(e ->> 'id', e -> 'place', p_now);
 			END IF;

@@ -10,7 +10,7 @@ import type { Statement } from './database.ts'
 import { openUsable } from './migration/migrate.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 
-// The two functions are in rules/task-limits.sql.
+// These functions are in rules/task-limits.sql.
 const acquireLease: Statement = {
   name: 'acquire_task_lease',
   text: `
@@ -22,6 +22,8 @@ const takeTurn: Statement = {
   name: 'take_task_turn',
   text: `select take_task_turn($1::text, $2::float8, $3::float8) as "waitMs"`,
 }
+
+const holdKey: Statement = { name: 'hold_task_key', text: 'select hold_task_key($1::text, $2::float8)' }
 
 const releaseLease: Statement = {
   name: 'release_task_lease',
@@ -84,7 +86,7 @@ interface Counted {
 
 /** Task limits on PostgreSQL, over connections of their own. `start` needs a migrated database. */
 export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStore =>
-  bindOperations<Omit<TaskLineStore, 'checkCopies' | 'watchCalls'>>(new PgDatabase(options), {
+  bindOperations<Omit<Required<TaskLineStore>, 'checkCopies' | 'watchCalls'>>(new PgDatabase(options), {
     start: (database) => openUsable(database),
     stop: (database) => database.close(),
     acquireLease: async (database, { key, holder, max, leaseMs }) =>
@@ -93,6 +95,7 @@ export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStor
       void (await database.call(releaseLease, [key, holder])),
     takeTurn: async (database, { key, intervalMs, withinMs }) =>
       onlyRow(await database.call<{ readonly waitMs: number }>(takeTurn, [key, intervalMs, withinMs])).waitMs,
+    holdKey: async (database, { key, holdMs }) => void (await database.call(holdKey, [key, holdMs])),
     readRecord: async (database, key) => onlyRow(await database.call<LimitRecord>(readRecord, [key])),
     swapRecord: async (database, { key, expected, value, keepMs }) => {
       const written = await (expected === null

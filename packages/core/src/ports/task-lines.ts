@@ -5,7 +5,7 @@ export interface CallPlace {
   /**
    * The limits that the call needs, as `rule=key` pairs separated by spaces. A key that begins with `rate:` has turns, and
    * any other has leases. Calls of one queue with the same text form a line. A call with '' waits for `delayMs` instead,
-   * and is then claimed for review.
+   * and is then claimed for review. In a store with `holdKey`, a rule such as `#5` is its own value.
    */
   readonly line: string
   readonly delayMs: number
@@ -27,6 +27,8 @@ export interface LineEntry extends CallPlace {
   readonly message: string
   /** The broker keeps a copy, so the call's end must be remembered for `checkCopies`. */
   readonly hasCopy: boolean
+  /** The call would lose its place at the broker, so even a full store takes it. */
+  readonly isOrdered?: boolean
 }
 
 /** Ends a claim. It is ignored unless the holder still has the call. */
@@ -86,6 +88,8 @@ export interface LineAnswer {
   /** The store's clock, in epoch milliseconds. */
   readonly now: number
   readonly claims: readonly LineClaim[]
+  /** The positions of the entries that the store has no room for. Only new entries with `hasCopy` can be refused. */
+  readonly refused?: readonly number[]
   /** The number of the queue's calls that are stored and not claimed. */
   readonly waiting: number
   /** When a call may be able to start, if nothing else happens. */
@@ -116,6 +120,8 @@ export const lineTiming = {
   recheckMs: 1_000,
   /** The most lines that one exchange looks at, and the most followers that it releases for each answer. */
   steps: 1_000,
+  /** When a function gives a call another value at its turn, this many calls behind it are reviewed, to follow it. */
+  revalued: 100,
   /** One answer's messages stay near this size. */
   bytes: 4_194_304,
 } as const
@@ -131,6 +137,8 @@ export interface TaskLineStore extends TaskLimitStore {
   /** Deletes the queue's calls that are not claimed, and resolves with their number. */
   purgeCalls(queue: string): Promise<number>
   countCalls(queue: string): Promise<number>
+  /** Starts no call that needs this key for a while. It never shortens an earlier hold. */
+  holdKey?(hold: { readonly key: string; readonly holdMs: number }): Promise<void>
   /** Absent in a store that never loses a confirmed write. Repairs what an eviction has left of a stored call. */
   checkCopies?(checks: readonly CopyCheck[]): Promise<readonly CopyState[]>
   /** Reports every change, and resolves with the removal of the listener. Without it, workers poll. */

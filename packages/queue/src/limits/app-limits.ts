@@ -6,6 +6,7 @@ import { OnFirstUse } from '../app/on-first-use.ts'
 import { checkDurable } from '../durable/check-durable.ts'
 import { journalPrefixOf } from '../durable/journal-records.ts'
 import { AppJournal } from '../journal/app-journal.ts'
+import { findConflict } from './declared-limits.ts'
 import { isPostgresUrl, type LimitStoreOptions } from './limit-options.ts'
 import { MemoryLimitStore } from './memory-limit-store.ts'
 import { createLimitStore, type StoreAddress } from './store-address.ts'
@@ -14,8 +15,8 @@ import { entryPrefixOf } from './stored-call.ts'
 import { RecordLimitStore } from './stores/record-limit-store.ts'
 import {
   describeRules,
+  findLimits,
   hasLimits,
-  intervalMsOf,
   resolveLimits,
   type CallLimits,
   type LimitedDeclaration,
@@ -78,7 +79,7 @@ export class AppLimits {
     this.#tasks.set(task.name, task)
     const rules = Object.entries({ ...this.rules, ...describeRules(task) })
     this.rules = Object.fromEntries(rules.toSorted(([left], [right]) => (left < right ? -1 : 1)))
-    this.hasOrdered ||= task.declared.concurrency?.ordered === true
+    this.hasOrdered ||= findLimits(task).some(({ isOrdered }) => isOrdered)
   }
 
   get isUsed(): boolean {
@@ -173,24 +174,26 @@ export class AppLimits {
     return chooseStore(this.#options()) === null ? 0 : ask((await this.#opened.get()).store)
   }
 
-  #findOrderProblem({ declared }: LimitedDeclaration): string | null {
-    const { unique, debounce, concurrency, acksLate, rateLimit } = declared
+  #findOrderProblem(task: LimitedDeclaration): string | null {
+    const { unique, debounce, acksLate, rateLimit } = task.declared
     const { broker } = this.#options()
-    if (concurrency?.ordered !== true) return null
+    const [ordered, second] = findLimits(task).filter(({ isOrdered }) => isOrdered)
+    if (ordered === undefined) return null
+    if (second !== undefined) return 'only one limit of a list can keep the order'
     if (
       !(typeof broker === 'string'
         ? isRedisUrl(broker) || broker === 'memory://'
         : broker.canKeepOrder === true)
     )
       return 'only Redis as the broker keeps the order of calls across workers; use a chain on RabbitMQ'
-    if (concurrency.max !== 1) return 'calls that keep their order run one at a time; set max: 1'
+    if (ordered.value !== 1) return 'calls that keep their order run one at a time; set max: 1'
     if (unique || debounce) return 'unique and debounced calls cannot also keep their order'
     if (acksLate === false) return 'a call with acksLate: false cannot keep its place when its worker dies'
     return rateLimit == null ? null : 'rateLimit reorders calls; use rate instead'
   }
 
   #findProblems(task: LimitedDeclaration): readonly { path: string; message: string }[] {
-    const { unique, debounce, concurrency, rate, takesFailure } = task.declared
+    const { unique, debounce, takesFailure } = task.declared
     const problems: { path: string; message: string }[] = []
     const report = (path: string, message: string): void => void problems.push({ path, message })
     if (chooseStore(this.#options()) === null) report('limitStore', noStore)
@@ -204,15 +207,19 @@ export class AppLimits {
         'takesFailure',
         'this errback runs in the worker of the failed task, where it cannot wait for a limit',
       )
-    for (const { name, declared: other } of this.#tasks.values()) {
-      if (concurrency?.name !== undefined && concurrency.name === other.concurrency?.name)
-        if (concurrency.max !== other.concurrency.max)
-          report('concurrency.max', `${name} shares this limit and declares ${other.concurrency.max}`)
-        else if ((concurrency.ordered === true) !== (other.concurrency.ordered === true))
-          report('concurrency.ordered', `${name} shares this limit, so both or neither must be ordered`)
-      if (rate?.name !== undefined && rate.name === other.rate?.name)
-        if (Math.abs(intervalMsOf(rate.limit) / intervalMsOf(other.rate.limit) - 1) > 1e-9)
-          report('rate.limit', `${name} shares this limit and declares ${other.rate.limit}`)
+    const [limits, store] = [findLimits(task), chooseStore(this.#options())]
+    const needsConstants =
+      store !== null && typeof store !== 'string' && hasLines(store) && store.holdKey === undefined
+    if (needsConstants && limits.some(({ value }) => typeof value === 'function'))
+      report(
+        'limitStore',
+        'this custom store cannot enforce a max or limit that is a function; use a constant',
+      )
+    for (const limit of limits) {
+      if (limits.find(({ rule }) => rule === limit.rule) !== limit)
+        report(`${limit.kind}.name`, 'each limit of a list needs its own name')
+      for (const other of this.#tasks.values())
+        problems.push(...findLimits(other).flatMap((each) => findConflict(limit, each, other.name) ?? []))
     }
     return problems
   }

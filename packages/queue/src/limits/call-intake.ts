@@ -1,5 +1,5 @@
 import { rescuesHeader, returnsHeader } from '@celeriac/celery'
-import { isAppError, type CallPlace } from '@celeriac/core'
+import { isAppError, type CallPlace, type Instant } from '@celeriac/core'
 import { jitteredBackoffMs } from '@celeriac/runtime'
 import { notedReturns } from '../worker/delivery/redelivery.ts'
 import { noteHeader } from './call-note.ts'
@@ -17,12 +17,18 @@ import type { MergeLimit } from './task-limits.ts'
 const storeBackoff = { firstMs: 2_000, longestMs: 20_000 }
 /** The quarantine suspects a task from this many returns. */
 const suspiciousReturns = 3
+const fullStoreMs = { pause: 1_000, warning: 60_000 }
+
+type WaitReason = 'store_unreachable' | 'store_full'
 
 /** Finds the place of a call that has arrived or is reviewed, or its answer, and hands it over to the store. */
 export class CallIntake {
   readonly #host: LimiterHost
   readonly #deps: RunDeps
   readonly #feedOf: (queue: string) => LineFeed
+  /** When the store last had no room for a call of each task. */
+  readonly #refusedAt = new Map<string, Instant>()
+  #warnedAt = -Infinity
 
   constructor(host: LimiterHost, deps: RunDeps, feedOf: (queue: string) => LineFeed) {
     this.#host = host
@@ -86,6 +92,19 @@ export class CallIntake {
     return false
   }
 
+  onRefused({ call }: Filing): void {
+    const now = this.#host.clock.now()
+    this.#refusedAt.set(call.task.name, now)
+    if (now - this.#warnedAt >= fullStoreMs.warning) {
+      this.#warnedAt = now
+      this.#host.logger.warn(
+        { queue: call.task.queue },
+        'the limit store is nearly full, so limited calls wait at the broker and start later; raise its maxmemory',
+      )
+    }
+    this.#waitForStore(call, false, 'store_full')
+  }
+
   async #plan(call: LimitedCall): Promise<() => void> {
     const { task, limits, stored } = call
     const { link, markers, clock } = this.#deps
@@ -102,6 +121,10 @@ export class CallIntake {
         task.acknowledge('ack')
       }
     }
+    // A decision writes the key's record, so a backlog of many keys would still fill the store.
+    const isFull = clock.now() - (this.#refusedAt.get(task.name) ?? -Infinity) < fullStoreMs.pause
+    if (isFull && stored === undefined && call.note.position === null)
+      return () => this.#waitForStore(call, false, 'store_full')
     const { merge } = limits
     const verdict = await this.decide(call, merge, false)
     // A retry must first take the place that the store holds for it, so that its followers get the answer too.
@@ -130,7 +153,7 @@ export class CallIntake {
     task.acknowledge('requeue')
   }
 
-  #waitForStore(call: LimitedCall, isUncertain: boolean): void {
+  #waitForStore(call: LimitedCall, isUncertain: boolean, reason: WaitReason = 'store_unreachable'): void {
     const { note, task, limits, stored } = call
     if (stored !== undefined) return this.#host.giveBack(task)
     // Calls come back from this wait in any order, so a debounced one takes its time along.
@@ -138,10 +161,10 @@ export class CallIntake {
       call.note = { seenAt: this.#host.clock.now(), ...note }
     // Released first: a copy that came back before its confirm would be taken for a repeat, and acknowledged with it.
     this.#host.held.release(task)
-    this.#host.track(this.#sendCopy(call, task.returns + Number(isUncertain)))
+    this.#host.track(this.#sendCopy(call, task.returns + Number(isUncertain), reason))
   }
 
-  async #sendCopy(call: LimitedCall, returns: number): Promise<void> {
+  async #sendCopy(call: LimitedCall, returns: number, reason: WaitReason): Promise<void> {
     const { task, note, entryId: id } = call
     const { delays, metrics, patience } = this.#host
     const [delivery] = task.deliveries
@@ -154,8 +177,7 @@ export class CallIntake {
       ...(returns > 0 && { [returnsHeader]: returns }),
       ...(isSuspect && { [rescuesHeader]: 1 }),
     })
-    if (report === 'confirmed')
-      metrics.waits.inc({ task: task.name, reason: 'store_unreachable', place: 'broker' })
+    if (report === 'confirmed') metrics.waits.inc({ task: task.name, reason, place: 'broker' })
     if (report === 'unroutable' && !this.#host.isStopping()) {
       await patience.pause(storeBackoff.firstMs)
       this.#host.held.add(task)

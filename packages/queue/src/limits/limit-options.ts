@@ -24,14 +24,20 @@ export interface TaskLimitOptions<Args = never> {
     /** A burst also ends this long after its first call. @default a steady stream never ends its burst */
     readonly maxWait?: number
   } | null
-  /** At most `max` calls with one key run at a time. */
-  readonly concurrency?: (SharedLimit<Args> & ConcurrencyOptions) | null
-  /** Calls with one key start evenly spaced. `limit` is `10/s`, `100/m`, `5/h`, or a number per second. */
-  readonly rate?: (SharedLimit<Args> & { readonly limit: string | number }) | null
+  /** At most `max` calls with one key run at a time. A call waits for every limit of a list. */
+  readonly concurrency?: ConcurrencyLimit<Args> | readonly ConcurrencyLimit<Args>[] | null
+  /** Calls with one key start evenly spaced. A call waits for every limit of a list. */
+  readonly rate?: RateLimit<Args> | readonly RateLimit<Args>[] | null
 }
 
-interface ConcurrencyOptions {
-  readonly max: number
+interface RateLimit<Args> extends SharedLimit<Args> {
+  /** `10/s`, `100/m`, `5/h`, or a number per second. A function should give all calls of a key the same value. */
+  readonly limit: string | number | ((args: Args) => string | number)
+}
+
+interface ConcurrencyLimit<Args> extends SharedLimit<Args> {
+  /** A function should give all calls of a key the same value. */
+  readonly max: number | ((args: Args) => number)
   /** Calls with one key run in the order of their queue, also after a retry or a crash. Needs `max: 1` and Redis as the broker. */
   readonly ordered?: boolean
 }
@@ -60,7 +66,7 @@ const key = z.custom((value) => typeof value === 'function', 'a function is expe
 const period = z.number().positive().max(yearS)
 const name = z.string().min(1).optional()
 
-function isRate(limit: string | number): boolean {
+export function isRate(limit: string | number): boolean {
   try {
     return (tasksPerSecond(limit) ?? 0) >= 1 / yearS
   } catch {
@@ -72,13 +78,23 @@ const limit = z
   .union([z.string(), z.number()])
   .refine(isRate, 'a rate above zero is expected, written as 10/s, 100/m or 5/h')
 
+/** Checks a value against the schema for its form. A union would report the problems of every form, without their paths. */
+const byForm = (choose: (value: unknown) => z.ZodType): z.ZodType =>
+  z.unknown().superRefine((value, context) => {
+    for (const issue of choose(value).safeParse(value).error?.issues ?? []) context.addIssue({ ...issue })
+  })
+const orFunction = (schema: z.ZodType): z.ZodType =>
+  byForm((value) => (typeof value === 'function' ? key : schema))
+const orList = (schema: z.ZodType): z.ZodType =>
+  byForm((value) => (Array.isArray(value) ? z.array(schema) : schema))
+
 export const taskLimitSchemas = {
   unique: z.strictObject({ key, for: z.number().min(0).max(yearS) }).nullish(),
   debounce: z.strictObject({ key, wait: period, maxWait: period.optional() }).nullish(),
-  concurrency: z
-    .strictObject({ key, name, max: z.int32().positive(), ordered: z.boolean().optional() })
-    .nullish(),
-  rate: z.strictObject({ key, name, limit }).nullish(),
+  concurrency: orList(
+    z.strictObject({ key, name, max: orFunction(z.int32().positive()), ordered: z.boolean().optional() }),
+  ).nullish(),
+  rate: orList(z.strictObject({ key, name, limit: orFunction(limit) })).nullish(),
 }
 
 const isLimitStore = (value: unknown): boolean =>

@@ -8,6 +8,7 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { finalFailure } from '../worker/plain/settlement.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
+import type { KeyHold } from './key-hold.ts'
 import { encodeOutcome, type KeyRecords } from './key-records.ts'
 import { endRun, expectRetry, type KeyState, type Outcome, type Run } from './key-state.ts'
 import { Lease, type LeaseDeps, type LeaseListener } from './lease.ts'
@@ -46,6 +47,8 @@ type Retry = Extract<JobEnd, { kind: 'retry' }>
 
 /** A retry is overdue after this time beyond its delay. */
 const retryGraceMs = 90_000
+/** Nothing ends a hold early, and its time often comes from another system. */
+const longestHoldMs = 86_400_000
 
 const handedBack: JobEnd = { kind: 'killed', reason: 'handed_back' }
 
@@ -130,6 +133,7 @@ export class LimitedRun implements LeaseListener {
       if (given.kind === 'killed' && returned !== undefined) void returned.then(() => this.#release(isMeant))
       else this.#release(isMeant)
     }
+    if ('hold' in given) await this.#hold(given.hold)
     let end = given
     // With `acksLate: false` the message is gone, so the task cannot be handed back.
     if (this.#isLost && task.isAcknowledged && end.kind === 'killed' && end.reason === 'handed_back')
@@ -156,6 +160,23 @@ export class LimitedRun implements LeaseListener {
     call.note = { ...call.note, awayUntil: this.#deps.clock.now() + delayMs + retryGraceMs, probe: undefined }
     call.stored.ending = { outcome: 'returned', place: call.findPlace(0) }
     return end.kind === 'retry' ? this.#withNote(end) : end
+  }
+
+  /** Runs before the leases are freed, so that no call takes their place. A hold that fails only lets another call ask for it. */
+  async #hold(hold: KeyHold): Promise<void> {
+    const { link, clock, logger } = this.#deps
+    const { task, limits } = this.#call
+    const holdMs = Math.min(retryDelayMs(hold, clock.now()), longestHoldMs)
+    const fields = { task: task.name, task_id: task.id }
+    const keys = limits.keys.filter((_, index) => hold.limits.includes(index))
+    await link
+      .call(async (store) => {
+        if (store.holdKey === undefined) logger.error(fields, 'the custom limit store cannot hold a key')
+        else for (const key of keys) await store.holdKey({ key, holdMs })
+      })
+      .catch((err: unknown) =>
+        logger.warn({ err, ...fields }, 'a key was not held; its other calls may start'),
+      )
   }
 
   #release(isMeant: (limit: LeaseLimit) => boolean): void {
@@ -211,7 +232,7 @@ function outcomeOf(end: JobEnd, task: PlainTask, limitS: number | null): Outcome
   }
 }
 
-function retryDelayMs({ options: { countdown, eta } }: Retry, now: number): number {
+function retryDelayMs({ options: { countdown, eta } }: Pick<Retry, 'options'>, now: number): number {
   const delayMs = eta instanceof Date ? eta.getTime() - now : (countdown ?? 0) * 1_000
   return Number.isFinite(delayMs) ? Math.max(0, delayMs) : 0
 }

@@ -1,3 +1,4 @@
+import { isRedisUrl } from '@celeriac/broker'
 import { WorkerLostError } from '@celeriac/celery'
 import type { LineClaim, Delivery, Instant } from '@celeriac/core'
 import { ChurnMap, silentLogger, sleep } from '@celeriac/runtime'
@@ -83,6 +84,12 @@ export class Limiter {
 
   get isBusy(): boolean {
     return [...this.#feeds.values()].some(({ isBusy }) => isBusy)
+  }
+
+  /** Checks a Redis store before the worker takes a call. @throws AppError CONFIG_INVALID */
+  async checkStore(): Promise<void> {
+    const { isUsed, address } = this.#limits
+    if (isUsed && address !== null && isRedisUrl(address.url)) await this.#deps.link.verify()
   }
 
   /** Begins to take the queue's stored calls. Rejects with BROKER_UNAVAILABLE. */
@@ -243,6 +250,7 @@ export class Limiter {
       onSent: ({ call }) => host.held.release(call.task),
       onStored: (filing, storedAt) => intake.onStored(filing, storedAt, this.#copies),
       onNotStored: (filing, isUncertain) => intake.onNotStored(filing, isUncertain),
+      onRefused: (filing) => intake.onRefused(filing),
       onClaim: (claim, askedAt, filing) => this.#onClaim(feed, claim, askedAt, filing),
       onWaiting: () => host.metrics.waiting.set(this.waiting),
     })

@@ -36,6 +36,8 @@ export interface FeedHost {
   onStored(filing: Filing, storedAt: number): void
   /** Returns true to try the filing again. With `isUncertain`, the store may have it all the same. */
   onNotStored(filing: Filing, isUncertain: boolean): boolean
+  /** The store has no room for the call. */
+  onRefused(filing: Filing): void
   /** `filing` is set for a call that starts at once, and was therefore not stored. */
   onClaim(claim: LineClaim, askedAt: Instant, filing: Filing | undefined): void
   onWaiting(): void
@@ -215,6 +217,7 @@ export class LineFeed {
       priority: call.priority,
       message: encodeMessage(call.task.deliveries[0]),
       hasCopy: this.#host.hasCopies(),
+      isOrdered: call.limits.orderKey !== null,
     }
   }
 
@@ -252,8 +255,10 @@ export class LineFeed {
     host.onWaiting()
     const directIds = new Set(claims.filter(({ message }) => message === null).map(({ id }) => id))
     const direct = new Map<string, Filing>()
+    const refused = new Set(answer.refused?.map((at) => filings[at]))
     for (const filing of filings) {
-      if (directIds.delete(filing.call.entryId)) direct.set(filing.call.entryId, filing)
+      if (refused.has(filing)) host.onRefused(filing)
+      else if (directIds.delete(filing.call.entryId)) direct.set(filing.call.entryId, filing)
       else host.onStored(filing, answer.now)
     }
     for (const claim of claims) {

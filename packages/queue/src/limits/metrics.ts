@@ -1,13 +1,13 @@
 import type { MetricsOf } from '@celeriac/runtime'
 
-const waitReasons = ['unique', 'debounce', 'concurrency', 'rate', 'store_unreachable'] as const
+const waitReasons = ['unique', 'debounce', 'concurrency', 'rate', 'store_unreachable', 'store_full'] as const
 
 /** Metrics of task limits; the reference page lists the same (test-synced). @internal */
 export const taskLimitMetricTable = {
   waits: {
     type: 'counter',
     name: 'task_limit_waits_total',
-    help: 'Limited calls that were set aside: in the limit store, or at the broker while the store was unreachable.',
+    help: 'Limited calls that were set aside: in the limit store, or at the broker while the store was unreachable or full.',
     labels: { task: 'open', reason: waitReasons, place: ['store', 'broker'] },
   },
   waiting: {

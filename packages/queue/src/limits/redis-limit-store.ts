@@ -21,48 +21,14 @@ import {
   type LineExchange,
   type TurnRequest,
 } from '@celeriac/core'
-import { clockPrelude } from './stores/redis-line-prelude.ts'
+import type { Logger } from '@celeriac/runtime'
+import { isRateKey } from './stores/line-text.ts'
+import { keyScripts } from './stores/redis-key-scripts.ts'
 import { lineScripts } from './stores/redis-line-scripts.ts'
-
-/** KEYS: a sorted set of holders by the end of their lease, and a counter. ARGV: holder, max, lease. */
-const acquireLease = `${clockPrelude}
-redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', text(now))
-local grants = tonumber(redis.call('GET', KEYS[2])) or 0
-if not redis.call('ZSCORE', KEYS[1], ARGV[1]) then
-  if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[2]) then return {0, grants} end
-  grants = grants + 1
-end
-redis.call('ZADD', KEYS[1], text(now + ARGV[3]), ARGV[1])
-local keep = math.max(redis.call('PTTL', KEYS[1]), math.ceil(ARGV[3]) + 1)
-redis.call('PEXPIRE', KEYS[1], keep)
-redis.call('SET', KEYS[2], grants, 'PX', keep)
-return {1, grants}`
-
-/** KEYS: the time of the next turn. ARGV: interval, within. */
-const takeTurn = `${clockPrelude}
-local wait = math.max(0, (tonumber(redis.call('GET', KEYS[1])) or now) - now)
-if wait <= tonumber(ARGV[2]) then
-  redis.call('SET', KEYS[1], text(now + wait + ARGV[1]), 'PX', math.ceil(wait + ARGV[1]) + 1000)
-end
-return text(wait)`
-
-const readRecord = `${clockPrelude}
-local record = redis.call('HMGET', KEYS[1], 'value', 'version')
-return {record[1], record[2], text(now)}`
-
-/** KEYS: a hash. ARGV: expected version or '', new version, value, time to live. */
-const swapRecord = `${clockPrelude}
-if (redis.call('HGET', KEYS[1], 'version') or '') ~= ARGV[1] then return 0 end
-redis.call('HSET', KEYS[1], 'version', ARGV[2], 'value', ARGV[3])
-redis.call('PEXPIRE', KEYS[1], ARGV[4])
-return 1`
 
 const scripts = {
   ...lineScripts,
-  acquireLease: { lua: acquireLease, numberOfKeys: 2 },
-  takeTurn: { lua: takeTurn, numberOfKeys: 1 },
-  readRecord: { lua: readRecord, numberOfKeys: 1 },
-  swapRecord: { lua: swapRecord, numberOfKeys: 1 },
+  ...keyScripts,
 }
 
 type Script<Reply> = (...keysThenArgs: readonly (string | number)[]) => Promise<Reply>
@@ -70,6 +36,9 @@ type Script<Reply> = (...keysThenArgs: readonly (string | number)[]) => Promise<
 interface Commands {
   readonly acquireLease: Script<readonly [isGranted: 0 | 1, grants: number]>
   readonly takeTurn: Script<string>
+  readonly holdTurns: Script<null>
+  readonly holdLeases: Script<null>
+  readonly removeExpired: Script<number>
   readonly readRecord: Script<readonly [value: string | null, version: string | null, now: string]>
   readonly swapRecord: Script<0 | 1>
   readonly exchangeCalls: Script<readonly [answer: string, ...messages: (string | null)[]]>
@@ -88,11 +57,13 @@ type ScriptAnswer = Omit<LineAnswer, 'now' | 'claims'> & {
 const forScript = (place: CallPlace): object =>
   Object.assign({}, place, { rank: String(place.rank), message: undefined })
 
-/** Task limits in Redis. Leases, turns and records have a time to live, so Redis cleans up by itself. */
+/** Task limits in Redis. Leases, turns and records have a time to live, unless that would let Redis evict them. */
 export class RedisLimitStore implements TaskLineStore {
   readonly #server: RedisServer
   readonly #prefix: string
   #client: RedisClient<Commands> | null = null
+  /** The server's `maxmemory-policy`, if it tells. */
+  #policy: string | undefined
 
   constructor(server: RedisServer, keyPrefix = '') {
     this.#server = server
@@ -103,7 +74,22 @@ export class RedisLimitStore implements TaskLineStore {
     if (this.#client !== null) return
     const client = await createRedisClient<Commands>(this.#server, { name: 'celeriac-limits', scripts })
     await connectRedis(client)
+    this.#policy = await readInfo(client, 'memory', 'maxmemory_policy')
     this.#client = client
+  }
+
+  /** Checks that the server can enforce limits. @throws AppError CONFIG_INVALID */
+  async checkServer(logger: Logger): Promise<void> {
+    if ((await this.#call((client) => readInfo(client, 'cluster', 'cluster_enabled'))) === '1')
+      throw new AppError(
+        'CONFIG_INVALID',
+        'the limit store is a Redis Cluster, which is not supported; set limitStore to a single primary, Sentinel or PostgreSQL',
+      )
+    if (this.#policy?.startsWith('allkeys') === true)
+      logger.warn(
+        { policy: this.#policy },
+        'the limit store may evict leases when other data fills it, which lifts their limits; set its maxmemory-policy to noeviction or volatile-lru',
+      )
   }
 
   async stop(): Promise<void> {
@@ -112,9 +98,8 @@ export class RedisLimitStore implements TaskLineStore {
   }
 
   async acquireLease({ key, holder, max, leaseMs }: LeaseRequest): Promise<LeaseAnswer> {
-    const name = this.#prefix + key
     const [granted, grants] = await this.#call((client) =>
-      client.acquireLease(name, `${name}:grants`, holder, max, leaseMs),
+      client.acquireLease(...this.#listKeys(key), holder, max, leaseMs),
     )
     return { isGranted: granted === 1, grants }
   }
@@ -124,23 +109,33 @@ export class RedisLimitStore implements TaskLineStore {
   }
 
   async takeTurn({ key, intervalMs, withinMs }: TurnRequest): Promise<number> {
-    return Number(await this.#call((client) => client.takeTurn(this.#prefix + key, intervalMs, withinMs)))
+    return Number(await this.#call((client) => client.takeTurn(...this.#listKeys(key), intervalMs, withinMs)))
   }
 
   async readRecord(key: string): Promise<LimitRecord> {
-    const [value, version, now] = await this.#call((client) => client.readRecord(this.#prefix + key))
+    const [value, version, now] = await this.#call((client) => client.readRecord(...this.#listKeys(key)))
     return { value, version, now: Number(now) }
   }
 
   async swapRecord({ key, expected, value, keepMs }: RecordSwap): Promise<boolean> {
     const swapped = await this.#call((client) =>
-      client.swapRecord(this.#prefix + key, expected ?? '', randomUUID(), value, Math.ceil(keepMs)),
+      client.swapRecord(...this.#listKeys(key), expected ?? '', randomUUID(), value, Math.ceil(keepMs)),
     )
     return swapped === 1
   }
 
-  async removeExpired(): Promise<number> {
-    return 0
+  /** Workers call this every minute, so it also notices a new policy. */
+  removeExpired(limit: number): Promise<number> {
+    return this.#call(async (client) => {
+      this.#policy = await readInfo(client, 'memory', 'maxmemory_policy')
+      return client.removeExpired(...this.#listKeys(), limit)
+    })
+  }
+
+  async holdKey({ key, holdMs }: { readonly key: string; readonly holdMs: number }): Promise<void> {
+    await this.#call((client) =>
+      client[isRateKey(key) ? 'holdTurns' : 'holdLeases'](...this.#listKeys(key), holdMs),
+    )
   }
 
   async exchangeCalls({ rules, ends, entries, ...rest }: LineExchange): Promise<LineAnswer> {
@@ -151,9 +146,10 @@ export class RedisLimitStore implements TaskLineStore {
     })
     const [text, ...messages] = await this.#call((client) =>
       client.exchangeCalls(
-        this.#prefix,
+        ...this.#listKeys(),
         request,
         JSON.stringify(rules),
+        this.#policy === undefined && entries.length > 0 ? 'probe' : '',
         ...entries.map(({ message }) => message),
       ),
     )
@@ -188,6 +184,12 @@ export class RedisLimitStore implements TaskLineStore {
     return this.#call((client) => client.checkCopies(this.#prefix, ...pairs))
   }
 
+  /** The keys that `expiryPrelude` expects, and then these. */
+  #listKeys(...keys: readonly string[]): readonly string[] {
+    const mayEvict = this.#policy?.startsWith('volatile') ?? true
+    return ['', mayEvict ? 'expiries' : '', ...keys].map((key) => this.#prefix + key)
+  }
+
   async #call<Reply>(send: (client: RedisClient<Commands>) => Promise<Reply>): Promise<Reply> {
     if (this.#client === null) throw new AppError('STORE_UNAVAILABLE', 'the limit store is not started')
     try {
@@ -196,4 +198,14 @@ export class RedisLimitStore implements TaskLineStore {
       throw toRedisError(error)
     }
   }
+}
+
+/** Hosted servers often forbid `CONFIG`, and some forbid `INFO` too. */
+async function readInfo(
+  client: RedisClient<Commands>,
+  section: string,
+  name: string,
+): Promise<string | undefined> {
+  const info = await client.info(section).catch(() => '')
+  return new RegExp(`^${name}:(.*)$`, 'm').exec(info)?.[1]
 }

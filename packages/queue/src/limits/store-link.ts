@@ -1,6 +1,7 @@
-import { AppError, type Clock, type Instant, type TaskLineStore } from '@celeriac/core'
+import { AppError, isAppError, type Clock, type Instant, type TaskLineStore } from '@celeriac/core'
 import { within, type Logger } from '@celeriac/runtime'
 import { OnFirstUse } from '../app/on-first-use.ts'
+import { RedisLimitStore } from './redis-limit-store.ts'
 
 export interface OpenedLimitStore {
   readonly store: TaskLineStore
@@ -14,6 +15,8 @@ const probeIntervalMs = 1_000
 /** A store that answers reads and refuses writes would otherwise be reported with every probe. */
 const warningIntervalMs = 60_000
 const cleanUp = { intervalMs: 60_000, batch: 1_000 }
+
+const isUnusable = (error: unknown): boolean => isAppError(error) && error.code === 'CONFIG_INVALID'
 
 /** A worker's connection to the limit store. It connects on first use, and tracks whether the store is reachable. */
 export class StoreLink {
@@ -34,6 +37,11 @@ export class StoreLink {
     this.#opened = new OnFirstUse(async () => {
       const opened = await open()
       await opened.store.start()
+      if (opened.store instanceof RedisLimitStore)
+        await opened.store.checkServer(logger).catch(async (error: unknown) => {
+          await opened.store.stop()
+          throw error
+        })
       this.#stopWatching = await opened.store.watchCalls?.(onChange)
       return opened
     })
@@ -46,6 +54,13 @@ export class StoreLink {
   /** The store reports its changes, so nobody needs to poll it. */
   get isWatched(): boolean {
     return this.#stopWatching !== undefined
+  }
+
+  /** Refuses a store that can never work. An unreachable one may come back. @throws AppError CONFIG_INVALID */
+  async verify(): Promise<void> {
+    await within(replyTimeoutMs, this.#open(), this.#clock).catch((error: unknown) => {
+      if (isUnusable(error)) throw error
+    })
   }
 
   /** Tells whether the store is reachable. During an outage, one caller a second tries it, and the others do not wait. */
@@ -110,7 +125,9 @@ export class StoreLink {
     if (this.#isReported || this.#failedAt - this.#warnedAt < warningIntervalMs) return
     this.#isReported = true
     this.#warnedAt = this.#failedAt
-    this.#logger.warn({ err }, 'the limit store is unreachable; limited tasks wait, and other tasks go on')
+    if (isUnusable(err)) this.#logger.error({ err }, 'the limit store cannot be used; limited tasks wait')
+    else
+      this.#logger.warn({ err }, 'the limit store is unreachable; limited tasks wait, and other tasks go on')
   }
 
   async #removeExpired(store: TaskLineStore): Promise<void> {

@@ -1,8 +1,14 @@
-import { hash } from 'node:crypto'
 import { encodeJson, type TaskCall, type TaskObject, type TaskValue } from '@celeriac/celery'
-import { tasksPerSecond } from '../worker/plain/rate-limit.ts'
-import type { LimitKey, TaskLimitOptions } from './limit-options.ts'
-import { formatLine, type LinePart } from './stores/line-text.ts'
+import {
+  describeType,
+  digest,
+  listLimits,
+  readConstant,
+  resolveValue,
+  type DeclaredLimit,
+} from './declared-limits.ts'
+import type { TaskLimitOptions } from './limit-options.ts'
+import { formatLine, formatValueRule, type LinePart } from './stores/line-text.ts'
 
 /** The parts of a task's declaration that its limits need. */
 export interface LimitedDeclaration {
@@ -42,49 +48,40 @@ export interface CallLimits {
   readonly leases: readonly LeaseLimit[]
   /** Names its leases and its rate. Calls with the same line wait for the same things. */
   readonly line: string
+  /** The key of each of the task's `listLimits`. */
+  readonly keys: readonly string[]
   /** The key whose calls keep their order. */
   readonly orderKey: string | null
   /** The first of its limits, for metrics. */
   readonly kind: 'concurrency' | 'rate' | MergeLimit['kind']
 }
 
-/** A rule stands for a limit's value in a line, so that waiting calls follow a new value. */
 const mergeRule = 'one'
 
-const ruleNames = new WeakMap<LimitedDeclaration, { readonly concurrency: string; readonly rate: string }>()
+const knownLimits = new WeakMap<LimitedDeclaration, readonly DeclaredLimit[]>()
 
-function nameRules(task: LimitedDeclaration): { readonly concurrency: string; readonly rate: string } {
-  const name = (kind: 'concurrency' | 'rate'): string =>
-    digest(JSON.stringify([kind, scopeOf(task, task.declared[kind]?.name)])).slice(0, 8)
-  const names = ruleNames.get(task) ?? { concurrency: name('concurrency'), rate: name('rate') }
-  ruleNames.set(task, names)
-  return names
+export function findLimits(task: LimitedDeclaration): readonly DeclaredLimit[] {
+  let limits = knownLimits.get(task)
+  if (limits === undefined) knownLimits.set(task, (limits = listLimits(task.name, task.declared)))
+  return limits
 }
 
 /** The values of a task's rules. */
 export function describeRules(task: LimitedDeclaration): Readonly<Record<string, number>> {
-  const { concurrency, rate } = task.declared
-  const names = nameRules(task)
-  return {
-    [mergeRule]: 1,
-    ...(concurrency && { [names.concurrency]: concurrency.max }),
-    ...(rate && { [names.rate]: intervalMsOf(rate.limit) }),
+  const rules: Record<string, number> = { [mergeRule]: 1 }
+  for (const limit of findLimits(task)) {
+    const value = readConstant(limit)
+    if (value !== null) rules[limit.rule] = value
   }
+  return rules
 }
 
-const digest = (text: string): string => hash('sha256', text, 'base64url')
-
-const scopeOf = (task: LimitedDeclaration, name: string | undefined): readonly string[] =>
-  name === undefined ? ['task', task.name] : ['shared', name]
-
 export const hasLimits = ({ unique, debounce, concurrency, rate }: TaskLimitOptions): boolean =>
-  Boolean(unique ?? debounce ?? concurrency ?? rate)
-
-export const intervalMsOf = (limit: string | number): number => 1_000 / (tasksPerSecond(limit) ?? 0)
+  [unique, debounce, concurrency, rate].flat().some(Boolean)
 
 /**
  * Keys are hashed, because arguments can be secret or long. A call keeps its `heldKey` when it is retried with other arguments.
- * @throws what the schema or a key function throws
+ * @throws what the schema or a function of the limits throws
  */
 export function resolveLimits(
   task: LimitedDeclaration,
@@ -92,15 +89,15 @@ export function resolveLimits(
   prefix: string,
   heldKey?: string,
 ): CallLimits {
-  const { unique, debounce, concurrency, rate } = task.declared
+  const { unique, debounce } = task.declared
   const parsed = task.read(args, kwargs) as never
   const hashKey = (
     kind: string,
-    { key, name }: { readonly key?: (args: never) => LimitKey; readonly name?: string },
+    { key, scope = ['task', task.name] }: Partial<Pick<DeclaredLimit, 'key' | 'scope'>>,
     fallback: () => unknown = () => null,
   ): string => {
     const value = key === undefined ? fallback() : checkKey(key(parsed), kind, task.name)
-    const text = encodeJson([prefix, scopeOf(task, name), value], { nonFinite: 'write' })
+    const text = encodeJson([prefix, scope, value], { nonFinite: 'write' })
     return `${kind}:${digest(text).slice(0, 32)}`
   }
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
@@ -124,23 +121,24 @@ export function resolveLimits(
       periodMs: debounce.wait * 1_000,
       longestMs: (debounce.maxWait ?? Infinity) * 1_000,
     }
-  const rules = nameRules(task)
+  const limits = findLimits(task)
   const leases: LeaseLimit[] = merge === null ? [] : [{ kind: merge.kind, key: `${merge.key}:run`, max: 1 }]
   const parts: LinePart[] = leases.map(({ key }) => ({ rule: mergeRule, key }))
   let orderKey: string | null = null
-  if (concurrency) {
-    const key = hashKey('concurrency', concurrency)
-    leases.push({ kind: 'concurrency', key, max: concurrency.max })
-    parts.push({ rule: rules.concurrency, key })
-    if (concurrency.ordered === true) orderKey = key
-  }
-  if (rate) parts.push({ rule: rules.rate, key: hashKey('rate', rate) })
+  const keys = limits.map((limit) => {
+    const [key, value] = [hashKey(limit.kind, limit), resolveValue(limit, parsed, task.name)]
+    if (limit.kind === 'concurrency') leases.push({ kind: limit.kind, key, max: value })
+    parts.push({ rule: typeof limit.value === 'function' ? formatValueRule(value) : limit.rule, key })
+    if (limit.isOrdered) orderKey = key
+    return key
+  })
   return {
     merge,
     leases,
     line: formatLine(parts),
+    keys,
     orderKey,
-    kind: merge?.kind ?? (concurrency ? 'concurrency' : 'rate'),
+    kind: merge?.kind ?? limits[0]?.kind ?? 'rate',
   }
 }
 
@@ -151,9 +149,8 @@ function checkKey(key: unknown, option: string, task: string): unknown {
   const toText = (part: unknown, isInList: boolean): unknown => {
     if (scalarTypes.has(typeof part)) return String(part)
     if (isInList && (part === null || typeof part === 'boolean')) return part
-    const found = part === null ? 'null' : part instanceof Promise ? 'a promise' : typeof part
     throw new TypeError(
-      `${option}.key of ${task} must return a string, a number or a list of them, not ${found}`,
+      `${option}.key of ${task} must return a string, a number or a list of them, not ${describeType(part)}`,
     )
   }
   return Array.isArray(key) ? key.map((part) => toText(part, true)) : toText(key, false)

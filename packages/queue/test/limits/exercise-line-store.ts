@@ -123,6 +123,43 @@ export function exerciseLineStore(name: string, open: () => Promise<LimitStoreFi
       }
     })
 
+    it('takes the value of a limit from a line that has one', async () => {
+      const { own, entry, exchange } = setUp()
+      const lines = [`#2=concurrency:${own}`, `#600000.5=rate:${own}`]
+      const entries = lines.flatMap((line, at) => [1, 2, 3].map((n) => entry(`${at}${n}`, '', { line })))
+      const { claims } = await exchange({ entries, slots: 9 })
+      expect(claims.map(({ line }) => lines.indexOf(line))).toEqual([0, 1, 0])
+    })
+
+    it('has a line reviewed when its first call gets another value', async () => {
+      const { own, entry, exchange } = setUp()
+      await exchange({ entries: ['1', '2', '3'].map((id) => entry(id, '', { line: `#1=${own}` })) })
+      const [{ id, holder }] = (await exchange({ slots: 1 })).claims
+      const place = { line: `#2=${own}`, delayMs: 0, group: '', rank: 0, note: '' }
+      const answer = await exchange({ ends: [{ id, holder, outcome: 'returned', place }], reviews: 9 })
+      expect(messages(answer)).toEqual(['2', '3'])
+    })
+
+    it('starts a call with two rates at the later of their turns', async () => {
+      const { own, entry, exchange } = setUp({ R: 4, S: 1 })
+      const entries = ['1', '2'].map((id) => entry(id, '', { line: `R=rate:${own}R S=rate:${own}S` }))
+      const { claims } = await exchange({ entries, slots: 9 })
+      expect(claims.map(({ startInMs }) => Math.round(startInMs))).toEqual([0, 4])
+    })
+
+    it.each(['A', 'R'])('starts no call of %s until its longest hold is over', async (rule) => {
+      for (const holdMs of [long, 20]) {
+        const { entry, exchange } = setUp({ A: 5, R: 1 })
+        const [{ line, holder }] = (await exchange({ entries: [entry('1', rule)], slots: 1 })).claims
+        const key = line.slice(2)
+        await store.holdKey({ key, holdMs })
+        await store.holdKey({ key, holdMs: 1 })
+        await exchange({ entries: [entry('2', rule)], releases: [{ key, holder }] })
+        if (holdMs === long) expect((await exchange({ slots: 1 })).readyInMs).toBeGreaterThan(long / 2)
+        else await expect.poll(async () => messages(await exchange({ slots: 1 }))).toEqual(['2'])
+      }
+    })
+
     it('grants no more than the limit, however many workers ask at once', async () => {
       const { entry, exchange } = setUp({ A: 3 })
       await exchange({ entries: Array.from({ length: 20 }, (_, n) => entry(`${n}`, 'A')) })

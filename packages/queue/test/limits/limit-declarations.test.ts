@@ -27,6 +27,8 @@ describe('declaring limits', () => {
     [{ rate: { limit: '0/s' } }, 'rate.limit'],
     [{ unique: { for: 1 }, debounce: { wait: 1 } }, 'debounce'],
     [{ debounce: { wait: 2, maxWait: 1 } }, 'debounce.maxWait'],
+    [{ concurrency: [{ max: 1 }, { max: 0 }] }, 'concurrency.1.max'],
+    [{ rate: [1, 2].map((limit) => ({ name: 'api', limit })) }, 'rate.name'],
     [{ rate: { limit: 1 }, takesFailure: true }, 'takesFailure'],
   ])('rejects %j', (options, path) => {
     const app = createApp()
@@ -44,6 +46,8 @@ describe('declaring limits', () => {
   it.each([
     [broker, {}, 'only Redis'],
     [redis, { concurrency: { max: 2, ordered: true } }, 'max: 1'],
+    [redis, { concurrency: { max: () => 1, ordered: true } }, 'max: 1'],
+    [redis, { concurrency: [1, 1].map((max) => ({ max, ordered: true })) }, 'only one'],
     [redis, { unique: { for: 0 } }, 'unique'],
     [redis, { debounce: { wait: 1 } }, 'debounce'],
     [redis, { acksLate: false }, 'acksLate'],
@@ -57,6 +61,11 @@ describe('declaring limits', () => {
     expect(() => createApp({ limitStore: 'rpc://' })).toThrow(problem('limitStore'))
     const app = createApp({ limitStore: `${redis}/first` })
     expect(() => declare(app, { rate: { limit: 1 } })).toThrow('the URL of the limit store is not valid')
+  })
+
+  it('rejects a function that a custom store would not enforce', () => {
+    const app = createApp({ limitStore: { acquireLease() {}, exchangeCalls() {} } })
+    expect(() => declare(app, { rate: { limit: () => 1 } })).toThrow(problem('limitStore', 'function'))
   })
 
   it('rejects a shared limit that two tasks declare differently', () => {
@@ -82,6 +91,12 @@ describe('the keys of limits', () => {
     expect(keyOf(task, { user: 'secret', filter: { a: 2, b: 1 } })).not.toBe(key)
     expect(keyOf(task, { user: 'secret', filter: { a: 1, b: 2 } }, [], 'staging.')).not.toBe(key)
     expect(key).not.toContain('secret')
+  })
+
+  it('stay when a limit becomes the first of a list', () => {
+    const lineOf = (concurrency) =>
+      resolveLimits(declare(createApp(), { concurrency }).declaration, { args: [], kwargs: {} }, '').line
+    expect(lineOf([{ max: 1 }, { max: 2 }]).split(' ')[0]).toBe(lineOf({ max: 1 }))
   })
 
   it('keep the parts of a list apart', () => {

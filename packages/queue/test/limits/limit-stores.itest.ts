@@ -1,7 +1,8 @@
-import { parseRedisUrl } from '@celeriac/broker'
+import { connectRedis, createRedisClient, parseRedisUrl } from '@celeriac/broker'
 import { createPgTaskLimitStore } from '@celeriac/store'
 import { createTestDatabase, useTestRedis } from '@celeriac/testkit'
 import { expect, it, onTestFinished } from 'vitest'
+import { OwnRedis } from '../../../../test/support/own-redis.ts'
 import { RedisLimitStore } from '../../src/limits/redis-limit-store.ts'
 import { exerciseLimitStore } from './exercise-limit-store.ts'
 import { exerciseLineStore } from './exercise-line-store.ts'
@@ -12,6 +13,18 @@ async function openRedis() {
     create: () => new RedisLimitStore(parseRedisUrl(redis.url).server, redis.keyPrefix),
     hasKey: async (key) => (await redis.client.exists(`${redis.keyPrefix}celeriac-limit:${key}`)) === 1,
     close: () => redis.close(),
+  }
+}
+
+async function openEvictingRedis() {
+  const own = await OwnRedis.start(['maxmemory-policy volatile-lru'])
+  const { server } = parseRedisUrl(`redis://127.0.0.1:${own.port}`)
+  const client = await createRedisClient(server, {})
+  await connectRedis(client)
+  return {
+    create: () => new RedisLimitStore(server),
+    hasKey: async (key) => (await client.exists(`celeriac-limit:${key}`)) === 1,
+    close: () => (client.disconnect(), own.kill()),
   }
 }
 
@@ -26,6 +39,8 @@ async function openPostgres() {
 
 exerciseLimitStore('Redis', openRedis)
 exerciseLineStore('Redis', openRedis)
+exerciseLimitStore('a Redis that evicts', openEvictingRedis)
+exerciseLineStore('a Redis that evicts', openEvictingRedis)
 exerciseLimitStore('PostgreSQL', openPostgres)
 exerciseLineStore('PostgreSQL', openPostgres)
 

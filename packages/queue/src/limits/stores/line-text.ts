@@ -14,6 +14,15 @@ export const parseLine = (line: string): readonly LinePart[] =>
     return { rule, key }
   })
 
+/** A value that depends on the call is written in its line, because no worker's rules have it. */
+export const formatValueRule = (value: number): string => `#${value}`
+
+export const readRule = (rules: Readonly<Record<string, number>>, rule: string): number | undefined =>
+  rule.startsWith('#') ? Number(rule.slice(1)) : rules[rule]
+
+/** A lease of this holder closes its key, whatever the `max`. */
+export const holdHolder = 'hold'
+
 export const isRateKey = (key: string): boolean => key.startsWith('rate:')
 
 /** A call's end is remembered until its copy has come back, and a little longer in case it comes twice. */

@@ -39,6 +39,8 @@ export class MemoryCalls {
     this.#lift(call)
     if (outcome === 'interrupted') call.returns += 1
     if (place !== undefined) {
+      if (!call.isReview && call.line.includes('#') && place.line !== '' && place.line !== call.line)
+        this.#reviewLine(call)
       if (place.group !== call.group) this.#leaveGroup(call, false)
       Object.assign(call, place, { dueAt: this.#now + place.delayMs })
     }
@@ -112,6 +114,12 @@ export class MemoryCalls {
   #review(call: StoredCall): void {
     this.#lift(call)
     rank(openQueue(this.#state, call.queue).reviews, call.id, this.#now, call.age)
+  }
+
+  #reviewLine({ queue, line }: StoredCall): void {
+    const waiting = openQueue(this.#state, queue).lines.get(line)?.sorted ?? []
+    for (const { name } of waiting.slice(0, lineTiming.revalued))
+      this.#review(this.#state.calls.get(name) as StoredCall)
   }
 
   #leaveGroup({ id, group }: StoredCall, isAnswered: boolean): void {

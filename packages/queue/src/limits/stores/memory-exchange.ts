@@ -1,5 +1,5 @@
 import { lineTiming, type LineClaim, type LineAnswer, type LineExchange } from '@celeriac/core'
-import { isRateKey, parseLine, type LinePart } from './line-text.ts'
+import { holdHolder, isRateKey, parseLine, readRule, type LinePart } from './line-text.ts'
 import { MemoryCalls } from './memory-calls.ts'
 import { acquireLease, findLeases, findNextTurn, openQueue } from './memory-state.ts'
 import type { LimitState, QueueLines, StoredCall } from './memory-state.ts'
@@ -9,7 +9,7 @@ import { rank, rankIn, unrank, unrankIn } from './ranking.ts'
 export function release(state: LimitState, key: string, holder: string, now: number): void {
   const turn = state.turns.get(key)
   if (turn?.holder === holder)
-    state.turns.set(key, { ...turn, expiresAt: turn.expiresAt - turn.intervalMs, holder: '' })
+    state.turns.set(key, { ...turn, expiresAt: turn.expiresAt - (turn.intervalMs ?? 0), holder: '' })
   state.leases.get(key)?.ends.delete(holder)
   for (const queue of state.waiters.get(key)?.byName.keys() ?? []) wakeGate(state, queue, key, now)
 }
@@ -122,13 +122,13 @@ export class MemoryExchange {
   }
 
   #findStop({ rule, key }: LinePart): { readonly key: string; readonly until: number } | null {
-    const [state, now, limit] = [this.#state, this.#now, this.#request.rules[rule]]
+    const [state, now, limit] = [this.#state, this.#now, readRule(this.#request.rules, rule)]
     if (limit === undefined) return null
     let until = now
     if (isRateKey(key)) until = findNextTurn(state, key, limit, now) - lineTiming.nearTurnMs
     else {
       const ends = findLeases(state, key, now)
-      if (ends.size >= limit) until = Math.min(...ends.values())
+      until = ends.get(holdHolder) ?? (ends.size >= limit ? Math.min(...ends.values()) : now)
     }
     if (until <= now) until = this.#findYield(key)
     return until > now ? { key, until } : null
@@ -153,13 +153,15 @@ export class MemoryExchange {
     const holder = this.#nextHolder
     let startAt = now
     for (const { rule, key } of parts) {
-      const limit = rules[rule]
+      const limit = readRule(rules, rule)
+      if (limit !== undefined && isRateKey(key)) startAt = findNextTurn(state, key, limit, startAt)
+    }
+    for (const { rule, key } of parts) {
+      const limit = readRule(rules, rule)
       unrankIn(state.waiters, key, call.queue)
       if (limit === undefined) continue
-      if (isRateKey(key)) {
-        startAt = findNextTurn(state, key, limit, now)
-        state.turns.set(key, { expiresAt: startAt + limit, intervalMs: limit, holder })
-      } else acquireLease(state, { key, holder, max: limit, leaseMs }, now)
+      if (isRateKey(key)) state.turns.set(key, { expiresAt: startAt + limit, intervalMs: limit, holder })
+      else acquireLease(state, { key, holder, max: limit, leaseMs }, now)
     }
     unrankIn(queue.lines, call.line, call.id)
     const next = queue.lines.get(call.line)?.sorted[0]

@@ -1,5 +1,6 @@
 /** The state of a limit store as plain data, with the rules of its leases and turns. */
 import type { LeaseAnswer, LeaseRequest, LineEntry, TurnRequest } from '@celeriac/core'
+import { holdHolder, isRateKey } from './line-text.ts'
 import { createRanking, type Ranking } from './ranking.ts'
 
 interface Leases {
@@ -11,7 +12,8 @@ interface Leases {
 /** A turn's key expires when its next turn is due. */
 interface Turn {
   readonly expiresAt: number
-  readonly intervalMs: number
+  /** It is null after a hold, which a new rate must not move. */
+  readonly intervalMs: number | null
   readonly holder: string
 }
 
@@ -108,7 +110,9 @@ export function acquireLease(state: LimitState, request: LeaseRequest, now: numb
 /** The time of the key's next turn at this interval, which may differ from that of its last turn. */
 export function findNextTurn({ turns }: LimitState, key: string, intervalMs: number, now: number): number {
   const turn = turns.get(key)
-  return turn === undefined ? now : Math.max(now, turn.expiresAt + (intervalMs - turn.intervalMs))
+  return turn === undefined
+    ? now
+    : Math.max(now, turn.expiresAt + (intervalMs - (turn.intervalMs ?? intervalMs)))
 }
 
 export function takeTurn(state: LimitState, request: TurnRequest, now: number): number {
@@ -117,6 +121,14 @@ export function takeTurn(state: LimitState, request: TurnRequest, now: number): 
   if (waitMs <= withinMs)
     state.turns.set(key, { expiresAt: now + waitMs + intervalMs, intervalMs, holder: '' })
   return waitMs
+}
+
+export function holdKey(state: LimitState, key: string, holdMs: number, now: number): void {
+  if (isRateKey(key)) {
+    const expiresAt = Math.max(state.turns.get(key)?.expiresAt ?? 0, now + holdMs)
+    state.turns.set(key, { expiresAt, intervalMs: null, holder: '' })
+  } else if ((findLeases(state, key, now).get(holdHolder) ?? 0) < now + holdMs)
+    acquireLease(state, { key, holder: holdHolder, max: Infinity, leaseMs: holdMs }, now)
 }
 
 /** Deletes up to `limit` expired entries of these maps, and returns their number. */

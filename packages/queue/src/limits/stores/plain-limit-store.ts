@@ -2,7 +2,7 @@ import type { CopyCheck, CopyState, LeaseAnswer, LeaseRequest, LimitRecord, Line
 import type { LineExchange, RecordSwap, TaskLineStore, TurnRequest } from '@celeriac/core'
 import { MemoryCalls } from './memory-calls.ts'
 import { MemoryExchange, release } from './memory-exchange.ts'
-import { acquireLease, openQueue, takeTurn, type LimitState } from './memory-state.ts'
+import { acquireLease, holdKey, openQueue, takeTurn, type LimitState } from './memory-state.ts'
 
 export type StateChange<Result> = (state: LimitState, now: number) => Result
 
@@ -32,6 +32,10 @@ export abstract class PlainLimitStore implements TaskLineStore {
 
   takeTurn(request: TurnRequest): Promise<number> {
     return this.change((state, now) => takeTurn(state, request, now))
+  }
+
+  holdKey({ key, holdMs }: { readonly key: string; readonly holdMs: number }): Promise<void> {
+    return this.change((state, now) => holdKey(state, key, holdMs, now))
   }
 
   exchangeCalls(request: LineExchange): Promise<LineAnswer> {

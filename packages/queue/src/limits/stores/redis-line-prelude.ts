@@ -13,6 +13,37 @@ redis.call('DEL', KEYS[1] .. ':nothing')
 `
 
 /**
+ * KEYS[1] is the store's prefix. The `volatile-` policies evict keys that have a time to live, which would lift their
+ * limits. On such a server KEYS[2] is the sorted set `expiries`, which then holds those times instead. A key that has a
+ * time to live all the same was last written by a worker that does not use the set.
+ */
+export const expiryPrelude = `${clockPrelude}
+local call, prefix = redis.call, KEYS[1]
+local expiries = prefix .. 'expiries'
+local mayEvict = KEYS[2] == expiries
+local function whole(ms) return string.format('%d', math.ceil(ms)) end
+local function keepFor(key, ms)
+  if not mayEvict then return call('PEXPIRE', key, whole(ms)) end
+  call('PERSIST', key)
+  call('ZADD', expiries, whole(now + ms), key)
+end
+local function setFor(key, value, ms)
+  if not mayEvict then return call('SET', key, value, 'PX', whole(ms)) end
+  call('SET', key, value)
+  call('ZADD', expiries, whole(now + ms), key)
+end
+local function keepLeases(key)
+  local ms = call('ZRANGE', key, '-1', '-1', 'WITHSCORES')[2] - now + 1
+  keepFor(key, ms)
+  return ms
+end
+local function expire(key)
+  if call('PTTL', key) == -1 then call('DEL', key) end
+  call('ZREM', expiries, key)
+end
+`
+
+/**
  * The steps of `MemoryCalls` in Lua. KEYS[1] is the prefix of these keys:
  *   calls, messages        hashes by id: the call as JSON, and its message
  *   queues, ticks          the queues that have had calls, and a counter
@@ -23,8 +54,7 @@ redis.call('DEL', KEYS[1] .. ':nothing')
  * and, after `queue:NAME `, of the sorted sets `ids`, `line:LINE`, `ready`, `gate:KEY`, `due`, `reviews` and `claimed`.
  * Redis may have evicted any of them, so a missing call is skipped wherever it is named.
  */
-export const callsPrelude = String.raw`${clockPrelude}
-local call, prefix = redis.call, KEYS[1]
+export const callsPrelude = String.raw`${expiryPrelude}
 local callsKey, messagesKey, leadersKey = prefix .. 'calls', prefix .. 'messages', prefix .. 'leaders'
 local nowText = text(now)
 local function keyOf(queue, name) return prefix .. 'queue:' .. queue .. ' ' .. name end

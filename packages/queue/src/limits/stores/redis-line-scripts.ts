@@ -1,13 +1,15 @@
 import { lineTiming } from '@celeriac/core'
-import { endKeptMs } from './line-text.ts'
+import { endKeptMs, holdHolder } from './line-text.ts'
 import { callsPrelude } from './redis-line-prelude.ts'
+import { fullProbe, roomSteps } from './redis-room.ts'
 
 /**
- * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, and the entries' messages. Ranks
- * are text, because cjson writes only 14 digits. A rate's key holds its next turn, and `KEY:turn` its interval and holder.
+ * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, `probe` or '', and the
+ * entries' messages. Ranks are text, because cjson writes only 14 digits. A rate's key holds its next turn, and
+ * `KEY:turn` its interval and holder.
  * Returns the answer as JSON without the messages, and then the message of each claim.
  */
-const exchangeCalls = String.raw`${callsPrelude}
+const exchangeCalls = String.raw`${fullProbe}${callsPrelude}${roomSteps}
 local request, rulesText = cjson.decode(ARGV[1]), ARGV[2]
 local queue, rules, leaseMs = request.queue, cjson.decode(rulesText), request.leaseMs
 local ready, due = keyOf(queue, 'ready'), keyOf(queue, 'due')
@@ -15,7 +17,20 @@ local reviews, claimed = keyOf(queue, 'reviews'), keyOf(queue, 'claimed')
 local claims, reply, bytes, fresh, unlisted = {}, { '' }, 0, {}, {}
 local function isRate(key) return key:sub(1, 5) == 'rate:' end
 
-local leaseEndText, liveText, leaseKeepText = text(now + leaseMs), '(' .. nowText, tostring(math.ceil(leaseMs) + 1)
+local leaseEndText, liveText = text(now + leaseMs), '(' .. nowText
+
+local knownParts = {}
+local function parseLine(line)
+  local parts = knownParts[line]
+  if parts then return parts end
+  parts = {}
+  for rule, key in line:gmatch('([^ =]+)=([^ ]+)') do
+    local limit = rules[rule] or tonumber(rule:match('^#(.*)') or '')
+    parts[#parts + 1] = { key = key, name = prefix .. key, limit = limit, isRate = isRate(key) }
+  end
+  knownParts[line] = parts
+  return parts
+end
 
 -- Most keys have no waiting line, and one command can tell. A key stays contested for the rest of the exchange.
 local contested, mayBeDue = {}, true
@@ -52,6 +67,12 @@ local function endClaim(c, outcome, to)
   if outcome == 'ended' or outcome == 'answered' then return remove(c, outcome == 'answered') end
   lift(c)
   if outcome == 'interrupted' then c.returns = c.returns + 1 end
+  if to and not c.isReview and c.line:find('#') and to.line ~= '' and to.line ~= c.line then
+    for _, member in ipairs(call('ZRANGE', keyOf(c.queue, 'line:' .. c.line), 0, ${lineTiming.revalued - 1})) do
+      local next = findMember(member)
+      if next and not next.holder then review(next) end
+    end
+  end
   if to then moveTo(c, to) end
   place(c)
 end
@@ -62,7 +83,7 @@ for _, each in ipairs(request.releases) do
   else
     local at, interval, holder = tonumber(call('GET', prefix .. key)), readTurn(key)
     if at and holder == each.holder then
-      call('SET', prefix .. key, text(at - interval), 'PX', 1000)
+      setFor(prefix .. key, text(at - interval), 1000)
       call('DEL', prefix .. key .. ':turn')
     end
   end
@@ -130,13 +151,16 @@ end
 
 local holderCounts = {}
 local function findStop(line)
-  for rule, key in line:gmatch('(%S+)=(%S+)') do
-    local limit, untilAt = rules[rule], 0
+  for _, part in ipairs(parseLine(line)) do
+    local key, limit, untilAt = part.key, part.limit, 0
     if limit then
-      if isRate(key) then untilAt = findNextTurn(key, limit) - ${lineTiming.nearTurnMs}
+      if part.isRate then untilAt = findNextTurn(key, limit) - ${lineTiming.nearTurnMs}
       else
-        holderCounts[key] = holderCounts[key] or call('ZCOUNT', prefix .. key, liveText, '+inf')
-        if holderCounts[key] >= limit then untilAt = now + math.min(leaseMs / 4, ${lineTiming.recheckMs}) end
+        local count = holderCounts[key] or call('ZCOUNT', part.name, liveText, '+inf')
+        holderCounts[key] = count
+        if count >= limit then untilAt = now + math.min(leaseMs / 4, ${lineTiming.recheckMs}) end
+        local heldUntil = count > 0 and tonumber(call('ZSCORE', part.name, '${holdHolder}'))
+        if heldUntil and heldUntil > now then untilAt = heldUntil end
       end
       if untilAt <= now then untilAt = findYield(key) end
       if untilAt > now then return key, untilAt end
@@ -145,21 +169,23 @@ local function findStop(line)
 end
 
 local function start(c, line)
-  local holder, startAt = nextHolder(), now
-  for rule, key in line:gmatch('(%S+)=(%S+)') do
-    local limit, name = rules[rule], prefix .. key
+  local holder, startAt, parts = nextHolder(), now, parseLine(line)
+  for _, part in ipairs(parts) do
+    if part.limit and part.isRate then startAt = math.max(startAt, findNextTurn(part.key, part.limit)) end
+  end
+  for _, part in ipairs(parts) do
+    local key, limit, name = part.key, part.limit, part.name
     if isContested(key) then call('ZREM', prefix .. 'waiters:' .. key, queue) end
-    if limit and isRate(key) then
-      startAt = findNextTurn(key, limit)
-      local keep = string.format('%.0f', startAt - now + limit + 1001)
-      call('SET', name, text(startAt + limit), 'PX', keep)
-      call('SET', name .. ':turn', string.format('%.17g ', limit) .. holder, 'PX', keep)
+    if limit and part.isRate then
+      local keepMs = startAt - now + limit + 1000
+      setFor(name, text(startAt + limit), keepMs)
+      setFor(name .. ':turn', string.format('%.17g ', limit) .. holder, keepMs)
     elseif limit then
       local isShared = holderCounts[key] > 0
       holderCounts[key] = holderCounts[key] + 1
       call('ZREMRANGEBYSCORE', name, '-inf', nowText)
       call('ZADD', name, leaseEndText, holder)
-      if not isShared or call('PTTL', name) <= leaseMs then call('PEXPIRE', name, leaseKeepText) end
+      if isShared then keepLeases(name) else keepFor(name, leaseMs + 1) end
     end
   end
   c.isPinned = true
@@ -202,13 +228,28 @@ local function canSkipLines()
   return call('EXISTS', unpack(lines)) == 0
 end
 
+-- A full store still takes a call that is about to start, so that a backlog of one key does not stop the others.
+local spareSlots = request.slots
+local function canStore(entry, message)
+  if not entry.hasCopy or entry.isOrdered or find(entry.id) or takeRoom(queue, message) then return true end
+  if entry.line == '' or spareSlots <= #claims or findStop(entry.line) then return false end
+  if call('EXISTS', keyOf(queue, 'line:' .. entry.line)) + call('HEXISTS', leadersKey, entry.group) > 0 then return false end
+  for _, part in ipairs(parseLine(entry.line)) do
+    if isContested(part.key) then return false end
+  end
+  spareSlots = spareSlots - 1
+  return true
+end
+
+local refused = {}
 local isSkipping = canSkipLines()
 if #request.entries > 0 then call('SADD', prefix .. 'queues', queue) end
 for at, entry in ipairs(request.entries) do
   if isSkipping and not findStop(entry.line) then
     fresh[entry.id], entry.returns = true, 0
     start(entry, entry.line)
-  else add(entry, ARGV[at + 2]) end
+  elseif canStore(entry, ARGV[at + 3]) then add(entry, ARGV[at + 3])
+  else refused[#refused + 1] = at - 1 end
 end
 
 local steps = ${lineTiming.steps}
@@ -264,7 +305,7 @@ local function untilFirst(...)
   return earliest == math.huge and cjson.null or math.max(0, earliest - now)
 end
 reply[1] = cjson.encode({
-  now = nowText, claims = #claims > 0 and claims or nil, waiting = countWaiting(queue),
+  now = nowText, claims = #claims > 0 and claims or nil, refused = refused[1] and refused, waiting = countWaiting(queue),
   readyInMs = call('EXISTS', ready) == 1 and 0 or untilFirst(due), reviewInMs = untilFirst(reviews, claimed),
 })
 return reply`
@@ -332,6 +373,6 @@ return states`
 export const lineScripts = Object.fromEntries(
   Object.entries({ exchangeCalls, wakeCalls, purgeCalls, countCalls, checkCopies }).map(([name, lua]) => [
     name,
-    { lua, numberOfKeys: 1 },
+    { lua, numberOfKeys: name === 'exchangeCalls' ? 2 : 1 },
   ]),
 )
