@@ -13,6 +13,7 @@ import {
   type TaskValue,
 } from '@celeriac/celery'
 import { retriedMark, StepError } from '../../durable/step-protocol.ts'
+import { planHold, type KeyHold } from '../../limits/key-hold.ts'
 import type { RegisteredTask, TaskOptions } from './registered-task.ts'
 import type { JobSignal } from '../pool/job-signal.ts'
 import { runAsCurrentTask, type RunningHandler } from './current-task.ts'
@@ -20,10 +21,11 @@ import { Replaced, RetryRequested, type RetryOptions, type TaskContext } from '.
 
 export type HandlerOutcome =
   | { readonly kind: 'returned'; readonly value: TaskValue }
-  | { readonly kind: 'failed'; readonly failure: TaskFailure }
+  | { readonly kind: 'failed'; readonly failure: TaskFailure; readonly hold?: KeyHold }
   | {
       readonly kind: 'retry'
       readonly failure: TaskFailure | null
+      readonly hold?: KeyHold
       readonly args?: readonly TaskValue[]
       readonly kwargs?: TaskObject
       /** They hold `countdown` or `eta`. */
@@ -131,20 +133,27 @@ function retryOptionsOf({ when, cause }: Retry): RetryOptions {
 }
 
 function retried(asked: RetryOptions, task: RegisteredTask, retries: number): HandlerOutcome {
-  const { countdown, eta, cause, args, kwargs, options = {} } = asked
+  const { countdown, eta, cause, args, kwargs, options = {}, hold: held = false } = asked
   const { maxRetries: ownMaximum = defaultMaxRetries, defaultRetryDelay = defaultRetryDelayS } = task.options
   const maxRetries = asked.maxRetries === undefined ? ownMaximum : asked.maxRetries
+  const when = eta === undefined ? { countdown: countdown ?? defaultRetryDelay } : { eta }
+  const hold = held !== false && planHold(task, held, when)
+  if (hold instanceof Error) return { kind: 'failed', failure: failureOf(hold) }
   if (maxRetries !== null && retries >= maxRetries) {
     const text = `Can't retry ${task.name}: it has used all ${maxRetries} retries`
-    return { kind: 'failed', failure: failureOf(cause ?? new MaxRetriesExceededError([text])) }
+    return {
+      kind: 'failed',
+      failure: failureOf(cause ?? new MaxRetriesExceededError([text])),
+      ...(hold && { hold }),
+    }
   }
-  const when = eta === undefined ? { countdown: countdown ?? defaultRetryDelay } : { eta }
   return {
     kind: 'retry',
     failure: cause === undefined ? null : failureOf(cause),
     ...(args === undefined ? {} : { args }),
     ...(kwargs === undefined ? {} : { kwargs }),
     options: { ...options, ...when },
+    ...(hold && { hold }),
   }
 }
 

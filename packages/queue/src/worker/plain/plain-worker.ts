@@ -154,6 +154,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
     await this.durable?.start()
+    await this.limiter?.checkStore()
     await this.revocations.start()
     this.options.app.outbox?.start()
     await this.options.app.hooks?.start({ name: this.options.worker })

@@ -25,6 +25,8 @@ export interface TaskRequest extends TaskCall {
 export interface RetryOptions {
   readonly countdown?: number
   readonly eta?: Date
+  /** Also starts no other call of this call's `concurrency` and `rate` keys until then. A `name` holds only that limit. */
+  readonly hold?: boolean | string
   /** Why; stored with the RETRY state, and thrown when there are no retries left. */
   readonly cause?: unknown
   /** null: no limit. @default the task's */

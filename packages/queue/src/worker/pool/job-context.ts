@@ -36,6 +36,7 @@ const loggerProperty: PropertyDescriptor = {
 const retrySchema = z.strictObject({
   countdown: z.number().optional(),
   eta: z.date().optional(),
+  hold: z.union([z.boolean(), z.string()]).optional(),
   cause: z.unknown().optional(),
   maxRetries: z.int().nonnegative().nullish(),
   args: z.array(z.unknown()).optional(),
