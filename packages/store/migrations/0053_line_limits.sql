@@ -20,6 +20,65 @@ BEGIN
 END
 $$;
 
+CREATE OR REPLACE FUNCTION exchange_task_calls(p jsonb, p_timing jsonb) RETURNS jsonb
+LANGUAGE plpgsql
+SET enable_seqscan = off
+SET enable_bitmapscan = off
+SET enable_sort = off
+SET jit = off
+AS $$
+DECLARE
+	v_queue text := p ->> 'queue';
+	v_rules text := (p -> 'rules')::text;
+	v_now float8 := date_part('epoch', clock_timestamp()) * 1000;
+	v_claims jsonb[] := '{}';
+	v_fresh text[];
+	v_ready_ms float8;
+	v_review_ms float8;
+BEGIN
+	-- A poll that finds nothing to do takes no lock and writes nothing.
+	IF (p -> 'slots')::int + jsonb_array_length(p -> 'releases') + jsonb_array_length(p -> 'ends') + jsonb_array_length(p -> 'entries') > 0
+		OR next_task_review(v_queue) <= v_now
+		OR EXISTS (SELECT FROM task_line_queues WHERE queue = v_queue AND calls > 0 AND rules <> v_rules)
+	THEN
+		PERFORM pg_advisory_xact_lock(32758245649836398);
+		v_now := date_part('epoch', clock_timestamp()) * 1000;
+		-- With a slot for each entry, one priority and no shared line, claim_task_calls would start them in this order.
+		IF jsonb_array_length(p -> 'entries') BETWEEN 1 AND (p -> 'slots')::int
+			AND NOT EXISTS (SELECT FROM task_line_queues WHERE queue = v_queue AND calls > 0)
+			AND (
+				SELECT count(DISTINCT e ->> 'priority') = 1 AND least(count(DISTINCT e ->> 'line'), count(DISTINCT e ->> 'id')) = count(*)
+				FROM jsonb_array_elements(p -> 'entries') e)
+		THEN
+			PERFORM change_task_calls(p || '{"entries": []}', v_now, 0);
+			v_claims := start_task_entries(p, v_now, p_timing);
+			p := p || jsonb_build_object(
+				'releases', '[]'::jsonb, 'ends', '[]'::jsonb, 'slots', (p -> 'slots')::int - cardinality(v_claims), 'entries',
+				ARRAY(SELECT jsonb_array_elements(p -> 'entries') OFFSET cardinality(v_claims)));
+		END IF;
+		IF cardinality(v_claims) = 0 OR p -> 'entries' <> '[]' THEN
+			v_fresh := change_task_calls(p, v_now, (p_timing -> 'steps')::int);
+		END IF;
+		UPDATE task_line_queues SET rules = v_rules, rules_changed_ms = v_now
+		WHERE queue = v_queue AND rules <> v_rules AND rules_changed_ms <= v_now - (p_timing -> 'rulesMs')::float8;
+		IF FOUND THEN
+			UPDATE task_line_gates SET due_ms = v_now WHERE queue = v_queue AND due_ms > v_now;
+		ELSE
+			UPDATE task_line_queues SET rules = '' WHERE queue = v_queue AND rules NOT IN (v_rules, '');
+		END IF;
+		v_claims := v_claims || claim_task_calls(p, v_fresh, v_now, p_timing);
+	END IF;
+	v_review_ms := next_task_review(v_queue);
+	v_ready_ms := CASE
+		WHEN EXISTS (SELECT FROM task_lines WHERE queue = v_queue AND gate = '') THEN v_now
+		ELSE (SELECT min(due_ms) FROM task_line_gates WHERE queue = v_queue) END;
+	RETURN jsonb_build_object(
+		'now', v_now, 'claims', v_claims, 'waiting', count_task_calls(v_queue),
+		'readyInMs', CASE WHEN v_ready_ms < v_now THEN 0 ELSE v_ready_ms - v_now END,
+		'reviewInMs', CASE WHEN v_review_ms < v_now THEN 0 ELSE v_review_ms - v_now END);
+END
+$$;
+
 CREATE OR REPLACE FUNCTION change_task_calls(p jsonb, p_now float8, p_steps int) RETURNS text[]
 LANGUAGE plpgsql
 AS $$
@@ -119,7 +178,6 @@ DECLARE
 	v_stop text;
 	v_until float8;
 	v_start float8;
-	v_limit float8;
 	l record;
 	k record;
 BEGIN
@@ -157,23 +215,7 @@ BEGIN
 		END IF;
 		IF v_stop IS NULL AND cardinality(v_heads) > 0 THEN
 			v_holder := (p ->> 'token') || '.' || cardinality(v_claims);
-			SELECT coalesce(max(next_task_turn(limit_key, read_task_rule(v_rules, rule), p_now)), p_now) INTO v_start
-			FROM task_line_keys(l.line) WHERE starts_with(limit_key, 'rate:') AND read_task_rule(v_rules, rule) IS NOT NULL;
-			FOR k IN SELECT * FROM task_line_keys(l.line) LOOP
-				UPDATE task_line_gates SET since_ms = NULL WHERE key = k.limit_key AND queue = v_queue;
-				v_limit := read_task_rule(v_rules, k.rule);
-				CONTINUE WHEN v_limit IS NULL;
-				IF starts_with(k.limit_key, 'rate:') THEN
-					INSERT INTO task_limits (key, next_turn_ms, turn_interval_ms, turn_holder, expires_at)
-					VALUES (k.limit_key, v_start + v_limit, v_limit, v_holder, to_timestamp(ceil((v_start + v_limit) / 60000) * 60))
-					ON CONFLICT (key) DO UPDATE SET
-						next_turn_ms = excluded.next_turn_ms, turn_interval_ms = v_limit, turn_holder = v_holder,
-						expires_at = excluded.expires_at;
-				-- A key without a row could not be locked, so another holder may have come first.
-				ELSIF NOT (SELECT is_granted FROM acquire_task_lease(k.limit_key, v_holder, v_limit::int, v_lease_ms)) THEN
-					RAISE EXCEPTION 'a lease was taken meanwhile' USING ERRCODE = 'serialization_failure';
-				END IF;
-			END LOOP;
+			v_start := take_task_limits(p, l.line, v_holder, p_now);
 			v_claim := claim_task_call(v_heads[1], v_holder, 'runs', p_now + v_lease_ms, v_start - p_now);
 			IF v_heads[1] = ANY (p_fresh) THEN
 				DELETE FROM task_line_calls WHERE id = v_heads[1];
@@ -193,6 +235,58 @@ BEGIN
 		v_claim := claim_task_call(k.id, (p ->> 'token') || '.' || cardinality(v_claims), 'reviewed', p_now + v_lease_ms, 0);
 		v_claims := v_claims || v_claim;
 		v_bytes_left := v_bytes_left - octet_length(v_claim ->> 'message');
+	END LOOP;
+	RETURN v_claims;
+END
+$$;
+
+CREATE FUNCTION take_task_limits(p jsonb, p_line text, p_holder text, p_now float8) RETURNS float8
+LANGUAGE plpgsql
+AS $$
+DECLARE
+	v_rules jsonb := p -> 'rules';
+	v_start float8;
+	v_limit float8;
+	k record;
+BEGIN
+	SELECT coalesce(max(next_task_turn(limit_key, read_task_rule(v_rules, rule), p_now)), p_now) INTO v_start
+	FROM task_line_keys(p_line) WHERE starts_with(limit_key, 'rate:') AND read_task_rule(v_rules, rule) IS NOT NULL;
+	FOR k IN SELECT * FROM task_line_keys(p_line) LOOP
+		UPDATE task_line_gates SET since_ms = NULL WHERE key = k.limit_key AND queue = p ->> 'queue' AND since_ms IS NOT NULL;
+		v_limit := read_task_rule(v_rules, k.rule);
+		CONTINUE WHEN v_limit IS NULL;
+		IF starts_with(k.limit_key, 'rate:') THEN
+			INSERT INTO task_limits (key, next_turn_ms, turn_interval_ms, turn_holder, expires_at)
+			VALUES (k.limit_key, v_start + v_limit, v_limit, p_holder, to_timestamp(ceil((v_start + v_limit) / 60000) * 60))
+			ON CONFLICT (key) DO UPDATE SET
+				next_turn_ms = excluded.next_turn_ms, turn_interval_ms = v_limit, turn_holder = p_holder,
+				expires_at = excluded.expires_at;
+		-- A key without a row could not be locked, so another holder may have come first.
+		ELSIF NOT (SELECT is_granted FROM acquire_task_lease(k.limit_key, p_holder, v_limit::int, (p -> 'leaseMs')::float8)) THEN
+			RAISE EXCEPTION 'a lease was taken meanwhile' USING ERRCODE = 'serialization_failure';
+		END IF;
+	END LOOP;
+	RETURN v_start;
+END
+$$;
+
+CREATE FUNCTION start_task_entries(p jsonb, p_now float8, p_timing jsonb) RETURNS jsonb[]
+LANGUAGE plpgsql
+AS $$
+DECLARE
+	v_claims jsonb[] := '{}';
+	v_holder text;
+	e jsonb;
+BEGIN
+	FOR e IN SELECT jsonb_array_elements(p -> 'entries') LOOP
+		EXIT WHEN e ->> 'line' = '' OR e ->> 'group' <> '' OR EXISTS (SELECT FROM task_line_calls WHERE id = e ->> 'id');
+		EXIT WHEN EXISTS (
+			SELECT FROM task_line_keys(e ->> 'line')
+			WHERE coalesce(find_task_stop(p ->> 'queue', limit_key, read_task_rule(p -> 'rules', rule), p_now, p_timing), 0) > p_now);
+		v_holder := (p ->> 'token') || '.e' || cardinality(v_claims);
+		v_claims := v_claims || jsonb_build_object(
+			'id', e -> 'id', 'holder', v_holder, 'line', e -> 'line', 'group', '', 'note', e -> 'note', 'generation', e -> 'generation',
+			'returns', 0, 'message', NULL, 'startInMs', take_task_limits(p, e ->> 'line', v_holder, p_now) - p_now);
 	END LOOP;
 	RETURN v_claims;
 END

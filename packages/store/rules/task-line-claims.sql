@@ -16,7 +16,6 @@ DECLARE
 	v_stop text;
 	v_until float8;
 	v_start float8;
-	v_limit float8;
 	l record;
 	k record;
 BEGIN
@@ -54,23 +53,7 @@ BEGIN
 		END IF;
 		IF v_stop IS NULL AND cardinality(v_heads) > 0 THEN
 			v_holder := (p ->> 'token') || '.' || cardinality(v_claims);
-			SELECT coalesce(max(next_task_turn(limit_key, read_task_rule(v_rules, rule), p_now)), p_now) INTO v_start
-			FROM task_line_keys(l.line) WHERE starts_with(limit_key, 'rate:') AND read_task_rule(v_rules, rule) IS NOT NULL;
-			FOR k IN SELECT * FROM task_line_keys(l.line) LOOP
-				UPDATE task_line_gates SET since_ms = NULL WHERE key = k.limit_key AND queue = v_queue;
-				v_limit := read_task_rule(v_rules, k.rule);
-				CONTINUE WHEN v_limit IS NULL;
-				IF starts_with(k.limit_key, 'rate:') THEN
-					INSERT INTO task_limits (key, next_turn_ms, turn_interval_ms, turn_holder, expires_at)
-					VALUES (k.limit_key, v_start + v_limit, v_limit, v_holder, to_timestamp(ceil((v_start + v_limit) / 60000) * 60))
-					ON CONFLICT (key) DO UPDATE SET
-						next_turn_ms = excluded.next_turn_ms, turn_interval_ms = v_limit, turn_holder = v_holder,
-						expires_at = excluded.expires_at;
-				-- A key without a row could not be locked, so another holder may have come first.
-				ELSIF NOT (SELECT is_granted FROM acquire_task_lease(k.limit_key, v_holder, v_limit::int, v_lease_ms)) THEN
-					RAISE EXCEPTION 'a lease was taken meanwhile' USING ERRCODE = 'serialization_failure';
-				END IF;
-			END LOOP;
+			v_start := take_task_limits(p, l.line, v_holder, p_now);
 			v_claim := claim_task_call(v_heads[1], v_holder, 'runs', p_now + v_lease_ms, v_start - p_now);
 			IF v_heads[1] = ANY (p_fresh) THEN
 				DELETE FROM task_line_calls WHERE id = v_heads[1];
@@ -90,6 +73,61 @@ BEGIN
 		v_claim := claim_task_call(k.id, (p ->> 'token') || '.' || cardinality(v_claims), 'reviewed', p_now + v_lease_ms, 0);
 		v_claims := v_claims || v_claim;
 		v_bytes_left := v_bytes_left - octet_length(v_claim ->> 'message');
+	END LOOP;
+	RETURN v_claims;
+END
+$$;
+
+-- Takes the leases and turns of a line that nothing stops, and returns when its call may start.
+CREATE FUNCTION take_task_limits(p jsonb, p_line text, p_holder text, p_now float8) RETURNS float8
+LANGUAGE plpgsql
+AS $$
+DECLARE
+	v_rules jsonb := p -> 'rules';
+	v_start float8;
+	v_limit float8;
+	k record;
+BEGIN
+	SELECT coalesce(max(next_task_turn(limit_key, read_task_rule(v_rules, rule), p_now)), p_now) INTO v_start
+	FROM task_line_keys(p_line) WHERE starts_with(limit_key, 'rate:') AND read_task_rule(v_rules, rule) IS NOT NULL;
+	FOR k IN SELECT * FROM task_line_keys(p_line) LOOP
+		UPDATE task_line_gates SET since_ms = NULL WHERE key = k.limit_key AND queue = p ->> 'queue' AND since_ms IS NOT NULL;
+		v_limit := read_task_rule(v_rules, k.rule);
+		CONTINUE WHEN v_limit IS NULL;
+		IF starts_with(k.limit_key, 'rate:') THEN
+			INSERT INTO task_limits (key, next_turn_ms, turn_interval_ms, turn_holder, expires_at)
+			VALUES (k.limit_key, v_start + v_limit, v_limit, p_holder, to_timestamp(ceil((v_start + v_limit) / 60000) * 60))
+			ON CONFLICT (key) DO UPDATE SET
+				next_turn_ms = excluded.next_turn_ms, turn_interval_ms = v_limit, turn_holder = p_holder,
+				expires_at = excluded.expires_at;
+		-- A key without a row could not be locked, so another holder may have come first.
+		ELSIF NOT (SELECT is_granted FROM acquire_task_lease(k.limit_key, p_holder, v_limit::int, (p -> 'leaseMs')::float8)) THEN
+			RAISE EXCEPTION 'a lease was taken meanwhile' USING ERRCODE = 'serialization_failure';
+		END IF;
+	END LOOP;
+	RETURN v_start;
+END
+$$;
+
+-- Starts the entries of a queue without stored calls, up to the first that must wait. They get no rows, because every
+-- exchange reads past deleted rows for as long as an old snapshot is open.
+CREATE FUNCTION start_task_entries(p jsonb, p_now float8, p_timing jsonb) RETURNS jsonb[]
+LANGUAGE plpgsql
+AS $$
+DECLARE
+	v_claims jsonb[] := '{}';
+	v_holder text;
+	e jsonb;
+BEGIN
+	FOR e IN SELECT jsonb_array_elements(p -> 'entries') LOOP
+		EXIT WHEN e ->> 'line' = '' OR e ->> 'group' <> '' OR EXISTS (SELECT FROM task_line_calls WHERE id = e ->> 'id');
+		EXIT WHEN EXISTS (
+			SELECT FROM task_line_keys(e ->> 'line')
+			WHERE coalesce(find_task_stop(p ->> 'queue', limit_key, read_task_rule(p -> 'rules', rule), p_now, p_timing), 0) > p_now);
+		v_holder := (p ->> 'token') || '.e' || cardinality(v_claims);
+		v_claims := v_claims || jsonb_build_object(
+			'id', e -> 'id', 'holder', v_holder, 'line', e -> 'line', 'group', '', 'note', e -> 'note', 'generation', e -> 'generation',
+			'returns', 0, 'message', NULL, 'startInMs', take_task_limits(p, e ->> 'line', v_holder, p_now) - p_now);
 	END LOOP;
 	RETURN v_claims;
 END

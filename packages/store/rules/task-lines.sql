@@ -27,7 +27,22 @@ BEGIN
 	THEN
 		PERFORM pg_advisory_xact_lock(32758245649836398);
 		v_now := date_part('epoch', clock_timestamp()) * 1000;
-		v_fresh := change_task_calls(p, v_now, (p_timing -> 'steps')::int);
+		-- With a slot for each entry, one priority and no shared line, claim_task_calls would start them in this order.
+		IF jsonb_array_length(p -> 'entries') BETWEEN 1 AND (p -> 'slots')::int
+			AND NOT EXISTS (SELECT FROM task_line_queues WHERE queue = v_queue AND calls > 0)
+			AND (
+				SELECT count(DISTINCT e ->> 'priority') = 1 AND least(count(DISTINCT e ->> 'line'), count(DISTINCT e ->> 'id')) = count(*)
+				FROM jsonb_array_elements(p -> 'entries') e)
+		THEN
+			PERFORM change_task_calls(p || '{"entries": []}', v_now, 0);
+			v_claims := start_task_entries(p, v_now, p_timing);
+			p := p || jsonb_build_object(
+				'releases', '[]'::jsonb, 'ends', '[]'::jsonb, 'slots', (p -> 'slots')::int - cardinality(v_claims), 'entries',
+				ARRAY(SELECT jsonb_array_elements(p -> 'entries') OFFSET cardinality(v_claims)));
+		END IF;
+		IF cardinality(v_claims) = 0 OR p -> 'entries' <> '[]' THEN
+			v_fresh := change_task_calls(p, v_now, (p_timing -> 'steps')::int);
+		END IF;
 		UPDATE task_line_queues SET rules = v_rules, rules_changed_ms = v_now
 		WHERE queue = v_queue AND rules <> v_rules AND rules_changed_ms <= v_now - (p_timing -> 'rulesMs')::float8;
 		IF FOUND THEN
@@ -35,7 +50,7 @@ BEGIN
 		ELSE
 			UPDATE task_line_queues SET rules = '' WHERE queue = v_queue AND rules NOT IN (v_rules, '');
 		END IF;
-		v_claims := claim_task_calls(p, v_fresh, v_now, p_timing);
+		v_claims := v_claims || claim_task_calls(p, v_fresh, v_now, p_timing);
 	END IF;
 	v_review_ms := next_task_review(v_queue);
 	v_ready_ms := CASE

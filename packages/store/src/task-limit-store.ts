@@ -6,8 +6,9 @@ import {
   type TaskLineStore,
 } from '@celeriac/core'
 import { bindOperations } from './bind-operations.ts'
-import type { Statement } from './database.ts'
+import type { Database, Statement } from './database.ts'
 import { openUsable } from './migration/migrate.ts'
+import { watchSnapshots } from './old-snapshot.ts'
 import { PgDatabase, type PgDatabaseOptions } from './pg-database.ts'
 
 // These functions are in rules/task-limits.sql.
@@ -103,7 +104,7 @@ export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStor
         : database.call(replaceRecord, [key, value, keepMs, expected]))
       return written.length > 0
     },
-    removeExpired: async (database, limit) => (await database.call(removeExpired, [limit])).length,
+    removeExpired: createCleanUp(options),
     exchangeCalls: async (database, exchange) =>
       onlyRow(await database.call<{ readonly answer: LineAnswer }>(exchangeCalls, [JSON.stringify(exchange)]))
         .answer,
@@ -122,6 +123,18 @@ export const createPgTaskLimitStore = (options: PgDatabaseOptions): TaskLineStor
       return total
     },
   })
+
+/** Workers clean up every minute, which is also often enough to look for old snapshots. */
+function createCleanUp({
+  logger,
+}: PgDatabaseOptions): (database: Database, limit: number) => Promise<number> {
+  const checkSnapshots = watchSnapshots(logger)
+  return async (database, limit) => {
+    const { length } = await database.call(removeExpired, [limit])
+    if (length < limit) await checkSnapshots(database)
+    return length
+  }
+}
 
 function onlyRow<Row>([row]: readonly Row[]): Row {
   if (row === undefined) throw new TypeError('the statement returned no row')
