@@ -21,6 +21,8 @@ export interface Renewal {
   readonly askedAt: Instant
 }
 
+const dropDelayMs = 20
+
 const nameOf = ({ key, holder }: LeaseRequest): LeaseName => `${holder} ${key}`
 
 /**
@@ -34,6 +36,7 @@ export class LeaseThread {
   readonly #unsent: ToLeaseThread[] = []
   #port: MessagePort | null = null
   #thread: Worker | null = null
+  #isFlushDue = false
   #isStopped = false
 
   constructor(settings: Omit<LeaseThreadData, 'port'>, logger: Logger) {
@@ -53,11 +56,13 @@ export class LeaseThread {
     const name = nameOf(request)
     if (!this.#listeners.has(name)) return
     this.#listeners.delete(name)
-    this.#send(name)
+    // Waking the thread is dear, so a drop waits a moment for the next lease.
+    if (this.#port !== null && this.#unsent.push(name) === 1) setTimeout(this.flush, dropDelayMs).unref()
   }
 
   /** Sends what has been reported. It must be called before a handler starts, because that may block. */
   readonly flush = (): void => {
+    this.#isFlushDue = false
     if (this.#unsent.length > 0) this.#port?.postMessage(this.#unsent.splice(0).join('\n'))
   }
 
@@ -78,7 +83,10 @@ export class LeaseThread {
   }
 
   #send(message: ToLeaseThread): void {
-    if (this.#port !== null && this.#unsent.push(message) === 1) setImmediate(this.flush)
+    if (this.#port === null) return
+    this.#unsent.push(message)
+    if (!this.#isFlushDue) setImmediate(this.flush)
+    this.#isFlushDue = true
   }
 
   #start(): void {

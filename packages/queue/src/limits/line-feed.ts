@@ -8,10 +8,10 @@ import {
   type Clock,
   type Instant,
 } from '@celeriac/core'
-import type { LineAnswer, LineEntry, LineExchange } from '@celeriac/core'
+import type { LineAnswer, LineExchange } from '@celeriac/core'
+import { FiledEntry } from './filed-entry.ts'
 import type { LimitedCall } from './limited-call.ts'
 import type { StoreLink } from './store-link.ts'
-import { encodeMessage } from './stored-call.ts'
 import { parseLine } from './stores/line-text.ts'
 
 /** A call from the broker on its way into the store. */
@@ -166,7 +166,7 @@ export class LineFeed {
       leaseMs: host.leaseMs,
       releases: this.#releases.splice(0),
       ends: this.#ends.splice(0),
-      entries: isUp ? filings.map((filing) => this.#entryOf(filing)) : [],
+      entries: isUp ? filings.map(({ call, place }) => new FiledEntry(call, place, host.hasCopies())) : [],
       slots: isTaking ? slots : 0,
       reviews: isTaking ? most.reviews - this.#reviews : 0,
     }
@@ -203,22 +203,6 @@ export class LineFeed {
     this.#filings = waiting.splice(count)
     for (const filing of waiting) this.#host.onSent(filing)
     return waiting
-  }
-
-  #entryOf({ call, place: { line, delayMs, group, rank, note } }: Filing): LineEntry {
-    return {
-      line,
-      delayMs,
-      group,
-      rank,
-      note,
-      id: call.entryId,
-      generation: call.note.entry?.generation ?? 0,
-      priority: call.priority,
-      message: encodeMessage(call.task.deliveries[0]),
-      hasCopy: this.#host.hasCopies(),
-      isOrdered: call.limits.orderKey !== null,
-    }
   }
 
   /** The claims of an answer that comes too late go back at once. Those of a lost answer expire. */

@@ -13,8 +13,6 @@ import {
   type LimitRecord,
   type RecordSwap,
   type TaskLineStore,
-  type CallPlace,
-  type LineClaim,
   type CopyCheck,
   type CopyState,
   type LineAnswer,
@@ -23,6 +21,7 @@ import {
 } from '@celeriac/core'
 import type { Logger } from '@celeriac/runtime'
 import { isRateKey } from './stores/line-text.ts'
+import { RedisExchanges, type ExchangeReply } from './stores/redis-exchange.ts'
 import { keyScripts } from './stores/redis-key-scripts.ts'
 import { lineScripts } from './stores/redis-line-scripts.ts'
 
@@ -41,26 +40,18 @@ interface Commands {
   readonly removeExpired: Script<number>
   readonly readRecord: Script<readonly [value: string | null, version: string | null, now: string]>
   readonly swapRecord: Script<0 | 1>
-  readonly exchangeCalls: Script<readonly [answer: string, ...messages: (string | null)[]]>
+  readonly exchangeCalls: Script<ExchangeReply | null>
   readonly wakeCalls: Script<number>
   readonly purgeCalls: Script<readonly [count: number, lastId: string | null]>
   readonly countCalls: Script<number>
   readonly checkCopies: Script<readonly CopyState[]>
 }
 
-type ScriptAnswer = Omit<LineAnswer, 'now' | 'claims'> & {
-  readonly now: string
-  readonly claims?: readonly Omit<LineClaim, 'message'>[]
-}
-
-/** Writes the rank as text, and leaves out the message, which travels outside the JSON. */
-const forScript = (place: CallPlace): object =>
-  Object.assign({}, place, { rank: String(place.rank), message: undefined })
-
 /** Task limits in Redis. Leases, turns and records have a time to live, unless that would let Redis evict them. */
 export class RedisLimitStore implements TaskLineStore {
   readonly #server: RedisServer
   readonly #prefix: string
+  readonly #exchanges = new RedisExchanges()
   #client: RedisClient<Commands> | null = null
   /** The server's `maxmemory-policy`, if it tells. */
   #policy: string | undefined
@@ -138,26 +129,14 @@ export class RedisLimitStore implements TaskLineStore {
     )
   }
 
-  async exchangeCalls({ rules, ends, entries, ...rest }: LineExchange): Promise<LineAnswer> {
-    const request = JSON.stringify({
-      ...rest,
-      ends: ends.map((end) => (end.place === undefined ? end : { ...end, place: forScript(end.place) })),
-      entries: entries.map(forScript),
+  exchangeCalls(exchange: LineExchange): Promise<LineAnswer> {
+    const rules = JSON.stringify(exchange.rules)
+    return this.#exchanges.run(exchange, (request, messages) => {
+      const probe = this.#policy === undefined && messages.length > 0 ? 'probe' : ''
+      return this.#call((client) =>
+        client.exchangeCalls(...this.#listKeys(), request, rules, probe, ...messages),
+      )
     })
-    const [text, ...messages] = await this.#call((client) =>
-      client.exchangeCalls(
-        ...this.#listKeys(),
-        request,
-        JSON.stringify(rules),
-        this.#policy === undefined && entries.length > 0 ? 'probe' : '',
-        ...entries.map(({ message }) => message),
-      ),
-    )
-    const { now, claims = [], ...answer } = JSON.parse(text) as ScriptAnswer
-    const withMessages = claims.map((claim, index) =>
-      Object.assign(claim, { message: messages[index] ?? null }),
-    )
-    return { ...answer, now: Number(now), claims: withMessages }
   }
 
   wakeCalls(prefixes: readonly string[]): Promise<number> {

@@ -1,4 +1,5 @@
 import { encodeJson, type TaskCall, type TaskObject, type TaskValue } from '@celeriac/celery'
+import { RecentMap } from '@celeriac/runtime'
 import {
   describeType,
   digest,
@@ -91,20 +92,14 @@ export function resolveLimits(
 ): CallLimits {
   const { unique, debounce } = task.declared
   const parsed = task.read(args, kwargs) as never
-  const hashKey = (
-    kind: string,
-    { key, scope = ['task', task.name] }: Partial<Pick<DeclaredLimit, 'key' | 'scope'>>,
-    fallback: () => unknown = () => null,
-  ): string => {
-    const value = key === undefined ? fallback() : checkKey(key(parsed), kind, task.name)
-    const text = encodeJson([prefix, scope, value], { nonFinite: 'write' })
-    return `${kind}:${digest(text).slice(0, 32)}`
-  }
   // Parsed arguments may be class instances or hold random defaults, so the default key uses them as they were sent.
   const allArguments = (): unknown => sortKeys(task.check(args, kwargs))
 
-  const findMergeKey = (kind: MergeLimit['kind'], option: Parameters<typeof hashKey>[1]): string =>
-    heldKey?.startsWith(`${kind}:`) === true ? heldKey : hashKey(kind, option, allArguments)
+  const findMergeKey = (kind: MergeLimit['kind'], { key }: Partial<Pick<DeclaredLimit, 'key'>>): string => {
+    if (heldKey?.startsWith(`${kind}:`) === true) return heldKey
+    const value = key === undefined ? allArguments() : checkKey(key(parsed), kind, task.name)
+    return hashKey(kind, [prefix, ['task', task.name], value])
+  }
 
   let merge: MergeLimit | null = null
   if (unique)
@@ -126,7 +121,7 @@ export function resolveLimits(
   const parts: LinePart[] = leases.map(({ key }) => ({ rule: mergeRule, key }))
   let orderKey: string | null = null
   const keys = limits.map((limit) => {
-    const [key, value] = [hashKey(limit.kind, limit), resolveValue(limit, parsed, task.name)]
+    const [key, value] = [findKey(limit, parsed, prefix, task.name), resolveValue(limit, parsed, task.name)]
     if (limit.kind === 'concurrency') leases.push({ kind: limit.kind, key, max: value })
     parts.push({ rule: typeof limit.value === 'function' ? formatValueRule(value) : limit.rule, key })
     if (limit.isOrdered) orderKey = key
@@ -140,6 +135,26 @@ export function resolveLimits(
     orderKey,
     kind: merge?.kind ?? limits[0]?.kind ?? 'rate',
   }
+}
+
+const hashKey = (kind: string, parts: readonly unknown[]): string =>
+  `${kind}:${digest(encodeJson(parts, { nonFinite: 'write' })).slice(0, 32)}`
+
+/** The keys of `concurrency` and `rate` repeat, and hashing is the dearest part of resolving them. */
+const recentKeys = new WeakMap<
+  DeclaredLimit,
+  { readonly prefix: string; readonly keys: Map<unknown, string> }
+>()
+
+function findKey(limit: DeclaredLimit, args: never, prefix: string, task: string): string {
+  const value = limit.key === undefined ? null : checkKey(limit.key(args), limit.kind, task)
+  let recent = recentKeys.get(limit)
+  if (recent?.prefix !== prefix) recentKeys.set(limit, (recent = { prefix, keys: new RecentMap(2_048) }))
+  const known = recent.keys.get(value)
+  if (known !== undefined) return known
+  const key = hashKey(limit.kind, [prefix, limit.scope, value])
+  if (value === null || (typeof value === 'string' && value.length <= 100)) recent.keys.set(value, key)
+  return key
 }
 
 const scalarTypes: ReadonlySet<string> = new Set(['string', 'number', 'bigint'])

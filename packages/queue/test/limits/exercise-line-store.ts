@@ -123,6 +123,21 @@ export function exerciseLineStore(name: string, open: () => Promise<LimitStoreFi
       }
     })
 
+    it.each([['A'], ['B', 'C B']])(
+      'stores the first call that must wait after many that did not (%#)',
+      async (...lines) => {
+        const { entry, exchange, end, drain } = setUp({ A: 1, B: 1, C: 1 })
+        let claims = []
+        for (let n = 0; n < 12; n++) {
+          ;({ claims } = await exchange({ entries: [entry(`${n}`, 'A')], slots: 1, ...end(claims) }))
+          expect(claims).toMatchObject([{ message: null, note: `"ü" ${n}`, returns: 0, startInMs: 0 }])
+        }
+        const answer = await exchange({ entries: lines.map((line) => entry(line[0], line)), slots: 2 })
+        await exchange(end([...claims, ...answer.claims]))
+        expect(await drain()).toEqual([lines.at(-1)[0]])
+      },
+    )
+
     it('takes the value of a limit from a line that has one', async () => {
       const { own, entry, exchange } = setUp()
       const lines = [`#2=concurrency:${own}`, `#600000.5=rate:${own}`]

@@ -1,8 +1,9 @@
 import { connectRedis, createRedisClient, parseRedisUrl } from '@celeriac/broker'
 import { createPgTaskLimitStore } from '@celeriac/store'
 import { createTestDatabase, useTestRedis } from '@celeriac/testkit'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { OwnRedis } from '../../../../test/support/own-redis.ts'
+import { PgDatabase } from '../../../store/src/pg-database.ts'
 import { RedisLimitStore } from '../../src/limits/redis-limit-store.ts'
 import { exerciseLimitStore } from './exercise-limit-store.ts'
 import { exerciseLineStore } from './exercise-line-store.ts'
@@ -43,6 +44,20 @@ exerciseLimitStore('a Redis that evicts', openEvictingRedis)
 exerciseLineStore('a Redis that evicts', openEvictingRedis)
 exerciseLimitStore('PostgreSQL', openPostgres)
 exerciseLineStore('PostgreSQL', openPostgres)
+
+it('warns once of a transaction that keeps PostgreSQL from reusing rows', async () => {
+  const [database, warn] = [await createTestDatabase(), vi.fn()]
+  const store = createPgTaskLimitStore({ url: database.url, logger: { warn } })
+  const report = new PgDatabase({ url: database.url, applicationName: 'report' })
+  onTestFinished(() => Promise.all([store.stop(), report.close()]).then(() => database.drop()))
+  await Promise.all([store.start(), report.open()])
+  await report.script(async (run) => {
+    await run('set transaction isolation level repeatable read; select 1')
+    await database.sql('do $$ begin for n in 1..2000 loop perform txid_current(); commit; end loop; end $$')
+    for (let count = 0; count < 3; count++) await store.removeExpired(1)
+  })
+  expect(warn.mock.calls).toMatchObject([[{ backend: { application: 'report' } }, expect.any(String)]])
+})
 
 it.each(['calls', 'messages', 'leaders', 'followers:g', 'queue:q ids', 'queue:q ready', 'queue:q line:a=k'])(
   'a copy finds its call in Redis again, or learns that it is lost, when %s was evicted',

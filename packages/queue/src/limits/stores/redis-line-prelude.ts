@@ -86,6 +86,15 @@ local function findMember(member) return member and find(member:sub(13)) end
 local function callInBulk(command, key, values)
   for from = 1, #values, 2000 do call(command, key, unpack(values, from, math.min(from + 1999, #values))) end
 end
+local function preload(items)
+  for from = 1, #items, 2000 do
+    local ids = {}
+    for at = from, math.min(from + 1999, #items) do ids[#ids + 1] = items[at].id end
+    for at, json in ipairs(call('HMGET', callsKey, unpack(ids))) do
+      if loaded[ids[at]] == nil then loaded[ids[at]] = json and cjson.decode(json) end
+    end
+  end
+end
 local function save()
   local calls, messages = {}, {}
   for id in pairs(changed) do
@@ -153,6 +162,10 @@ local function leaveGroup(c, isAnswered)
   end
 end
 
+local function rememberEnd(c)
+  if c.hasCopy then call('SET', prefix .. 'ended:' .. c.id, nowText, 'PX', '${endKeptMs.unchecked}') end
+end
+
 local function remove(c, isAnswered, isLost)
   lift(c)
   loaded[c.id], newMessages[c.id] = false, nil
@@ -160,9 +173,7 @@ local function remove(c, isAnswered, isLost)
   call('HDEL', callsKey, c.id)
   call('HDEL', messagesKey, c.id)
   call('ZREM', keyOf(c.queue, 'ids'), c.id)
-  if c.hasCopy and not isLost then
-    call('SET', prefix .. 'ended:' .. c.id, text(now), 'PX', '${endKeptMs.unchecked}')
-  end
+  if not isLost then rememberEnd(c) end
 end
 
 local function countWaiting(queue)

@@ -7,10 +7,17 @@ import { fullProbe, roomSteps } from './redis-room.ts'
  * The steps of `MemoryExchange` in Lua. ARGV: the exchange as JSON, the text of its rules, `probe` or '', and the
  * entries' messages. Ranks are text, because cjson writes only 14 digits. A rate's key holds its next turn, and
  * `KEY:turn` its interval and holder.
- * Returns the answer as JSON without the messages, and then the message of each claim.
+ * Returns the answer as JSON without the messages, and then the message of each claim. If the messages were left out and
+ * one may be needed, it stops after the releases and ends, which can be repeated, and returns nil.
  */
 const exchangeCalls = String.raw`${fullProbe}${callsPrelude}${roomSteps}
 local request, rulesText = cjson.decode(ARGV[1]), ARGV[2]
+for at, e in ipairs(request.entries) do
+  request.entries[at] = {
+    id = e[1], line = e[2], group = e[3], note = e[4], rank = e[5], delayMs = e[6], generation = e[7], priority = e[8],
+    hasCopy = e[9], isOrdered = e[10],
+  }
+end
 local queue, rules, leaseMs = request.queue, cjson.decode(rulesText), request.leaseMs
 local ready, due = keyOf(queue, 'ready'), keyOf(queue, 'due')
 local reviews, claimed = keyOf(queue, 'reviews'), keyOf(queue, 'claimed')
@@ -41,6 +48,16 @@ local function isContested(key)
   return contested[key]
 end
 
+-- Tells with one command that none of these keys is contested, and that none of the other names exists.
+local function areUncontested(items, names)
+  if #items == 0 or #names + 2 * #items > 7000 then return false end
+  local waiters, gate, count = prefix .. 'waiters:', keyOf(queue, 'gate:'), #names
+  for at, item in ipairs(items) do names[count + 2 * at - 1], names[count + 2 * at] = waiters .. item.key, gate .. item.key end
+  if call('EXISTS', unpack(names)) > 0 then return false end
+  for _, item in ipairs(items) do contested[item.key] = contested[item.key] or false end
+  return true
+end
+
 local function wakeGate(name, key)
   if call('EXISTS', keyOf(name, 'gate:' .. key)) == 0 then return call('ZREM', prefix .. 'waiters:' .. key, name) end
   local at = tonumber(call('ZSCORE', keyOf(name, 'due'), key))
@@ -58,9 +75,11 @@ local function findNextTurn(key, interval)
   return at and math.max(now, at + interval - (readTurn(key) or interval)) or now
 end
 
+local dueNowText = text(now - 0.001)
 local function moveTo(c, to)
   if to.group ~= c.group then leaveGroup(c, false) end
-  c.line, c.group, c.rank, c.note, c.dueAt = to.line, to.group, to.rank, to.note, text(now + to.delayMs - 0.001)
+  c.line, c.group, c.rank, c.note = to.line, to.group, to.rank, to.note
+  c.dueAt = to.delayMs == 0 and dueNowText or text(now + to.delayMs - 0.001)
 end
 
 local function endClaim(c, outcome, to)
@@ -77,6 +96,7 @@ local function endClaim(c, outcome, to)
   place(c)
 end
 
+areUncontested(request.releases, {})
 for _, each in ipairs(request.releases) do
   local key = each.key
   if not isRate(key) then call('ZREM', prefix .. key, each.holder)
@@ -92,10 +112,20 @@ for _, each in ipairs(request.releases) do
   end
 end
 
+-- The end of a call without a group concerns no other call, so those are removed together.
+local endedIds = {}
+preload(request.ends)
 for _, each in ipairs(request.ends) do
   local c = find(each.id)
-  if c and c.holder == each.holder then endClaim(c, each.outcome, each.place) end
+  if c and c.holder == each.holder then
+    if each.outcome == 'ended' and c.group == '' and c.queue == queue then
+      endedIds[#endedIds + 1], loaded[c.id] = c.id, false
+      rememberEnd(c)
+    else endClaim(c, each.outcome, each.place) end
+  end
 end
+for _, key in ipairs({ callsKey, messagesKey }) do callInBulk('HDEL', key, endedIds) end
+for _, key in ipairs({ claimed, keyOf(queue, 'ids') }) do callInBulk('ZREM', key, endedIds) end
 
 for _, id in ipairs(call('ZRANGEBYSCORE', claimed, '-inf', nowText, 'LIMIT', 0, ${lineTiming.steps})) do
   local c = find(id)
@@ -115,10 +145,11 @@ if call('EXISTS', due) == 1 or request.slots > 0 then
   end
 end
 
-local function nextHolder() return request.token .. '.' .. #claims end
+local function nextHolder() return string.format('%s.%d', request.token, #claims) end
 
-local function claim(c, line, startInMs)
-  local id, holder, message = c.id, nextHolder(), false
+local newlyClaimed = {}
+local function claim(c, holder, line, startInMs)
+  local id, message = c.id, false
   if line ~= '' and fresh[id] then
     loaded[id], newMessages[id] = false, nil
   else
@@ -126,12 +157,10 @@ local function claim(c, line, startInMs)
     if not message then return remove(c, false, true) end
     bytes = bytes + #message
     c.holder, c.isReview, changed[id] = holder, line == '', true
-    call('ZADD', claimed, leaseEndText, id)
+    newlyClaimed[#newlyClaimed + 1], newlyClaimed[#newlyClaimed + 2] = leaseEndText, id
   end
-  claims[#claims + 1] = {
-    id = id, holder = holder, line = line, group = c.group, note = c.note, generation = c.generation,
-    returns = c.returns, startInMs = startInMs,
-  }
+  -- cjson is slow to write names and numbers, so a claim is a list that omits its zeros.
+  claims[#claims + 1] = { id, holder, line, c.group, c.note, c.generation > 0 and c.generation, c.returns > 0 and c.returns, startInMs > 0 and startInMs }
   reply[#reply + 1] = message
 end
 
@@ -149,8 +178,19 @@ local function findYield(key)
   return 0
 end
 
-local holderCounts = {}
+-- Most keys have neither a holder nor a waiter. Their leases then need no counting or pruning.
+local holderCounts, isPruned = {}, {}
+local function areIdle(parts, names)
+  for _, part in ipairs(parts) do
+    if not part.isRate then names[#names + 1] = part.name end
+  end
+  if not areUncontested(parts, names) then return false end
+  for _, part in ipairs(parts) do holderCounts[part.key], isPruned[part.key] = 0, true end
+  return true
+end
+
 local function findStop(line)
+  if not knownParts[line] then areIdle(parseLine(line), {}) end
   for _, part in ipairs(parseLine(line)) do
     local key, limit, untilAt = part.key, part.limit, 0
     if limit then
@@ -183,18 +223,29 @@ local function start(c, line)
     elseif limit then
       local isShared = holderCounts[key] > 0
       holderCounts[key] = holderCounts[key] + 1
-      call('ZREMRANGEBYSCORE', name, '-inf', nowText)
+      if not isPruned[key] then call('ZREMRANGEBYSCORE', name, '-inf', nowText) end
+      isPruned[key] = true
       call('ZADD', name, leaseEndText, holder)
       if isShared then keepLeases(name) else keepFor(name, leaseMs + 1) end
     end
   end
   c.isPinned = true
-  claim(c, line, startAt - now)
+  claim(c, holder, line, startAt - now)
+end
+
+-- A new call that follows another into its line cannot be the first there, so such a run is written together.
+local runHead, run = nil, {}
+local function endRun(nextHead)
+  if run[1] then callInBulk('ZADD', keyOf(queue, 'line:' .. runHead.line), run) end
+  runHead, run = nextHead, {}
 end
 
 local function add(entry, message)
   local id, c = entry.id, find(entry.id)
   if c and c.generation >= entry.generation and (newMessages[id] or call('HEXISTS', messagesKey, id) == 1) then return end
+  local isPlain = not c and entry.group == '' and entry.line ~= ''
+  local isInRun = isPlain and runHead and runHead.line == entry.line and runHead.priority == entry.priority
+  if not isInRun then endRun(isPlain and entry) end
   if c then
     lift(c)
     call('ZREM', keyOf(c.queue, 'ids'), id)
@@ -205,27 +256,34 @@ local function add(entry, message)
   moveTo(c, entry)
   c.queue, c.generation, c.priority, c.hasCopy, c.returns = queue, entry.generation, entry.priority, entry.hasCopy, 0
   loaded[id], changed[id], newMessages[id], unlisted[id] = c, true, message, true
-  place(c)
+  if isInRun then run[#run + 1], run[#run + 2] = whole(c.priority), c.member else place(c) end
 end
 
 -- If the entries are all that can start, the loop below would start them in this order. They then skip their lines.
 local function canSkipLines()
-  local entries, lines, ids = request.entries, {}, {}
+  local entries, lines, parts = request.entries, {}, {}
   if #entries == 0 or #entries > request.slots or call('EXISTS', ready) == 1 then return false end
   if call('ZCOUNT', due, '-inf', nowText) > 0 then return false end
   for at, each in ipairs(entries) do
     if each.group ~= '' or each.line == '' or each.priority ~= entries[1].priority then return false end
-    if lines[each.line] or lines[each.id] then return false end
-    lines[each.line], lines[each.id], lines[at], ids[at] = true, true, keyOf(queue, 'line:' .. each.line), each.id
-    for key in each.line:gmatch('=(%S+)') do
-      if isContested(key) then return false end
+    if lines[each.line] or lines[each.id] or loaded[each.id] then return false end
+    lines[each.line], lines[each.id], lines[at] = true, true, keyOf(queue, 'line:' .. each.line)
+    for _, part in ipairs(parseLine(each.line)) do parts[#parts + 1] = part end
+  end
+  return areIdle(parts, { unpack(lines) }) or areUncontested(parts, lines)
+end
+
+-- A start can only stop a later entry through a key that they share.
+local function canAllStart()
+  local seen = {}
+  for _, entry in ipairs(request.entries) do
+    if findStop(entry.line) then return false end
+    for _, part in ipairs(parseLine(entry.line)) do
+      if seen[part.key] then return false end
+      seen[part.key] = true
     end
   end
-  for at, json in ipairs(call('HMGET', callsKey, unpack(ids))) do
-    if json then return false end
-    loaded[ids[at]] = false
-  end
-  return call('EXISTS', unpack(lines)) == 0
+  return true
 end
 
 -- A full store still takes a call that is about to start, so that a backlog of one key does not stop the others.
@@ -242,15 +300,18 @@ local function canStore(entry, message)
 end
 
 local refused = {}
-local isSkipping = canSkipLines()
+preload(request.entries)
+local isSkipping, isBare = canSkipLines(), #request.entries > 0 and not ARGV[4]
+if isBare and not (isSkipping and canAllStart()) then return save() end
 if #request.entries > 0 then call('SADD', prefix .. 'queues', queue) end
 for at, entry in ipairs(request.entries) do
-  if isSkipping and not findStop(entry.line) then
+  if isBare or isSkipping and not findStop(entry.line) then
     fresh[entry.id], entry.returns = true, 0
     start(entry, entry.line)
   elseif canStore(entry, ARGV[at + 3]) then add(entry, ARGV[at + 3])
   else refused[#refused + 1] = at - 1 end
 end
+endRun()
 
 local steps = ${lineTiming.steps}
 while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
@@ -280,8 +341,8 @@ while #claims < request.slots and steps > 0 and bytes < ${lineTiming.bytes} do
     local c = findMember(heads[1])
     if c and c.member == heads[1] and not c.holder then start(c, line) end
   end
-  for key in line:gmatch('=(%S+)') do
-    if key ~= stop and isContested(key) then wakeGate(queue, key) end
+  for _, part in ipairs(parseLine(line)) do
+    if part.key ~= stop and isContested(part.key) then wakeGate(queue, part.key) end
   end
 end
 
@@ -289,7 +350,7 @@ for _, member in ipairs(call('ZRANGEBYSCORE', reviews, '-inf', nowText, 'LIMIT',
   if bytes >= ${lineTiming.bytes} then break end
   call('ZREM', reviews, member)
   local c = findMember(member)
-  if c and c.member == member and not c.holder then claim(c, '', 0) end
+  if c and c.member == member and not c.holder then claim(c, nextHolder(), '', 0) end
 end
 
 local listed = {}
@@ -297,6 +358,7 @@ for id in pairs(unlisted) do
   if loaded[id] then listed[#listed + 1], listed[#listed + 2] = '0', id end
 end
 callInBulk('ZADD', keyOf(queue, 'ids'), listed)
+callInBulk('ZADD', claimed, newlyClaimed)
 save()
 
 local function untilFirst(...)
