@@ -76,6 +76,18 @@ test('limits apply to our statements, and nothing stays in the shared session', 
   expect(await other.call(statement)).toEqual([{ pid, prepared: 0, limits: '0 0 0' }])
 })
 
+test('statements are read committed, whatever the default of the database', async () => {
+  const database = await createTestDatabase({ isMigrated: false })
+  onTestFinished(() => database.drop())
+  const name = new URL(database.url).pathname.slice(1)
+  await database.sql(`alter database "${name}" set default_transaction_isolation = serializable`)
+  const pooled = new PgDatabase({ url: pooler.through(database.url) })
+  onTestFinished(() => pooled.close())
+  await pooled.open()
+  const rows = await pooled.call({ name: 'level', text: 'show transaction_isolation' })
+  expect(rows).toEqual([{ transaction_isolation: 'read committed' }])
+})
+
 test('a startup option that the pooler refuses is named', async () => {
   const url = `${pooler.through(serverUrl)}?options=-c%20work_mem%3D8MB`
   await expect(migrationStatus({ url })).rejects.toThrow('unsupported startup parameter: options')
