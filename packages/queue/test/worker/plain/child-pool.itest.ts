@@ -166,7 +166,7 @@ test('a pool whose children cannot load the tasks does not start', async () => {
 
 test.each(['process', 'thread'])('the hold of a retry reaches the worker from a %s', async (isolation) => {
   const [{ run }, eta] = [await aPool({ isolation }), new Date('2030-01-01')]
-  expect(await run('hold', [eta]).end).toMatchObject({ hold: { limits: [0], options: { eta } } })
+  expect(await run('throttled', [eta]).end).toMatchObject({ hold: { limits: [0], options: { eta } } })
 })
 
 test('threads can be killed too', async () => {

@@ -20,7 +20,7 @@ const runs = {
     throw new RangeError('in the child')
   },
   when: ([at]) => at ?? null,
-  hold: ([eta], _kwargs, { retry }) => retry({ eta, hold: true }),
+  throttled: ([eta], _kwargs, { retry }) => retry({ eta, hold: true }),
   unwritable: () => () => 'a function',
   // Deaf to every signal that is not SIGKILL, and to the abort of its context; the second run finds its file.
   spin: ([file]) => {
@@ -79,7 +79,8 @@ const runs = {
 const childTasks = Object.entries(runs).map(([name, run]) => ({
   name,
   run,
-  options: name === 'die-once' ? { rejectOnWorkerLost: true } : name === 'hold' ? { rate: { limit: 1 } } : {},
+  options:
+    name === 'die-once' ? { rejectOnWorkerLost: true } : name === 'throttled' ? { rate: { limit: 1 } } : {},
 }))
 
 const {
