@@ -9,7 +9,7 @@ export function checkDurable({ name, declared }: LimitedDeclaration, journal: Ap
     !journal.isAvailable && `it needs a store for its steps: ${noJournal}`,
     declared.acksLate === false && 'it would be lost with its worker; remove acksLate: false',
     declared.takesFailure === true && 'an errback with takesFailure cannot wait; let it call a durable task',
-    declared.debounce !== undefined && 'a later call would end it halfway; let a debounced task call it',
+    declared.debounce != null && 'a later call would end it halfway; let a debounced task call it',
   ].find(Boolean)
   if (problem) throw new AppError('CONFIG_INVALID', `the task ${name} cannot be durable: ${problem}`)
 }

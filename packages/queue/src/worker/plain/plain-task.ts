@@ -107,6 +107,21 @@ export class PlainTask extends ReceivedTask {
     }
   }
 
+  /** Gives the fields of Celery's event `task-received`. */
+  describeReceipt(): JsonObject {
+    const { call, task } = this
+    return {
+      name: call.task,
+      args: task.options.sensitive ? '(...)' : (call.argsrepr ?? pythonRepr(call.args, { isTuple: true })),
+      kwargs: task.options.sensitive ? '{...}' : (call.kwargsrepr ?? pythonRepr(call.kwargs)),
+      retries: call.retries,
+      eta: call.eta,
+      expires: call.expires,
+      root_id: call.rootId,
+      parent_id: call.parentId,
+    }
+  }
+
   /** The task as Celery's `inspect scheduled` shows it. The priority is that of Celery's timer. */
   scheduledInfo(): JsonObject {
     return { eta: this.call.eta, priority: 6, request: this.info() }

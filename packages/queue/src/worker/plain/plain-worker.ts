@@ -1,5 +1,5 @@
 import { parkMalformed } from '@celeriac/broker'
-import { decodeTaskCall, pythonRepr, type TaskCall } from '@celeriac/celery'
+import { decodeTaskCall, type TaskCall } from '@celeriac/celery'
 import { AppError, type Delivery, type JsonObject } from '@celeriac/core'
 import { Destinations } from '../../destinations.ts'
 import { DurableCalls } from '../../durable/durable-calls.ts'
@@ -153,8 +153,8 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
 
   async start(): Promise<void> {
     if (this.options.borrowsServices !== true) await this.options.app.backend.start()
-    await this.durable?.start()
     await this.limiter?.checkStore()
+    await this.durable?.start()
     await this.revocations.start()
     this.options.app.outbox?.start()
     await this.options.app.hooks?.start({ name: this.options.worker })
@@ -166,8 +166,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   /** Declares the queue if it is not there, and consumes it. Rejects with BROKER_UNAVAILABLE. */
   async addQueue(queue: string): Promise<void> {
     if (this.isStopping || this.subscriptions.has(queue)) return
-    await this.#deps.destinations.prepareQueue(queue)
-    await this.durable?.addQueue(queue)
+    await this.onMissing(queue)
     await this.consume(queue)
     await this.limiter?.addQueue(queue)
   }
@@ -199,8 +198,9 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.adjusted()
   }
 
-  protected override onMissing(queue: string): Promise<void> {
-    return this.#deps.destinations.prepareQueue(queue)
+  protected override async onMissing(queue: string): Promise<void> {
+    await this.#deps.destinations.prepareQueue(queue)
+    await this.durable?.addQueue(queue)
   }
 
   protected read(delivery: Delivery): TaskCall {
@@ -324,17 +324,7 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
   #admit(received: PlainTask): void {
     const { call, task } = received
     const { events, clock } = this.options
-    if (events.isEnabled)
-      events.send('task-received', call.id, {
-        name: call.task,
-        args: task.options.sensitive ? '(...)' : (call.argsrepr ?? pythonRepr(call.args, { isTuple: true })),
-        kwargs: task.options.sensitive ? '{...}' : (call.kwargsrepr ?? pythonRepr(call.kwargs)),
-        retries: call.retries,
-        eta: call.eta,
-        expires: call.expires,
-        root_id: call.rootId,
-        parent_id: call.parentId,
-      })
+    if (events.isEnabled) events.send('task-received', call.id, received.describeReceipt())
     const turn = this.rates.take(task, clock.now())
     if (turn.kind === 'now') return this.#enqueue(received)
     if (turn.kind === 'hold') return this.#schedule(received, turn.waitMs, () => this.#enqueue(received))
