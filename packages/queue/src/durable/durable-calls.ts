@@ -159,7 +159,11 @@ export class DurableCalls {
       serializer,
     })
     await revocations.keep(ids, clock.now() + 1)
-    await patience.call(() => control.revoke(ids, { terminate })).finally(() => control.stop())
+    try {
+      await patience.call(() => control.revoke(ids, { terminate }))
+    } finally {
+      await control.stop()
+    }
   }
 
   async #insist<Result>(work: () => Promise<Result>): Promise<Result> {

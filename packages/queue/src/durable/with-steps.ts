@@ -1,7 +1,7 @@
 import type { MiddlewareStack } from '../app/middleware.ts'
 import type { RegisteredTask } from '../worker/plain/registered-task.ts'
 import type { TaskContext } from '../worker/plain/task-context.ts'
-import type { DurableTask } from './handler-steps.ts'
+import type { DurableTask, HandlerSteps as Steps } from './handler-steps.ts'
 
 /** Wraps a durable handler, inside its middleware. A program that only calls the task never loads the steps. */
 export function withSteps<Args, Result>(
@@ -9,7 +9,7 @@ export function withSteps<Args, Result>(
   { name, options: { retryFor } }: Pick<RegisteredTask, 'name' | 'options'>,
   middleware: MiddlewareStack | null,
 ): (args: Args, context: TaskContext) => Promise<Result> {
-  let loaded: Promise<typeof import('./handler-steps.ts')> | undefined
+  let loaded: Promise<{ readonly HandlerSteps: typeof Steps }> | undefined
   return async (args, context) => {
     const { HandlerSteps } = await (loaded ??= import('./handler-steps.ts'))
     const prepare: DurableTask['prepare'] = async (signature) =>
