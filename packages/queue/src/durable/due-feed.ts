@@ -87,15 +87,17 @@ export class DueFeed {
       leaseMs,
       entries,
     }
-    await link.call((store) =>
+    const { refused = [] } = await link.call((store) =>
       store.exchangeCalls({ ...exchange, releases: [], ends: [], slots: 0, reviews: 0 }),
     )
     // The entry of a stale run is too old to replace the place that its call has kept.
     const leaders = entries.filter(({ group }) => group !== '').map(({ id }) => id)
     if (leaders.length > 0) await link.call((store) => store.wakeCalls(leaders))
     this.#onFiled()
+    // A call that a full store has refused keeps its wait, and falls due again.
+    const filed = calls.filter((_, index) => !refused.includes(index))
     await Promise.all(
-      calls.map(({ key, run }) =>
+      filed.map(({ key, run }) =>
         journal.write({ key, run, action: 'resumed', entries: [], keepMs: keptMs.open }),
       ),
     )
