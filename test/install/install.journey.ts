@@ -10,6 +10,7 @@ import { listNodes } from '../support/nodes.ts'
 import { freePort, root } from '../support/processes.ts'
 import { commandOf, runInstalledDemo } from './installed-demo.ts'
 import { checkOnDemand } from './on-demand.ts'
+import { checkOperating } from './operated-queue.ts'
 import { packCheckout, Projects } from './project.ts'
 import { checkCommonJs, checkTasksPackage } from './tasks-package.ts'
 import { followTutorial } from './tutorial.ts'
@@ -170,6 +171,9 @@ test('the tasks-only package is small, and its worker runs and reloads TypeScrip
   const folder = await projects.install('tasks-only', ['--ignore-scripts', tasksTarball])
   await checkTasksPackage(projects, folder)
 }, 300_000)
+
+test('the tasks-only package fires every due time through kills and a deploy, and reports failures and the backlog', () =>
+  checkOperating(projects, join(projects.directory, 'tasks-only')))
 
 async function copyProject(name: string): Promise<string> {
   const folder = join(projects.directory, name)
