@@ -1,16 +1,9 @@
-import { copyFileSync, mkdirSync } from 'node:fs'
-import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { expect } from 'vitest'
 import { until } from '../support/until.ts'
-import { type Service, thisVersion, type Version } from './version.ts'
+import { placeModule, type Service, thisVersion, type Version } from './version.ts'
 
-function placeModule({ folder }: Version): string {
-  const file = join(folder, '.cache', 'limited-tasks.mjs')
-  mkdirSync(join(folder, '.cache'), { recursive: true })
-  copyFileSync(join(import.meta.dirname, 'limited-tasks.mjs'), file)
-  return file
-}
+const file = 'limited-tasks.mjs'
 
 /**
  * An old caller and worker leave limited calls waiting: in the limit store, or before 0.4.0 in the broker's delay queues.
@@ -21,10 +14,10 @@ export async function takeOverLimitedCalls(
   env: Readonly<Record<string, string>>,
   start: (version: Version, args: readonly string[]) => Promise<Service>,
 ): Promise<void> {
-  const { createApp } = await import(pathToFileURL(placeModule(old)).href)
+  const { createApp } = await import(pathToFileURL(placeModule(old, file)).href)
   const app = createApp(env)
   try {
-    const oldWorker = await start(old, ['worker', '--import', placeModule(old)])
+    const oldWorker = await start(old, ['worker', '--import', placeModule(old, file)])
     const numbers = Array.from({ length: 30 }, (_, n) => n)
     const call = (name: string, count: number) =>
       app.applyMany(numbers.slice(0, count).map((n) => app.signature(name, { args: [n] })))
@@ -33,7 +26,7 @@ export async function takeOverLimitedCalls(
     await oldWorker.stop()
     expect(await calls[0].at(-1).status()).toBe('PENDING')
 
-    const newWorker = await start(thisVersion, ['worker', '--import', placeModule(thisVersion)])
+    const newWorker = await start(thisVersion, ['worker', '--import', placeModule(thisVersion, file)])
     const values = await Promise.all(
       calls.map((results) => Promise.all(results.map((result) => result.get({ timeout: 240 })))),
     )

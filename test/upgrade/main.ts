@@ -31,6 +31,7 @@ import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './sche
 import { runWithScheduling } from './scheduling.ts'
 import { leaveHeldModel } from './held-models.ts'
 import { takeOverLimitedCalls } from './limited-calls.ts'
+import { mixTaskWorkers } from './mixed-calls.ts'
 import { leaveOwnTraining } from './own-training.ts'
 import { leaveAppendedRows } from './receipts.ts'
 import { command, hasTeams, hasWorkflows, oldVersion, Service, thisVersion, type Version } from './version.ts'
@@ -221,6 +222,10 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
   if (hasWorkflows(old)) {
     await takeOverLimitedCalls(old, env, start)
     log('a new worker has ended the limited calls that an old one left waiting')
+  }
+  if (hasTeams(old)) {
+    await mixTaskWorkers(old, databaseUrl.href, start)
+    log('callers and task workers of both versions have worked together, on both brokers')
   }
   await restartOld(old, env, start)
   await secondWorker.stop()

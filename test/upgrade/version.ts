@@ -1,6 +1,6 @@
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort, root } from '../support/processes.ts'
 import { until } from '../support/until.ts'
@@ -20,6 +20,14 @@ export const hasWorkflows = ({ folder }: Version): boolean =>
 /** Whether it has teams, sensitive operators, exact values and models from users' code, as releases from 0.4.0 do. */
 export const hasTeams = ({ folder }: Version): boolean =>
   existsSync(join(folder, 'packages/store/migrations/0051_acknowledgements.sql'))
+
+/** Copies a module of tasks into the version's folder, where it imports that version. */
+export function placeModule({ folder }: Version, name: string): string {
+  const file = join(folder, '.cache', name)
+  mkdirSync(join(folder, '.cache'), { recursive: true })
+  copyFileSync(join(import.meta.dirname, name), file)
+  return file
+}
 
 const worktrees = join(root, '.cache', 'upgrade')
 
