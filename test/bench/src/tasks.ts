@@ -6,8 +6,9 @@
  *   --tasks 30000       no-op tasks per round of the fast subjects; Celery's workers get a fifth
  *   --calls 1000        round trips per round, after four rounds that do not count; the first of those is `cold_p99`
  *   --hot-calls 100000  calls of the hot key in the part `limits`, which also measures a tenth of them
- *   --only on_redis,…   parts (throughput, latency, on_redis, limits, history), subjects (celeriac, celery_prefork,
- *                       celery_solo, raw, bullmq), or both
+ *   --sleepers 100000   durable calls in the part `sleeping`
+ *   --only on_redis,…   parts (throughput, latency, on_redis, limits, history, steps, sleeping), subjects
+ *                       (celeriac, celery_prefork, celery_solo, raw, bullmq), or both
  *   --backends rpc,redis   result backends of the round trips
  *   --durable-celery    Celery confirms its calls and persists `rpc://` results, as Celeriac does
  *   --skip history,…    parts
@@ -19,6 +20,7 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { namesIn } from './names-in.ts'
+import { measureSleeping, measureSteps } from './tasks/durable.ts'
 import { measureHistory } from './tasks/history.ts'
 import { startRoundTrips, type BackendName, type RoundTrips } from './tasks/latency.ts'
 import { measureLimits } from './tasks/limits.ts'
@@ -41,6 +43,7 @@ const { values } = parseArgs({
     tasks: { type: 'string', default: '30000' },
     calls: { type: 'string', default: '1000' },
     'hot-calls': { type: 'string', default: '100000' },
+    sleepers: { type: 'string', default: '100000' },
     only: { type: 'string' },
     backends: { type: 'string', default: 'rpc,redis' },
     skip: { type: 'string', default: '' },
@@ -57,7 +60,7 @@ const calls = Number(values.calls)
 const turnsPerRound = 4
 /** As in the predict benchmark: a service in production has compiled its code. */
 const warmUpRounds = 4
-const partNames = ['throughput', 'latency', 'on_redis', 'limits', 'history'] as const
+const partNames = ['throughput', 'latency', 'on_redis', 'limits', 'history', 'steps', 'sleeping'] as const
 const allSubjects = [...subjectNames, 'bullmq'] as const
 const only = values.only === undefined ? [] : namesIn(values.only, [...partNames, ...allSubjects], '--only')
 /** Where `--only` names none of a kind, all of that kind run. */
@@ -71,6 +74,7 @@ const redisSubjects = redisSubjectNames.filter((name) => choose(allSubjects).inc
 const backends = namesIn(values.backends, ['rpc', 'redis'] as const, '--backends')
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
 const redisUrl = process.env['TEST_REDIS_URL'] ?? 'redis://127.0.0.1:6379'
+const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1/postgres'
 const profileDir = values['cpu-prof']
 const dataDir = mkdtempSync(join(tmpdir(), 'celeriac-bench-'))
 const commands = {
@@ -81,7 +85,7 @@ const commands = {
 const machine = { cpus: cpus().length, model: cpus()[0]?.model ?? '', node: process.version }
 const lines: string[] = []
 const measurements: Measurement[] = []
-const limitBars: Bar[] = []
+const bars: Bar[] = []
 
 const say = (text: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${text}`)
 const round = (value: number, digits: number): number => Number(value.toFixed(digits))
@@ -143,11 +147,10 @@ async function runLimits(): Promise<void> {
   const hotCalls = Number(values['hot-calls'])
   const found = await measureLimits({ redisUrl, commands, rounds, tasks, hotCalls, say })
   for (const [name, figures] of found.lines) printLine(name, figures)
-  limitBars.push(...found.judged)
+  bars.push(...found.judged)
 }
 
 async function runHistory(): Promise<void> {
-  const databaseUrl = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1/postgres'
   const options = { amqpUrl, databaseUrl, dataDir, rounds, tasks: 2 * tasks, say }
   for (const fields of await measureHistory(options)) printLine('history', fields)
 }
@@ -212,10 +215,21 @@ try {
   if (parts.includes('on_redis')) await runOnRedis()
   if (parts.includes('limits') && subjects.includes('celeriac')) await runLimits()
   if (parts.includes('history') && subjects.includes('celeriac')) await runHistory()
+  const durable = {
+    amqpUrl,
+    databaseUrl,
+    commands,
+    rounds,
+    sleepers: Number(values.sleepers),
+    print: printLine,
+  }
+  if (parts.includes('steps') && subjects.includes('celeriac')) bars.push(...(await measureSteps(durable)))
+  if (parts.includes('sleeping') && subjects.includes('celeriac'))
+    bars.push(...(await measureSleeping(durable)))
 } finally {
   rmSync(dataDir, { recursive: true, force: true })
 }
-console.error(`\n${tableOf(measurements, [...judge(measurements), ...limitBars])}`)
+console.error(`\n${tableOf(measurements, [...judge(measurements), ...bars])}`)
 if (values.save) {
   const day = new Date().toISOString().slice(0, 10)
   const file = join(import.meta.dirname, '..', 'results', `${day}.jsonl`)

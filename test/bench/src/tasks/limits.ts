@@ -133,7 +133,7 @@ const bars: readonly (readonly [string, string, string, (value: number) => boole
     (x) => x <= 1.25,
   ],
   ['ten times the calls: time to release one <= 1.25 x', 'hot_key_growth', 'release_us', (x) => x <= 1.25],
-  ['1,000 keys >= 0.5 x BullMQ without limits', 'many_keys', 'ratio_to_bullmq', (ratio) => ratio >= 0.5],
+  ['1,000 keys >= 0.9 x BullMQ without limits', 'many_keys', 'ratio_to_bullmq', (ratio) => ratio >= 0.9],
   ['1,000 keys in bunches >= 0.5 x BullMQ', 'many_keys_bunched', 'ratio_to_bullmq', (ratio) => ratio >= 0.5],
   ['worker < 300 MB with a hot key', 'hot_key', 'peak_rss_mb', (mb) => mb < 300],
   ['worker < 300 MB with 1,000 keys', 'many_keys', 'peak_rss_mb', (mb) => mb < 300],
