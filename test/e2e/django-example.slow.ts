@@ -17,6 +17,7 @@ const cleanups: (() => Promise<unknown>)[] = []
 let platform: Platform
 let database
 let env: Record<string, string>
+let worker: PlatformProcess
 let site: string
 let output = ''
 
@@ -28,6 +29,13 @@ function startPython(...args: readonly string[]): void {
   const ended = once(child, 'close')
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text))
   cleanups.push(() => (child.kill('SIGTERM'), ended))
+}
+
+function startWorker(): void {
+  worker = new PlatformProcess(
+    ['worker', '--import', join(cwd, 'billing', 'tasks.ts'), '-Q', 'typescript', '--http-port', '0'],
+    { ...env, NODE_OPTIONS: '--import tsx', CELERIAC_DATA_DIR: platform.scratchDir },
+  )
 }
 
 async function request(path: string, form?: Record<string, string>) {
@@ -53,10 +61,7 @@ beforeAll(async () => {
   await Promise.all([platform.start(), manage('migrate').then(() => manage('seed'))])
   Object.assign(env, { CELERIAC_SERVER: platform.api.url, CELERIAC_API_TOKEN: platform.api.token })
 
-  const worker = new PlatformProcess(
-    ['worker', '--import', join(cwd, 'billing', 'tasks.ts'), '-Q', 'typescript', '--http-port', '0'],
-    { ...env, NODE_OPTIONS: '--import tsx', CELERIAC_DATA_DIR: platform.scratchDir },
-  )
+  startWorker()
   cleanups.push(() => worker.stop())
   site = `http://127.0.0.1:${await freePort()}`
   startPython('-m', 'celery', '-A', 'shop', 'worker', '-Q', 'python', '-c', '1', '--without-mingle')
@@ -123,4 +128,33 @@ test('celeriac call waits through Django, and a failed Python task is retried fr
   await expect
     .poll(async () => (await request(`/orders/${id}`)).invoice, patiently)
     .toMatchObject({ total: '1.19' })
+})
+
+test('a view starts a durable task that calls Celery, trains, outlasts a kill and promotes only an approved model', async () => {
+  const untilState = async (path: string, state: string) => {
+    await expect.poll(async () => (await request(path)).state, patiently).toBeOneOf([state, 'FAILURE'])
+    const release = await request(path)
+    expect(release.state, release.error).toBe(state)
+    return release
+  }
+  const approved = `/releases/${(await request('/releases', {})).release}`
+  const { version, metrics } = await untilState(approved, 'AWAITING_APPROVAL')
+  expect(metrics.auc).toBeGreaterThan(0.7)
+  const rejected = `/releases/${(await request('/releases', {})).release}`
+  await untilState(rejected, 'AWAITING_APPROVAL')
+  const readAliases = async (of: number) =>
+    (await platform.api.json('GET', `/api/v1/models/returns/versions/${of}`)).aliases
+  expect(await readAliases(version)).not.toContain('champion')
+
+  await worker.stop('SIGKILL')
+  startWorker()
+  await until(() => expect(worker.stdout, worker.output).toContain('is ready'))
+  expect(await request(`${approved}/approve`, {})).toEqual({ approved: true })
+  expect(await untilState(approved, 'SUCCESS')).toMatchObject({ version, promoted: true })
+  expect(await request(`${rejected}/reject`, {})).toEqual({ approved: false })
+  expect(await request(`${rejected}/approve`, {})).toEqual({ error: 'this release already has a decision' })
+  expect(await untilState(rejected, 'SUCCESS')).toMatchObject({ version: version + 1, promoted: false })
+  expect(await readAliases(version)).toContain('champion')
+  const exports = "select from django_celery_results_taskresult where task_name = 'shop.export_orders'"
+  expect(await database.sql(exports)).toHaveLength(2)
 })

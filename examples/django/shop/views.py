@@ -60,6 +60,24 @@ def show_training(request: HttpRequest, run_id: UUID) -> JsonResponse:
     return JsonResponse({"state": run.state, "metrics": run.metrics.get("evaluate")})
 
 
+@require_POST
+def start_release(request: HttpRequest) -> JsonResponse:
+    return JsonResponse({"release": tasks.release_model.delay().id}, status=202)
+
+
+def show_release(request: HttpRequest, release_id: UUID) -> JsonResponse:
+    result = tasks.release_model.AsyncResult(str(release_id))
+    state, info = result.state, result.info
+    return JsonResponse({"state": state, **({"error": str(info)} if isinstance(info, Exception) else info or {})})
+
+
+@require_POST
+def decide_release(request: HttpRequest, release_id: UUID, approved: bool) -> JsonResponse:
+    if not tasks.decide_release.delay(release_id=release_id, approved=approved).get(timeout=30):
+        return JsonResponse({"error": "this release already has a decision"}, status=409)
+    return JsonResponse({"approved": approved})
+
+
 def show_risk(request: HttpRequest, order_id: UUID) -> JsonResponse:
     order = get_object_or_404(Order, id=order_id)
     try:
