@@ -86,7 +86,9 @@ export function taskRecord(
   if (!keepsMessage) return record
   const { withheld } = display.secrets
   const notes =
-    failures && state !== 'revoked' ? { [tokenHeader]: identifyCall(task.call).token, [journalHeader]: true } : {}
+    failures && state !== 'revoked'
+      ? { [tokenHeader]: identifyCall(task.call).token, [journalHeader]: true }
+      : {}
   record.message = withheld === null && isSmall ? storedMessage(delivery, notes) : undefined
   if (record.message === undefined) record.message_omitted = withheld ?? 'too_large'
   return record

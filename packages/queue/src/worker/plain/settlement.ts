@@ -72,7 +72,12 @@ export function settle(end: TaskEnd, task: PlainTask, planner: Planner, limitS: 
     case 'replaced':
       return {
         outcome: 'replaced',
-        steps: replaceTask(ended, saltCanvas(end.signature, {}, readStamp(task.call).salt)[0], context, JSON.stringify(describeReplaced(task))).steps,
+        steps: replaceTask(
+          ended,
+          saltCanvas(end.signature, {}, readStamp(task.call).salt)[0],
+          context,
+          JSON.stringify(describeReplaced(task)),
+        ).steps,
       }
     case 'waiting':
       return { outcome: 'waiting', steps: [] }
