@@ -48,6 +48,7 @@ export async function bundleModules(entryPoints, outdir) {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const setup = (plugin) => {
     leaveOut(plugin, platform)
+    preferModules(plugin)
     // The version and the migrations are the only files that are read from outside the bundle's folder.
     plugin.onLoad({ filter: /cli.dist.version\.js$/ }, () => ({
       contents: `export const cliVersion = '${version}'`,
@@ -92,6 +93,15 @@ export async function bundleCommonJs(directory, chunksFolder, entries = libraryE
       plugins: [{ name: 'celeriac', setup }],
     }),
   )
+}
+
+/** OpenTelemetry gives Node.js its CommonJS build, whose unused parts cannot be dropped. It also ships ES modules. */
+function preferModules(plugin) {
+  plugin.onResolve({ filter: /^@opentelemetry\// }, async ({ path, kind, resolveDir, pluginData }) => {
+    if (pluginData === preferModules) return null
+    const found = await plugin.resolve(path, { kind, resolveDir, pluginData: preferModules })
+    return { ...found, path: found.path.replace(/build(.)src(.[\w-]+\.js)$/, 'build$1esm$2') }
+  })
 }
 
 /** Keeps the installed packages external, and replaces the platform with a module that says where to find it. */

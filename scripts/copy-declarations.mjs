@@ -1,16 +1,14 @@
 // Copies the type declarations that some entries need. An index re-exports a whole workspace, whose types would bring in
-// libraries such as the AWS SDK, so re-exports that nobody imports are dropped.
+// libraries such as the AWS SDK, so only the statements that the entries' exports lead to are kept.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { pathFrom } from './bundle-cli.mjs'
 import { installed } from './bundle-library.mjs'
 import { root } from './install.mjs'
+import { everything, readStatements } from './read-declarations.mjs'
 
-/** Statements as the compiler writes them, one to a line. */
-const reExport = /^export (?:type )?(?:\*|\{(.*)\}) from ['"](.+)['"];\n/gm
 const imported = /(?:^import (?:type )?\{(.*)\} from |^import (?:.* from )?|\bimport\()['"]([^'"]+)['"]/gm
-const everything = '*'
 
 /**
  * @param {string[]} entries declaration files, after `importByPath`
@@ -18,33 +16,16 @@ const everything = '*'
  * @returns {Set<string>} the packages that the copies import
  */
 export function copyDeclarations(entries, directory) {
-  const wanted = new Map()
-  const copies = new Map()
+  const { copies, libraries } = selectStatements(entries)
   const packages = new Set()
-  const follow = (from, path, names) => {
-    if (path.startsWith('.')) want(declarationOf(from, path), names)
-    else if (installed.test(path)) packages.add(installed.exec(path)[1])
-    else if (!isBuiltin(path)) want(typesOf(path), [everything])
+  for (const name of libraries) {
+    if (installed.test(name)) packages.add(installed.exec(name)[1])
+    else if (!isBuiltin(name)) {
+      const text = readFileSync(typesOf(name), 'utf8')
+      copies.set(typesOf(name), text)
+      for (const [, , path] of text.replaceAll(/\/\*\*[^]*?\*\//g, '').matchAll(imported)) libraries.add(path)
+    }
   }
-  function want(file, names) {
-    const before = wanted.get(file)
-    if (before !== undefined && names.every((name) => before.includes(name))) return
-    const all = [...(before ?? []), ...names]
-    wanted.set(file, all)
-    const next = []
-    const text = readFileSync(file, 'utf8').replaceAll(reExport, (statement, list, path) => {
-      const offered = list === undefined ? null : namesIn(list, -1)
-      const isUsed = (name) => offered?.includes(name) ?? mentions(declarationOf(file, path), name)
-      if (!all.includes(everything) && !all.some(isUsed)) return ''
-      next.push([path, list === undefined ? all : namesIn(list, 0)])
-      return statement
-    })
-    copies.set(file, text)
-    for (const [, list, path] of text.replaceAll(/\/\*\*[^]*?\*\//g, '').matchAll(imported))
-      next.push([path, list === undefined ? [everything] : namesIn(list, 0)])
-    for (const [path, needed] of next) follow(file, path, needed)
-  }
-  for (const entry of entries) want(entry, [everything])
   for (const [file, text] of copies) {
     const folder = dirname(copyOf(file, directory))
     const link = (statement, _list, path) =>
@@ -55,6 +36,44 @@ export function copyDeclarations(entries, directory) {
     writeFileSync(copyOf(file, directory), text.replaceAll(imported, link))
   }
   return packages
+}
+
+/** Gives the text that is needed of each of our files, and the libraries that it imports. */
+function selectStatements(entries) {
+  const parsed = new Map()
+  const files = new Set()
+  const kept = new Set()
+  const libraries = new Set()
+  const read = (file) => parsed.get(file) ?? parsed.set(file, readStatements(file)).get(file)
+  const findExports = (file, name) =>
+    read(file).filter(({ exports, forwards }) => {
+      if (name === everything) return (exports ?? forwards) !== undefined
+      return forwards ? findExports(declarationOf(file, forwards), name).length > 0 : exports === name
+    })
+  function want(file, name) {
+    const statements = findExports(file, name)
+    if (statements.length === 0 && name !== everything) throw new Error(`${file} does not export ${name}`)
+    files.add(file)
+    for (const statement of statements) {
+      keep(file, statement)
+      if (statement.forwards) want(declarationOf(file, statement.forwards), name)
+    }
+  }
+  function keep(file, statement) {
+    if (kept.has(statement)) return
+    kept.add(statement)
+    for (const other of read(file)) if (statement.mentions?.includes(other.declares)) keep(file, other)
+    for (const [path, name] of statement.imports ?? [])
+      if (path.startsWith('.')) want(declarationOf(file, path), name)
+      else libraries.add(path)
+  }
+  for (const entry of entries) want(entry, everything)
+  // Without an export list, a declaration file would export its private names too.
+  const print = (file) =>
+    `${read(file)
+      .map((each) => (kept.has(each) ? each.text : ''))
+      .join('')}export {};\n`
+  return { copies: new Map([...files].map((file) => [file, print(file)])), libraries }
 }
 
 /** The declarations of a library whose code is in the bundle. Those in use are CommonJS, and have one file each. */
@@ -69,22 +88,3 @@ const copyOf = (file, directory) =>
   join(directory, pathFrom(root, file).replace(/^node_modules\/(.*)\.d\.ts$/, 'types/$1.d.cts'))
 
 const declarationOf = (from, path) => resolve(dirname(from), path.replace(/\.[jt]s$/, '.d.ts'))
-
-/** Reads `a, type b as c`. `side` is 0 for the names before `as`, and -1 for those after it. */
-const namesIn = (list, side) =>
-  list.split(',').map((item) =>
-    item
-      .trim()
-      .replace(/^type /, '')
-      .split(' as ')
-      .at(side),
-  )
-
-/** Whether `export *` of this file may provide the name. */
-function mentions(file, name) {
-  const text = readFileSync(file, 'utf8')
-  if (new RegExp(`^export .*\\b${name}\\b`, 'm').test(text)) return true
-  return [...text.matchAll(reExport)].some(
-    ([, list, path]) => list === undefined && mentions(declarationOf(file, path), name),
-  )
-}

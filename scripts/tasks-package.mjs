@@ -21,10 +21,7 @@ export async function writeTasksPackage(directory, full) {
   await bundleCommonJs(directory, 'dist')
   const declarations = Object.keys(subpaths).map((subpath) => join(root, full.exports[subpath].types))
   imported.push(...copyDeclarations(declarations, directory))
-  writeFileSync(
-    join(directory, 'THIRD-PARTY-LICENSES'),
-    [...new Set(inlined)].toSorted().map(readLicense).join('\n'),
-  )
+  writeFileSync(join(directory, 'THIRD-PARTY-LICENSES'), joinLicenses(inlined))
   for (const file of ['LICENSE', ...Object.keys(subpaths).map((subpath) => full.exports[subpath].require)])
     cpSync(join(root, file), join(directory, file))
   cpSync(join(root, 'packages/store/migrations'), join(directory, 'migrations'), {
@@ -63,9 +60,17 @@ function describePackage(full, imported) {
   }
 }
 
+/** Libraries with the very same text are listed above one copy of it. */
+function joinLicenses(folders) {
+  const titles = new Map()
+  for (const { title, text } of [...new Set(folders)].toSorted().map(readLicense))
+    titles.set(text, (titles.get(text) ?? '') + title)
+  return [...titles].map(([text, title]) => `${title}\n${text}`).join('\n')
+}
+
 function readLicense(folder) {
   const read = (name) => readFileSync(join(root, folder, name), 'utf8')
   const { name, version, license } = JSON.parse(read('package.json'))
   const texts = readdirSync(join(root, folder)).filter((file) => /^(licen[cs]e|notice)/i.test(file))
-  return [`=== ${name} ${version} (${license})\n`, ...texts.map(read)].join('\n')
+  return { title: `=== ${name} ${version} (${license})\n`, text: texts.map(read).join('\n') }
 }
