@@ -1,14 +1,26 @@
 import { doubtMark, isReplacingSalt, readSaltTime, readyStates, type TaskMeta } from '@celeriac/celery'
-import { isAppError } from '@celeriac/core'
+import { isAppError, type Clock } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
 import { copyIdOf, saltOfMeta } from './own-results.ts'
 import type { ResultBackend } from './result-backend.ts'
 import type { OnMeta, OnUnreadable } from './watchers.ts'
 
+interface WaitingApp {
+  readonly clock: Clock
+  readonly options: { readonly logger?: Logger }
+}
+
 const lookAgainMs = 1_000
+const warnAfterMs = 30_000
+const warnedApps = new WeakSet<WaitingApp>()
+/** Such a worker leaves no trace, so its call looks like one that is still queued, and the wait cannot safely be ended. */
+const takenIdAdvice =
+  "holds another call's success, so no result will arrive if a Python worker, or one of 0.4.0 or older, runs this call; " +
+  'use a new taskId, forget() the old result before you call, or read the first result with app.result(id)'
 
 /** Shows a backend as the handles of one call see it: without the states of other calls that have the same ids. */
-export function viewOfCall(backend: ResultBackend, salt: string): ResultBackend {
-  const view = new CallView(backend, salt)
+export function viewOfCall(backend: ResultBackend, salt: string, app: WaitingApp): ResultBackend {
+  const view = new CallView(backend, salt, app)
   return new Proxy(backend, {
     get(_, name): unknown {
       const owner = name in view ? view : backend
@@ -18,13 +30,17 @@ export function viewOfCall(backend: ResultBackend, salt: string): ResultBackend 
   })
 }
 
-class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
+class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget' | 'explainWait'> {
   readonly #backend: ResultBackend
   readonly #salt: string
+  readonly #app: WaitingApp
+  /** These ids hold another call's success, and no worker has stored a state of this call. */
+  readonly #takenIds = new Set<string>()
 
-  constructor(backend: ResultBackend, salt: string) {
+  constructor(backend: ResultBackend, salt: string, app: WaitingApp) {
     this.#backend = backend
     this.#salt = salt
+    this.#app = app
   }
 
   async find(taskIds: readonly string[]): Promise<ReadonlyMap<string, TaskMeta>> {
@@ -33,6 +49,8 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
     for (const id of taskIds) {
       const meta = this.#choose(stored.get(id), stored.get(copyIdOf(id, this.#salt)))
       if (meta !== undefined) found.set(id, { ...meta, task_id: id })
+      if (meta === undefined && stored.get(id)?.status === 'SUCCESS') this.#takenIds.add(id)
+      else this.#takenIds.delete(id)
     }
     return found
   }
@@ -61,8 +79,23 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
     return this.#backend.forget(this.#withCopies(taskIds))
   }
 
+  explainWait(taskIds: readonly string[]): string | undefined {
+    const id = taskIds.find((each) => this.#takenIds.has(each))
+    return id === undefined ? undefined : `the task id ${id} ${takenIdAdvice}`
+  }
+
+  #warnOnce(taskId: string): void {
+    if (!this.#takenIds.has(taskId) || warnedApps.has(this.#app)) return
+    warnedApps.add(this.#app)
+    const { logger } = this.#app.options
+    if (logger === undefined)
+      process.emitWarning(`still waiting: the task id ${taskId} ${takenIdAdvice}`, 'CeleriacWarning')
+    else logger.warn({ task_id: taskId }, `still waiting: the task id ${takenIdAdvice}`)
+  }
+
   /** The end of another call has ended the watch of the id. The id is still polled, because a replacement ends there. */
   #watchCopy(id: string, onMeta: OnMeta, onUnreadable?: OnUnreadable): () => void {
+    const warnAt = this.#app.clock.now() + warnAfterMs
     let isOver = false
     let unwatch: (() => void) | undefined
     let cancelLook: (() => void) | undefined
@@ -84,6 +117,7 @@ class CallView implements Pick<ResultBackend, 'find' | 'watch' | 'forget'> {
         if (!isAppError(error) || !error.retryable) onUnreadable?.(error)
       }
       if (isOver) return end()
+      if (this.#app.clock.now() >= warnAt) this.#warnOnce(id)
       // The timer must not keep a program alive whose application has stopped.
       const timer = setTimeout(() => void look(), lookAgainMs).unref()
       cancelLook = () => clearTimeout(timer)

@@ -53,10 +53,11 @@ export async function* completions(
       if (waiting.size === 0) return
       if (unreadable.length > 0) throw unreadable[0]
       signal?.throwIfAborted()
-      if (isLate)
-        throw new ResultTimeoutError(
-          `${waiting.size} of ${taskIds.length} tasks had no result in ${timeout} s`,
-        )
+      if (isLate) {
+        const message = `${waiting.size} of ${taskIds.length} tasks had no result in ${timeout} s`
+        const cause = backend.explainWait?.([...waiting])
+        throw new ResultTimeoutError(cause === undefined ? message : `${message}: ${cause}`)
+      }
       await new Promise<void>((resolve) => (wake = resolve))
     }
   } finally {

@@ -1,4 +1,5 @@
 import { identifyCall } from '@celeriac/celery'
+import { createLogger } from '@celeriac/runtime'
 import { chain } from '@celeriac/tasks'
 import { expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
@@ -67,6 +68,28 @@ test.each([
     expect(ended).toEqual(runs)
   },
 )
+
+test('a wait that an older worker would never end names the cause, in its timeout and in one warning', async () => {
+  const lines: string[] = []
+  const destination = { write: (line: string) => void lines.push(line) }
+  const { app, pass, startWorker } = await limitedApp({
+    logger: createLogger({ service: 'worker', level: 'warn', destination }),
+  })
+  const echo = app.task('echo', z.tuple([z.int()]), ([n]) => n)
+  await startWorker()
+  await echo.applyAsync({ args: [1], taskId: 'x' })
+  await pass(500)
+  const later = await echo.applyAsync({ args: [2], taskId: 'x', countdown: 60 })
+  const fresh = await echo.applyAsync({ args: [3], taskId: 'y', countdown: 60 })
+  await expect(later.get({ timeout: 0.01 })).rejects.toThrow(/id x holds another call's success.*Python/)
+  await expect(fresh.get({ timeout: 0.01 })).rejects.toThrow(/in 0.01 s$/)
+  const waits = Promise.all([later.get(), later.get()])
+  await pass(31_000, 1_000)
+  await expect.poll(() => lines.join()).toContain('still waiting')
+  await pass(60_000, 1_000)
+  expect(await waits).toEqual([2, 2])
+  expect(lines).toHaveLength(1)
+})
 
 test('a replacement takes the id from a call that was running', async () => {
   const { app, job, pass, startWorker } = await setUp()
