@@ -220,9 +220,11 @@ export class Caller {
   }
 
   #resultOf(tuple: ResultTuple | null, salt: string, ignored?: ReadonlySet<string>): AnyResult {
-    const { access } = this.#deps
+    const { access, connections } = this.#deps
     const own =
-      salt === '' ? access : { ...access, backend: async () => viewOfCall(await access.backend(), salt) }
+      salt === ''
+        ? access
+        : { ...access, backend: async () => viewOfCall(await access.backend(), salt, connections) }
     if (tuple !== null) return resultOfTuple(tuple, own, ignored)
     throw new AppError('TASK_CANVAS_INVALID', 'an empty chain has no result')
   }
