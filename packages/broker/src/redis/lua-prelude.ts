@@ -141,6 +141,19 @@ local function restore(session, tags, unseen)
 end
 `
 
+/** Moves a batch of the delayed messages that are due to their queues. */
+export const luaPromoteDue = String.raw`
+for _, member in ipairs(call('ZRANGEBYSCORE', own .. 'delayed', '-inf', digits(now), 'LIMIT', 0, 200)) do
+  allowWhenFull()
+  local kind, target, envelope = member:match('^(.)(%Z*)%z(.*)$')
+  if tonumber(redis.pcall(kind == 'C' and 'PUBLISH' or 'LPUSH', target, envelope)) then
+    call('ZREM', own .. 'delayed', member)
+  else
+    call('ZADD', own .. 'delayed', digits(now + 60000), member)
+  end
+end
+`
+
 export const luaQueues = String.raw`
 local function purge(queue)
   local depth = depthOf(queue)

@@ -1,4 +1,4 @@
-import { luaPrelude, luaQueues } from './lua-prelude.ts'
+import { luaPrelude, luaPromoteDue, luaQueues } from './lua-prelude.ts'
 import { defineScript } from './redis-link.ts'
 
 /**
@@ -62,8 +62,8 @@ end
 return spec
 `)
 
-/** Returns `[messages, consumers, 1 if declared]` for each queue. */
-export const depthsScript = defineScript(String.raw`${luaPrelude}
+/** Returns `[messages, consumers, 1 if declared]` for each queue. No session may have been there to move the due messages. */
+export const depthsScript = defineScript(String.raw`${luaPrelude}${luaPromoteDue}
 local function dropExpired(list)
   for _ = 1, math.min(lengthOf(list), 1000) do
     local at = call('LINDEX', list, -1):sub(1, 80):match('"x%-expires%-at": ?(%d+)')

@@ -1,4 +1,4 @@
-import { luaEnvelopes, luaPrelude, luaQueues, luaRouting } from './lua-prelude.ts'
+import { luaEnvelopes, luaPrelude, luaPromoteDue, luaQueues, luaRouting } from './lua-prelude.ts'
 import { defineScript } from './redis-link.ts'
 import { luaTurns } from './turn-scripts.ts'
 
@@ -82,14 +82,7 @@ local function overdue(key, limit, before)
   return call('ZRANGEBYSCORE', key, '-inf', digits(before or now), 'LIMIT', 0, limit)
 end
 
-for _, member in ipairs(overdue(own .. 'delayed', 200)) do
-  local kind, target, envelope = member:match('^(.)(%Z*)%z(.*)$')
-  if tonumber(redis.pcall(kind == 'C' and 'PUBLISH' or 'LPUSH', target, envelope)) then
-    call('ZREM', own .. 'delayed', member)
-  else
-    call('ZADD', own .. 'delayed', digits(now + 60000), member)
-  end
-end
+${luaPromoteDue}
 
 for _, queue in ipairs(overdue(own .. 'expiring', 100)) do
   -- A session that has ended is gone from this hash. One that is merely late may come back.
