@@ -3,9 +3,10 @@ import { createMetrics, systemClock, within, type Logger } from '@celeriac/runti
 import type { CeleriacOptions } from '../app/app-options.ts'
 import type { DeclaredTasks } from '../app/declared-tasks.ts'
 import type { Route, RouteFunction, RouteRule } from '../app/routes.ts'
+import type { AppJournal } from '../journal/app-journal.ts'
 import type { AppLimits } from '../limits/app-limits.ts'
 import { BacklogReader } from './backlog-reader.ts'
-import { reportBacklog } from './metrics.ts'
+import { reportBacklog, reportDroppedFailures } from './metrics.ts'
 
 interface AppConnections {
   readonly clock: Clock
@@ -42,6 +43,7 @@ export async function exposeBacklog(
   queues: readonly string[],
   connections: AppConnections,
   limits: AppLimits | null,
+  journal: AppJournal,
 ): Promise<string> {
   if (!Array.isArray(queues) || !queues.every((name) => typeof name === 'string' && name !== ''))
     throw new AppError('CONFIG_INVALID', "metrics takes a list of queue names, such as ['mail']")
@@ -57,5 +59,6 @@ export async function exposeBacklog(
   reportBacklog(registry, async () =>
     broker ? new BacklogReader({ broker, clock, countLimited, countSleeping }).read(queues) : [],
   )
+  reportDroppedFailures(registry, journal)
   return registry.expose()
 }

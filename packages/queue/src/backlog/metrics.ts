@@ -1,4 +1,5 @@
 import { systemClock, within, type MetricsRegistry } from '@celeriac/runtime'
+import type { AppJournal } from '../journal/app-journal.ts'
 import type { QueueBacklog } from './backlog-reader.ts'
 
 const labels = { queue: 'open' } as const
@@ -35,9 +36,15 @@ export const backlogMetricTable = {
     help: 'Durable calls of a task queue that wait for a time, an event or a child. They are not backlog. Use max.',
     labels,
   },
+  dropped: {
+    type: 'counter',
+    name: 'task_failures_dropped_total',
+    help: "Entries that the full list of failures has dropped, by the application's prefix. Only processes that have opened its store report it. Use max.",
+    labels: { prefix: 'open' },
+  },
 } as const
 
-type Source = () => Promise<readonly QueueBacklog[]>
+type Source<Value = QueueBacklog> = () => Promise<readonly Value[]>
 
 const waitMs = 2_000
 const lateReadingLifeMs = 60_000
@@ -50,7 +57,7 @@ export function reportBacklog(registry: MetricsRegistry, read: Source): void {
   if (known !== undefined) return void known.push(limitWait(read))
   const sources = [limitWait(read)]
   sourcesOf.set(registry, sources)
-  const gauges = registry.register(backlogMetricTable)
+  const { dropped: _, ...gauges } = registry.register(backlogMetricTable)
   registry.onExpose(async () => {
     const backlogs = (await Promise.all(sources.map((source) => source()))).flat()
     for (const field of Object.keys(gauges) as (keyof typeof gauges)[]) {
@@ -63,19 +70,30 @@ export function reportBacklog(registry: MetricsRegistry, read: Source): void {
   })
 }
 
+/** The store keeps this count for all workers, so each scrape copies it. */
+export function reportDroppedFailures(registry: MetricsRegistry, journal: AppJournal): void {
+  const { dropped } = registry.register(backlogMetricTable)
+  const read = limitWait(async () => [await journal.countDropped()])
+  registry.onExpose(async () => {
+    const [count] = await read()
+    dropped.reset()
+    if (count) dropped.inc({ prefix: count.prefix }, count.dropped)
+  })
+}
+
 /** Scrapes share one reading at a time. A reading that was too slow for its scrape serves the next one, if that is slow too. */
-function limitWait(read: Source): Source {
-  let reading: ReturnType<Source> | null = null
-  let late: { readonly backlogs: readonly QueueBacklog[]; readonly at: number } | null = null
+function limitWait<Value>(read: Source<Value>): Source<Value> {
+  let reading: ReturnType<typeof read> | null = null
+  let late: { readonly values: readonly Value[]; readonly at: number } | null = null
   return async () => {
-    const earlier = late !== null && systemClock.now() - late.at < lateReadingLifeMs ? late.backlogs : []
+    const earlier = late !== null && systemClock.now() - late.at < lateReadingLifeMs ? late.values : []
     late = null
     // The broker logs its own faults.
     const current = (reading ??= read()
       .catch(() => [])
       .finally(() => (reading = null)))
     const answer = await within(waitMs, current, systemClock)
-    if (answer === undefined) void current.then((backlogs) => (late = { backlogs, at: systemClock.now() }))
+    if (answer === undefined) void current.then((values) => (late = { values, at: systemClock.now() }))
     return answer ?? earlier
   }
 }
