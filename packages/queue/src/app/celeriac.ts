@@ -227,7 +227,7 @@ export class Celeriac {
   /** Measures the backlog of queues (default: all that the application names), in Prometheus's text format. It needs no worker. */
   metrics(queues: readonly string[] = this.#connections.listQueues()): Promise<string> {
     const mayBeLimited = this.#limits.isUsed || this.taskNames.length === 0
-    return exposeBacklog(queues, this.#connections, mayBeLimited ? this.#limits : null)
+    return exposeBacklog(queues, this.#connections, mayBeLimited ? this.#limits : null, this.#limits.journal)
   }
 
   /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */

@@ -91,6 +91,13 @@ export class AppJournal {
     return (await this.countWaits(queue)).waiting
   }
 
+  /** Gives null unless this process has opened the store, which an application may never have set up. */
+  async countDropped(): Promise<{ readonly prefix: string; readonly dropped: number } | null> {
+    if (this.inMemory === null && !this.#server.isUsed) return null
+    const { dropped } = await (await this.open()).countFailures()
+    return { prefix: this.#options().prefix ?? '', dropped }
+  }
+
   /** Deletes the queue's waiting calls with their journals, and counts those that are not in a line too. */
   async purge(queue: string): Promise<number> {
     const { waiting, due, inLine } = await this.countWaits(queue)

@@ -1,5 +1,5 @@
 import { createMetrics } from '@celeriac/runtime'
-import { backlogMetricTable, reportBacklog } from '../backlog/metrics.ts'
+import { backlogMetricTable, reportBacklog, reportDroppedFailures } from '../backlog/metrics.ts'
 import { createWorkerBacklog } from '../backlog/worker-backlog.ts'
 import { FailureWriter } from '../failures/failure-writer.ts'
 import { WorkerHistory } from '../history/worker-history.ts'
@@ -39,6 +39,7 @@ export class Consumers {
     if (plain !== undefined) {
       const served = (): readonly string[] => this.plain?.queues ?? []
       reportBacklog(registry, createWorkerBacklog({ ...node, app: plain.app, served }))
+      if (plain.app.limits) reportDroppedFailures(registry, plain.app.limits.journal)
       this.#history = this.#createHistory(node, plain.app)
       this.plain = new PlainWorker({
         ...plain,
