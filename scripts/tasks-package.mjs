@@ -60,7 +60,10 @@ function describePackage(full, imported) {
   }
 }
 
-/** Libraries with the very same text are listed above one copy of it. */
+/**
+ * Libraries with the very same text are listed above one copy of it.
+ * @param {string[]} folders
+ */
 function joinLicenses(folders) {
   const titles = new Map()
   for (const { title, text } of [...new Set(folders)].toSorted().map(readLicense))
