@@ -4,11 +4,16 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { files, root, userPages } from './repository.ts'
 
-/** A word may stay in a sentence that matches `unless`, where it means something else. */
+/** A word may stay in a sentence that matches `unless`, and on its `home` page, where it means something else. */
 const retired = [
   { word: /\bpipelines?\b/i, use: 'DAG', unless: /machine-learning pipelines|scikit-learn/ },
   { word: /\bworkflows?\b/i, use: 'DAG, or canvas for tasks' },
-  { word: /\bsteps?\b/i, use: 'operator', unless: /(next|these|upgrade) steps?|steps? \d|\bcron\b/i },
+  {
+    word: /\bsteps?\b/i,
+    use: 'operator',
+    unless: /(next|these|upgrade) steps?|steps? \d|\bcron\b|\bdurable\b/i,
+    home: 'docs/guide/durable-tasks.md',
+  },
   {
     word: /\b(DAG|graph|canvas|Python)('s)? nodes?\b|\bnodes? (of|in|on) (a|the) (DAG|graph|canvas)/,
     use: 'operator',
@@ -19,7 +24,7 @@ const retired = [
   { word: /\bsubmit(s|ted|ting)? (an? |the |this |your )?runs?\b/i, use: 'start' },
 ]
 
-function findRetiredWords(text: string): string[] {
+function findRetiredWords(text: string, page = ''): string[] {
   const sentences = text
     .replaceAll(/^ *(```+)[^\n]*\n[^]*?^ *\1$/gm, '')
     // Code, link targets, placeholders, JSON shapes and routes hold API names, which stay.
@@ -28,7 +33,7 @@ function findRetiredWords(text: string): string[] {
     .map((sentence) => sentence.replaceAll(/\s+/g, ' ').trim())
   return sentences.flatMap((sentence) =>
     retired
-      .filter(({ word, unless }) => word.test(sentence) && !unless?.test(sentence))
+      .filter(({ word, unless, home }) => page !== home && word.test(sentence) && !unless?.test(sentence))
       .map(({ use }) => `write "${use}": ${sentence}`),
   )
 }
@@ -47,7 +52,7 @@ test('a retired word is found in prose, but not in code or in another sense', ()
 test.each(['README.md', ...userPages.filter((page) => page !== 'docs/glossary.md')])(
   '%s has no retired word',
   (page) => {
-    expect(findRetiredWords(read(page))).toEqual([])
+    expect(findRetiredWords(read(page), page)).toEqual([])
   },
 )
 
@@ -58,7 +63,7 @@ const consoleTexts = readTexts(/^apps\/web\/src\/text\/en\/.*\.json$/)
 
 test("the console's English texts have no retired word", () => {
   expect(consoleTexts).toContain('Run draft')
-  expect(consoleTexts.flatMap(findRetiredWords)).toEqual([])
+  expect(consoleTexts.flatMap((text) => findRetiredWords(text))).toEqual([])
 })
 
 test('every label in the console tutorial is a text of the console or of a manifest', () => {
