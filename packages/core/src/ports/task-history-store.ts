@@ -32,6 +32,29 @@ export interface CallError {
 /** The reasons of ends that a scheduler presumed. Such a call may still run, so it can be revoked. */
 export const presumedEndReasons: readonly string[] = ['unreported', 'worker_silent', 'purged']
 
+/** One step of a durable call. Its texts are masked. */
+export interface CallStep {
+  readonly name: string
+  readonly kind: string
+  readonly state: string
+  /** When it got this state. */
+  readonly at: Instant
+  /** The end of a sleep, or the timeout. */
+  readonly dueAt: Instant | null
+  readonly outcome: string | null
+  /** The first of its `childCount` children. */
+  readonly childIds: readonly string[]
+  readonly childCount: number
+}
+
+export interface CallSteps {
+  /** When a step last changed. This is the journal's clock, so it orders the reports of different workers. */
+  readonly at: Instant
+  /** Includes the steps that `items` has no room for. */
+  readonly count: number
+  readonly items: readonly CallStep[]
+}
+
 /** One observation of a call. Absent fields are unknown. */
 export interface CallReport {
   readonly taskId: string
@@ -64,8 +87,9 @@ export interface CallReport {
   readonly reason?: string | undefined
   /** The original message as JSON text, or why it is not kept. The store does not read it. */
   readonly message?: string | undefined
-  /** The call that an operator retried with this one. */
+  /** The call that an operator retried with this one. Recording the report marks that call as retried. */
   readonly retryOf?: string | undefined
+  readonly steps?: CallSteps | undefined
   /**
    * Marks an end that a scheduler inferred for a call in this state. It is dropped if the call has moved on, and any later
    * report replaces it.
@@ -110,12 +134,15 @@ export interface RecordedCall extends Omit<CallAttempt, 'error'> {
   readonly retriedAs: string | null
   /** When an operator revoked it. A worker may have run it all the same; `state` shows that. */
   readonly revokedAt: Instant | null
+  /** Set while a durable call waits in its journal: the latest time at which it goes on. */
+  readonly waitsUntil?: Instant | undefined
 }
 
 export interface RecordedCallDetails extends RecordedCall {
   /** Oldest first. Of very many attempts, only the first and the latest are kept. */
   readonly attempts: readonly CallAttempt[]
   readonly message: string | null
+  readonly steps?: CallSteps | undefined
 }
 
 /** A call must match every given field. */
@@ -242,7 +269,7 @@ export interface TaskHistoryStore {
 
   /**
    * Returns the expiry that also leaves at most `maxCalls` calls (null: any number). The oldest successes expire first, and
-   * other calls only when no success is left.
+   * other calls only when no success is left. Durable calls that wait neither count nor expire.
    */
   findCallExpiry(limits: CallExpiry & { readonly maxCalls: number | null }): Promise<CallExpiry>
   countExpiredCalls(expiry: CallExpiry): Promise<number>

@@ -52,7 +52,7 @@ export const migrationNames: readonly string[] = [
   '0049_plans_and_call_changes',
   '0050_dag_publications',
   '0051_acknowledgements',
-  '0052_call_tokens',
+  '0052_call_steps',
   '0053_line_limits',
   '0054_task_journals',
 ]

@@ -22,6 +22,8 @@ export const taskCalls = pgTable(
     dueAt: instant('due_at'),
     /** Set while the call waits at the broker, which drops expired messages silently. */
     expiresAt: instant('expires_at'),
+    /** Set while a durable call waits for a sleep, an event or a child. */
+    waitsUntil: instant('waits_until'),
     runtimeMs: doublePrecision('runtime_ms'),
     waitMs: doublePrecision('wait_ms'),
     /** A worker has reported the end. `state` can be `revoked` without that. */

@@ -55,6 +55,7 @@ const cases = [
   ['measureCalls', 'index', { since: now - 86_400_000, intervalMs: 3_600_000 }],
   ['findCalls', 20, ['t1', 't2']],
   ['recordCalls', 100, [record('new', 'failed', 0), record('t5', 'failed', 0)]],
+  ['recordCalls', 100, [record('retry', 'waiting', 0, { retryOf: 't8' })]],
   ['addUnrecordedCalls', 30, [{ batchId: 'b', at: now, name: 'n', queue: 'q', worker: 'w', count: 1 }]],
   ['resolveWaitingCalls', 50, { quietMs: 1, limit: 2_000 }],
   ['claimCallRetries', 60, { retries: [{ taskId: 't1', retryId: 'r' }], leaseMs: 1 }],

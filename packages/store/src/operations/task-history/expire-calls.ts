@@ -6,11 +6,19 @@ import { searchCalls, toTimestamp } from './call-conditions.ts'
 
 const changedAtMs = sql.raw(epochMsText('changed_at'))
 
+/**
+ * A durable call keeps its record while it waits. A week after it was due, the report of its end counts as lost.
+ * The subquery reads the table only for waiting calls, so that the search index alone answers for all others.
+ */
+const mayExpire = sql`(state not in ('waiting', 'retrying') or (
+  select own.waits_until > now() - interval '7 days' from task_calls own where own.task_id = task_calls.task_id
+) is not true)`
+
 function isExpired({ succeededBefore, othersBefore }: CallExpiry): SQL {
   const [successes, others] = [succeededBefore ?? 0, othersBefore ?? 0]
   // The first comparison is redundant, but it ends the index scan.
   return sql`changed_at < ${toTimestamp(Math.max(successes, others))} and changed_at <
-    case when state = 'succeeded' then ${toTimestamp(successes)} else ${toTimestamp(others)} end`
+    case when state = 'succeeded' then ${toTimestamp(successes)} else ${toTimestamp(others)} end and ${mayExpire}`
 }
 
 /** Returns the time before which calls must be deleted to leave at most `kept` of them, and how many are left. */
@@ -34,7 +42,12 @@ async function findCutoff(
 
 export const findCallExpiry: Operation<'findCallExpiry'> = async (database, { maxCalls, ...byAge }) => {
   if (maxCalls === null) return byAge
-  const others = await findCutoff(database, sql`state <> 'succeeded'`, byAge.othersBefore, maxCalls)
+  const others = await findCutoff(
+    database,
+    sql`state <> 'succeeded' and ${mayExpire}`,
+    byAge.othersBefore,
+    maxCalls,
+  )
   const room = maxCalls - others.left
   const successes = await findCutoff(database, sql`state = 'succeeded'`, byAge.succeededBefore, room)
   return { succeededBefore: successes.before, othersBefore: others.before }

@@ -1,4 +1,4 @@
-import type { CallAttempt, RecordedCall } from '@celeriac/core'
+import type { RecordedCall, RecordedCallDetails } from '@celeriac/core'
 import { sql } from 'drizzle-orm'
 import type { Operation } from '../../database.ts'
 import { readPageRequest } from '../../page.ts'
@@ -16,10 +16,16 @@ const callColumns = sql.raw(`
   task_id as "taskId", ${epochMsText('changed_at')} as "changedAt", ${epochMsText('revoked_at')} as "revokedAt",
   case when is_retried then retry_id end as "retriedAs", state, reports`)
 
-function readCall({ reports, ...row }: CallRow): [RecordedCall, readonly CallAttempt[]] {
-  const { call, attempts } = summarizeCall(JSON.parse(reports) as StoredReport[], false)
+function readCall({
+  reports,
+  ...row
+}: CallRow): [RecordedCall, Pick<RecordedCallDetails, 'attempts' | 'steps'>] {
+  const { call, attempts, steps } = summarizeCall(JSON.parse(reports) as StoredReport[], false)
   const hasExpired = row.state !== call.state && row.revokedAt === null
-  return [{ ...call, ...row, reason: hasExpired ? 'expired' : call.reason }, attempts]
+  return [
+    { ...call, ...row, reason: hasExpired ? 'expired' : call.reason },
+    { attempts, ...(steps && { steps }) },
+  ]
 }
 
 export const listCalls: Operation<'listCalls'> = async (database, query) => {
@@ -59,7 +65,7 @@ export const findCalls: Operation<'findCalls'> = async (database, taskIds) => {
     ),
   )
   return rows.map(({ message, ...row }) => {
-    const [call, attempts] = readCall(row)
-    return { ...call, attempts, message }
+    const [call, details] = readCall(row)
+    return { ...call, ...details, message }
   })
 }

@@ -1,6 +1,6 @@
-import type { CallRetryClaim } from '@celeriac/core'
+import type { CallReport, CallRetryClaim } from '@celeriac/core'
 import { sql, type SQL } from 'drizzle-orm'
-import type { Operation, Statement } from '../../database.ts'
+import type { Database, Operation, Statement } from '../../database.ts'
 import { rowsOf } from '../../sql-rows.ts'
 import { hasId } from './call-conditions.ts'
 import { toIndexKey } from './index-text.ts'
@@ -37,6 +37,22 @@ export const settleCallRetries: Operation<'settleCallRetries'> = async (database
     db.execute(sql`
       update task_calls set retry_claimed_until = null, is_retried = is_retried or ${hasId(sent)}
       where ${isLocked([...sent, ...released])} and retry_id is not null`),
+  )
+}
+
+/** Marks the calls that these reports retry. Repeated reports count too, because a crash may have come before this write. */
+export async function markOriginals(database: Database, reports: readonly CallReport[]): Promise<void> {
+  const retryIds = new Map<string, string>()
+  for (const { taskId, retryOf } of reports)
+    if (retryOf !== undefined && retryOf !== taskId && !retryIds.has(toIndexKey(retryOf)))
+      retryIds.set(toIndexKey(retryOf), toIndexKey(taskId))
+  if (retryIds.size === 0) return
+  await database.query((db) =>
+    db.execute(sql`
+      update task_calls set
+        is_retried = true,
+        retry_id = ${JSON.stringify(Object.fromEntries(retryIds))}::jsonb ->> task_id
+      where ${isLocked([...retryIds.keys()])} and not is_retried`),
   )
 }
 

@@ -29,6 +29,9 @@ export const keyOfReport = ({ source, nesting = 0, attempt, state, at, worker }:
 
 export const isObserved = ({ inferredFrom }: StoredReport): boolean => inferredFrom === undefined
 
+export const endsAttempt = ({ state }: Pick<StoredReport, 'state'>): boolean =>
+  state !== 'waiting' && state !== 'running'
+
 export const compareByTime = (a: StoredReport, b: StoredReport): number =>
   a.at - b.at ||
   callStates.indexOf(a.state) - callStates.indexOf(b.state) ||
@@ -58,9 +61,28 @@ const isOldProgress = (report: StoredReport, all: readonly StoredReport[]): bool
       keyOfReport({ ...later, at: report.at }) === keyOfReport(report),
   )
 
+const compareBySteps = (a: StoredReport, b: StoredReport): number =>
+  (a.steps?.at ?? 0) - (b.steps?.at ?? 0) ||
+  (a.attempt ?? 0) - (b.attempt ?? 0) ||
+  Number(endsAttempt(a)) - Number(endsAttempt(b)) ||
+  compareByTime(a, b)
+
+/** A durable call reports at every wait. Of the reports with older steps, only the ends of attempts are kept. */
+function dropOldSteps(reports: readonly StoredReport[]): readonly StoredReport[] {
+  const latest = reports
+    .filter(({ steps }) => steps !== undefined)
+    .sort(compareBySteps)
+    .at(-1)
+  if (latest === undefined) return reports
+  return reports.flatMap((report) => {
+    if (report === latest || report.steps === undefined) return report
+    return endsAttempt(report) ? { ...report, steps: undefined } : []
+  })
+}
+
 /** Returns copies of distinct reports, oldest first, without what is redundant or beyond the bounds. */
 export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
-  const reports = hideUnmaskedErrors(given)
+  const reports = hideUnmaskedErrors(dropOldSteps(given))
     .filter((report, _, all) => !isOldProgress(report, all))
     .map((report) => ({ ...report }))
     .sort(compareByTime)
@@ -81,6 +103,7 @@ export function mergeReports(given: readonly StoredReport[]): StoredReport[] {
     (report, index) =>
       index < keptFirst ||
       index >= reports.length - keptLast ||
+      report.steps !== undefined ||
       callFields.some((field) => report[field] !== undefined),
   )
 }

@@ -9,6 +9,7 @@ import { inlined, rowsOf } from '../../sql-rows.ts'
 import { storableText } from '../../storable-json.ts'
 import { believedTime, hasId, latestInstant } from './call-conditions.ts'
 import { toIndexKey, toSearchText } from './index-text.ts'
+import { markOriginals } from './mark-calls.ts'
 import { isObserved, keyOfReport, mergeReports, type StoredReport } from './merge-reports.ts'
 import { summarizeCall } from './summarize-call.ts'
 
@@ -27,6 +28,7 @@ const derivedColumns = Object.entries({
   has_ended: 'boolean',
   due_at: 'timestamptz',
   expires_at: 'timestamptz',
+  waits_until: 'timestamptz',
   reports: 'text',
 })
 const derived = derivedColumns.map(([column]) => column)
@@ -79,6 +81,7 @@ export const recordCalls: Operation<'recordCalls'> = async (database, reports) =
     changes.push(await insertCalls(database, pending))
     if (pending.size > 0) changes.push(await mergeCalls(database, pending))
   }
+  await markOriginals(database, reports)
   return changes.flat().flatMap(({ row, added }) => added.map((report) => ({ report, name: row.name })))
 }
 
@@ -148,6 +151,7 @@ function planChange({ taskId, reports: text, isRevoked }: KnownCall, given: read
     has_ended: hasEnded && !keepsRevocation,
     due_at: toIso(dueAt),
     expires_at: toIso(expiresAt),
+    waits_until: toIso(call.waitsUntil ?? null),
     reports: JSON.stringify(reports),
   }
   return { row, added }

@@ -2,13 +2,16 @@ import {
   presumedEndReasons,
   type CallAttempt,
   type CallState,
+  type CallSteps,
   type Instant,
   type RecordedCall,
 } from '@celeriac/core'
+import { latestInstant } from './call-conditions.ts'
 import {
   compareBySource,
   compareByTime,
   decidesArguments,
+  endsAttempt,
   isObserved,
   type StoredReport,
 } from './merge-reports.ts'
@@ -16,6 +19,7 @@ import {
 export interface CallSummary {
   readonly call: Omit<RecordedCall, 'taskId' | 'changedAt' | 'retriedAs' | 'revokedAt'>
   readonly attempts: readonly CallAttempt[]
+  readonly steps: CallSteps | null
   /** Null unless the call waits for a first attempt, whose success may go unrecorded. */
   readonly dueAt: Instant | null
   /** Null unless the call waits at the broker. */
@@ -26,9 +30,6 @@ export interface CallSummary {
 
 /** Attempts are ordered by nesting, then by retries. One number holds both. */
 const perNesting = 2 ** 31
-
-const endsAttempt = ({ state }: Pick<StoredReport, 'state'>): boolean =>
-  state !== 'waiting' && state !== 'running'
 
 /** Derives a call from its reports, which are ordered by time. There must be at least one. */
 export function summarizeCall(reports: readonly StoredReport[], isRevoked: boolean): CallSummary {
@@ -51,6 +52,9 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
         ? decisive
         : undefined
   const isAtBroker = latest.state === 'waiting' && latest.worker === null && !isRevoked
+  const steps = pick(reports, 'steps')
+  const waits = latest.state === 'waiting' ? (pick(latestReports, 'steps')?.items ?? []) : []
+  const dueTimes = waits.flatMap((step) => (step.state === 'waiting' ? (step.dueAt ?? latestInstant) : []))
   return {
     call: {
       ...latest,
@@ -68,10 +72,12 @@ export function summarizeCall(reports: readonly StoredReport[], isRevoked: boole
       result: decisive.result ?? null,
       error: error && { type: error.type, message: error.message },
       retryOf,
+      ...(dueTimes.length > 0 && { waitsUntil: Math.max(...dueTimes) }),
     },
     attempts,
+    steps,
     dueAt:
-      waiting !== undefined && latestPlace === 0 && retryOf === null
+      waiting !== undefined && latestPlace === 0 && retryOf === null && steps === null
         ? Math.max(dueAt ?? 0, waiting.at)
         : null,
     expiresAt: isAtBroker ? pick(latestReports, 'expiresAt') : null,

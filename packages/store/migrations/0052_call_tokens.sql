@@ -1,3 +1,0 @@
--- compatible: changes nothing.
-
-SELECT 1;
