@@ -62,6 +62,7 @@ export class CallJournal {
     if (!isAccepted) throw new AppError('STORE_UNAVAILABLE', 'Redis is full; raise maxmemory')
     this.state = new CallState(entries)
     this.#bytes = entries.reduce((sum, entry) => sum + sizeOf(entry), 0)
+    this.#deps.history.noteSteps(this.#task, this.state)
     return entries
   }
 
@@ -133,6 +134,7 @@ export class CallJournal {
     const { isAccepted, now } = await this.write({ action, entries: [...fitting.values()] })
     if (!isAccepted) throw new TakenOver()
     for (const record of fitting.keys()) this.state.add(record, now)
+    this.#deps.history.noteSteps(this.#task, this.state)
     if (tooLarge !== undefined) throw journalFull(tooLarge, '4 MiB')
   }
 

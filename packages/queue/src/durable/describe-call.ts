@@ -48,17 +48,20 @@ export async function describeDurableCall(
   return {
     task,
     state: end ?? (latest.isWaiting ? 'waiting' : 'active'),
-    steps: [...steps.values()].map((step) => ({
-      name: step.label,
-      kind: step.kind,
-      state: stateOf(step, end !== null),
-      at: step.at,
-      dueAt: step.dueAt === never ? null : (step.dueAt ?? null),
-      outcome: step.shown ?? null,
-      childIds: step.children?.results ?? [],
-    })),
+    steps: describeSteps({ steps, end }),
   }
 }
+
+export const describeSteps = ({ steps, end }: Pick<CallState, 'steps' | 'end'>): StepDescription[] =>
+  [...steps.values()].map((step) => ({
+    name: step.label,
+    kind: step.kind,
+    state: stateOf(step, end !== null),
+    at: step.at,
+    dueAt: step.dueAt === never ? null : (step.dueAt ?? null),
+    outcome: step.shown ?? null,
+    childIds: step.children?.results ?? [],
+  }))
 
 function stateOf({ kind, outcome }: StepState, hasCallEnded: boolean): StepDescription['state'] {
   if (outcome === undefined) return hasCallEnded ? 'abandoned' : 'waiting'
