@@ -26,6 +26,7 @@ import {
 } from '@celeriac/queue/failures'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { findStoredEnds, requireHistory, toCallFilter, type CallDeps } from './call-selection.ts'
+import { toStepViews } from './step-views.ts'
 
 interface Reader {
   readonly maySeeArguments: boolean
@@ -78,6 +79,11 @@ export async function readCall(id: string, reader: Reader, deps: CallDeps): Prom
     run: await findRun(call, deps),
     root_group_id: await findRootGroup(call, history),
     attempts: call.attempts.map((attempt) => ({ ...attemptView(attempt), error: attempt.error })),
+    // The names and values of steps are made from arguments, and events are input too.
+    ...(recorded.steps && {
+      steps: reader.maySeeArguments ? toStepViews(recorded.steps, recorded.state) : null,
+      step_count: recorded.steps.count,
+    }),
     relatives: relatives.map(({ taskId, name, state, parentId }) => ({
       id: taskId,
       name,

@@ -16,9 +16,11 @@ export async function markPurgedCalls(
   { queue, at }: Purge,
   dropsDelayed: boolean,
 ): Promise<number> {
-  // The worker of a retrying call may be that of an earlier attempt.
-  const wasInQueue = ({ state, worker, eta, finishedAt }: RecordedCall): boolean =>
-    finishedAt === null && (worker === null || state === 'retrying') && (dropsDelayed || (eta ?? 0) <= at)
+  // The worker of a retrying call may be that of an earlier attempt. A purge also deletes the durable calls that wait.
+  const wasInQueue = ({ state, worker, eta, finishedAt, waitsUntil }: RecordedCall): boolean =>
+    finishedAt === null &&
+    (waitsUntil !== undefined ||
+      ((worker === null || state === 'retrying') && (dropsDelayed || (eta ?? 0) <= at)))
   const filter = { queue, states: ['waiting', 'retrying'], until: at + 1, limit: callsAtOnce } as const
   let marked = 0
   let cursor: string | null = null

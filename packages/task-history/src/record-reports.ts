@@ -1,6 +1,6 @@
 /** Reads the batches of the history queue. */
 import { decodeHistoryBatch, type HistoryRecord } from '@celeriac/contracts'
-import type { CallReport, Delivery } from '@celeriac/core'
+import type { CallReport, CallSteps, Delivery } from '@celeriac/core'
 import type { DecodedHistory } from './recorder-buffer.ts'
 
 /** @throws AppError BROKER_MESSAGE_MALFORMED */
@@ -53,5 +53,18 @@ function toReport(record: HistoryRecord): CallReport {
         : undefined,
     reason: record.reason ?? undefined,
     message: record.message ? JSON.stringify(record.message) : (record.message_omitted ?? undefined),
+    retryOf: record.retry_of ?? undefined,
+    steps: record.steps ? toSteps(record.steps) : undefined,
   }
 }
+
+const toSteps = ({ at, count, items }: NonNullable<HistoryRecord['steps']>): CallSteps => ({
+  at,
+  count,
+  items: items.map(({ due_at: dueAt, child_ids: childIds, child_count: childCount, ...step }) => ({
+    ...step,
+    dueAt,
+    childIds,
+    childCount,
+  })),
+})

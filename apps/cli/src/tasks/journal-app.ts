@@ -43,6 +43,7 @@ export async function openJournalApp(settings: Settings): Promise<JournalApp> {
   const failures = new FailureList({
     journal,
     clock: systemClock,
+    logger: silentLogger(),
     prefix,
     signer: codec.signer,
     replyTo: null,

@@ -67,6 +67,23 @@ export const taskCallPageSchema = named(
 )
 export type TaskCallPageView = z.output<typeof taskCallPageSchema>
 
+export const taskCallStepSchema = named(
+  'TaskCallStep',
+  z.object({
+    name: z.string().describe('Masked. For `waitFor`, it is the name of the event.'),
+    kind: z.string().describe('`step`, `sleep`, `waitFor` or `call`.'),
+    state: z
+      .string()
+      .describe('`waiting`, `succeeded`, `failed`, `timed_out`, or `abandoned` if the call ended first.'),
+    outcome: z.string().nullable().describe('Display text, masked and shortened.'),
+    changed_at: instantSchema,
+    due_at: instantSchema.nullable().describe('The end of a sleep, or the timeout.'),
+    child_ids: z.array(z.string()).describe('The calls whose results the step takes.'),
+    child_count: z.int().describe('Includes the calls that `child_ids` leaves out.'),
+  }),
+)
+export type TaskCallStepView = z.output<typeof taskCallStepSchema>
+
 export const taskCallSchema = named(
   'TaskCall',
   taskCallSummarySchema.extend({
@@ -96,6 +113,14 @@ export const taskCallSchema = named(
         }),
       )
       .describe('Oldest first.'),
+    steps: z
+      .array(taskCallStepSchema)
+      .nullable()
+      .optional()
+      .describe(
+        'Up to 50 steps of a durable call: those that wait, and the latest others. Null for viewers.',
+      ),
+    step_count: z.int().optional().describe('Includes the steps that `steps` leaves out.'),
     relatives: z
       .array(taskCallSummarySchema.pick({ id: true, name: true, state: true, parent_id: true }))
       .describe('Up to 50 other calls with the same root, oldest first. List by `root_id` for all of them.'),
@@ -128,7 +153,7 @@ export const taskCallsQuerySchema = pageQuerySchema.extend({
     .regex(new RegExp(`^${statePattern}(?:,${statePattern})*$`), `expected some of ${callStates.join(',')}`)
     .optional()
     .describe('States, separated by commas.'),
-  retried: flagSchema.optional().describe('`false`: only calls that were not retried through this API.'),
+  retried: flagSchema.optional().describe('`false`: only calls that were not retried.'),
 })
 export type TaskCallsQuery = z.output<typeof taskCallsQuerySchema>
 

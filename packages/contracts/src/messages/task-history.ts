@@ -35,6 +35,10 @@ export const historyLimits = {
   /** A call with a larger body is recorded without its message. */
   messageBody: 262_144,
   batch: 2_097_152,
+  /** A record describes this many steps of a durable call, and names this many children of each. */
+  steps: 50,
+  stepChildren: 5,
+  stepOutcome: 200,
 } as const
 
 export { maskedValue, secretKeyPattern } from '@celeriac/core'
@@ -66,6 +70,22 @@ const messageSchema = z.object({
   priority: z.int().nullish(),
 })
 export type HistoryMessage = z.output<typeof messageSchema>
+
+const list = <Item extends z.ZodType>(item: Item, maxLength: number) =>
+  z.array(item).transform((items) => items.slice(0, maxLength))
+
+const stepSchema = z.object({
+  name,
+  /** `step`, `sleep`, `waitFor` or `call`. More may follow. */
+  kind: name,
+  /** `waiting`, `succeeded`, `failed`, `timed_out` or `abandoned`. More may follow. */
+  state: name,
+  at: instant,
+  due_at: instant.nullable(),
+  outcome: text(historyLimits.stepOutcome).nullable(),
+  child_ids: list(name, historyLimits.stepChildren),
+  child_count: count,
+})
 
 /** One state of one attempt. `id`, `retries` and `nesting` identify the attempt. */
 const recordSchema = z.object({
@@ -104,6 +124,10 @@ const recordSchema = z.object({
   message: messageSchema.nullish(),
   /** Why such a record has no message: `redacted`, `too_large` or `malformed`. More may follow. */
   message_omitted: name.nullish(),
+  /** The call that this one was sent to retry. */
+  retry_of: name.nullish(),
+  /** Some of the `count` steps of a durable call, masked. `at` is their latest change, by the journal's clock. */
+  steps: z.object({ at: instant, count, items: list(stepSchema, historyLimits.steps) }).nullish(),
 })
 export type HistoryRecord = z.output<typeof recordSchema>
 

@@ -190,6 +190,26 @@ export const writtenInFull = {
     'pool report': contracts.encodePoolReport('celeriac.live', golden('scheduling')['pool report'].body),
     'task history': contracts.encodeHistoryBatch('celeriac.history', {
       ...golden('task-history').batch.body,
+      records: golden('task-history').batch.body.records.map((record) => ({
+        ...record,
+        retry_of: 'failed-call',
+        steps: {
+          at: record.at,
+          count: 51,
+          items: [
+            {
+              name: 'score',
+              kind: 'call',
+              state: 'succeeded',
+              at: record.at,
+              due_at: record.at,
+              outcome: '[1, 2]',
+              child_ids: ['c1'],
+              child_count: 2,
+            },
+          ],
+        },
+      })),
       purged: golden('task-history').purge.body.purged,
     }),
     'run changes': contracts.encodeRunChanges(

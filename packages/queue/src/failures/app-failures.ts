@@ -40,7 +40,7 @@ export async function* listFailedCalls(
   resultOf: (id: string) => AsyncResult,
 ): AsyncGenerator<FailedCall, void> {
   check(filterSchema, filter, 'failures()')
-  const { clock, options, backend } = connections
+  const { clock, logger, options, backend } = connections
   const { signer } = (await connections.encoding.get()).codec
   const broker = async (): Promise<Broker> => {
     // The reply queue of rpc:// must exist before the task can answer.
@@ -50,6 +50,7 @@ export async function* listFailedCalls(
   const failures = new FailureList({
     journal,
     clock,
+    logger,
     prefix: options.prefix ?? '',
     signer,
     replyTo: backend.replyTo,

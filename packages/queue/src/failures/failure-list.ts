@@ -5,6 +5,8 @@
 import type { MessageSigner } from '@celeriac/celery'
 import type { RetryTaskCallBody, TaskCallFilter, TaskCallOutcomeView } from '@celeriac/contracts'
 import type { Broker, Clock, FailurePage, JournalContents, StoredFailure } from '@celeriac/core'
+import type { Logger } from '@celeriac/runtime'
+import { HistorySender } from '../history/history-sender.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { derivedIds } from '../worker/plain/step-runner.ts'
 import { matchesFilter, toRetriedCall } from './failure-views.ts'
@@ -23,6 +25,7 @@ import {
 export interface FailureListDeps {
   readonly journal: AppJournal
   readonly clock: Clock
+  readonly logger: Logger
   readonly prefix: string
   readonly signer: MessageSigner | null
   readonly replyTo: string | null
@@ -44,6 +47,7 @@ const findRetryId = ({ entries }: JournalContents): string | undefined =>
 
 export class FailureList {
   readonly #deps: FailureListDeps
+  #history: HistorySender | undefined
 
   constructor(deps: FailureListDeps) {
     this.#deps = deps
@@ -123,17 +127,27 @@ export class FailureList {
     plan: RetryPlan,
     planned: TaskCallOutcomeView,
   ): Promise<TaskCallOutcomeView> {
-    const { journal, clock, replyTo } = this.#deps
+    const { journal, clock, logger, prefix, replyTo } = this.#deps
     const { id, name } = planned
     const retryId = derivedIds(key)()
-    const message = plan.toMessage(retryId, clock.now(), replyTo)
+    const at = clock.now()
+    const message = plan.toMessage(retryId, at, replyTo)
     const broker = await this.#deps.broker()
     const last = entries.at(-1)
     const isTaken = last?.value === 'claimed' && now < last.at + leaseMs
     if (isTaken || !(await putEntry(journal, key, String(entries.length), 'claimed')))
       return refused(id, name, 'in_progress')
     const [outcome = 'unknown'] = await broker.publish([message])
-    if (outcome === 'confirmed') return { ...planned, retried_as: retryId }
+    if (outcome === 'confirmed') {
+      // A scheduler would otherwise offer the failure for another retry until a worker has reported this one.
+      const attempt = { id: retryId, name: name ?? '', retries: 0, nesting: 0, queue: plan.queue }
+      this.#history ??= new HistorySender({ broker, prefix, clock, logger })
+      if (this.#history.takesRecords) {
+        this.#history.add(() => ({ ...attempt, state: 'waiting', at, sent_at: at, retry_of: id }))
+        await this.#history.flush()
+      }
+      return { ...planned, retried_as: retryId }
+    }
     await putEntry(journal, key, String(entries.length + 1), 'released')
     return refused(id, name, publishFaults[outcome])
   }

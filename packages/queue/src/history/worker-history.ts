@@ -2,6 +2,8 @@ import { exceptionOf, identifyCall, type MessageCodec, type TaskMeta, type TaskV
 import { retryOfHeader, type HistoryRecord, type HistoryState } from '@celeriac/contracts/messages'
 import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
 import { errorTypeOf } from '@celeriac/runtime'
+import { waitedHeader } from '../durable/call-journal.ts'
+import type { CallState } from '../durable/journal-records.ts'
 import type { FailureWriter } from '../failures/failure-writer.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
@@ -9,6 +11,7 @@ import type { Settlement, TaskEnd } from '../worker/plain/settlement.ts'
 import { toInstant } from './attempt-record.ts'
 import { HistoryPolicies, type HistorySettings, type KnownTasks } from './history-options.ts'
 import { afterUnref, HistorySender, type HistorySenderOptions } from './history-sender.ts'
+import { selectSteps } from './recorded-steps.ts'
 import { Sampler } from './sampler.ts'
 import { hasSecrets } from './shared-outcomes.ts'
 import {
@@ -51,7 +54,9 @@ export class WorkerHistory {
   readonly #samplers = { succeeded: new Sampler(), running: new Sampler(), waiting: new Sampler() }
   /** Their start is recorded, so their end must be. */
   readonly #running = new WeakSet<PlainTask>()
-  /** The latest progress that is not recorded yet. */
+  /** Their progress or steps have changed since their last record. */
+  readonly #changed = new WeakSet<PlainTask>()
+  readonly #journals = new WeakMap<PlainTask, CallState>()
   readonly #progress = new WeakMap<PlainTask, TaskValue>()
   #cancelWatch: (() => void) | null = null
 
@@ -77,6 +82,14 @@ export class WorkerHistory {
   /** A running call's record shows its progress as its result. It is sent once a second at most. */
   noteProgress(task: PlainTask, progress: TaskValue): void {
     this.#progress.set(task, progress)
+    this.#changed.add(task)
+    this.watchRunning()
+  }
+
+  /** The further records of a durable call describe these steps. While it runs, one is sent once a second at most. */
+  noteSteps(task: PlainTask, journal: CallState): void {
+    this.#journals.set(task, journal)
+    this.#changed.add(task)
     this.watchRunning()
   }
 
@@ -185,6 +198,7 @@ export class WorkerHistory {
     const { call, startedAt } = task
     if (call.retries > 0 || call.replacedTaskNesting > 0 || task.returns > 0) return true
     if (call.headers[retryOfHeader] !== undefined || this.#running.has(task)) return true
+    if (call.headers[waitedHeader] !== undefined) return true
     return this.#isSampled(task, 'succeeded', startedAt === null ? this.#clock.now() : startedAt + runtimeMs)
   }
 
@@ -195,8 +209,16 @@ export class WorkerHistory {
 
   #add(task: PlainTask, state: HistoryState, ending?: Ending): boolean {
     const progress = state === 'running' ? this.#progress.get(task) : undefined
-    if (progress !== undefined) this.#progress.delete(task)
-    return this.#sender.add(() => taskRecord(task, state, this.#clock.now(), this, ending, progress))
+    const journal = this.#journals.get(task)
+    this.#changed.delete(task)
+    return this.#sender.add(() => {
+      const record = taskRecord(task, state, this.#clock.now(), this, ending, progress)
+      if (journal === undefined) return record
+      record.steps = selectSteps(journal)
+      // The recorder puts `running` last within one millisecond, and would then presume the waiting call lost.
+      if (state === 'waiting' && this.#running.has(task)) record.at += 1
+      return record
+    })
   }
 
   #addNextAttempt(task: PlainTask, end: Extract<TaskEnd, { kind: 'retry' }>): void {
@@ -207,7 +229,7 @@ export class WorkerHistory {
     this.#cancelWatch = null
     const now = this.#clock.now()
     for (const task of this.#options.active()) {
-      if (task.running === null || (this.#running.has(task) && !this.#progress.has(task))) continue
+      if (task.running === null || (this.#running.has(task) && !this.#changed.has(task))) continue
       const isLong = task.startedAt !== null && now - task.startedAt >= longTaskMs
       if (isLong && this.#isSampled(task, 'running', now) && this.#add(task, 'running'))
         this.#running.add(task)

@@ -11,6 +11,7 @@ import {
 } from '@celeriac/celery'
 import {
   historyLimits,
+  retryOfHeader,
   toStorableText,
   type HistoryMessage,
   type HistoryRecord,
@@ -74,6 +75,8 @@ export function taskRecord(
   record.expires = toInstant(call.expires)
   record.args = display.args()
   record.kwargs = display.kwargs()
+  const retryOf = call.headers[retryOfHeader]
+  if (typeof retryOf === 'string') record.retry_of = toName(retryOf)
   if (task.startedAt !== null && state !== 'waiting') record.started_at = task.startedAt
   if (progress !== undefined) record.result = display.result(progress)
   if (ending === undefined) return record

@@ -351,3 +351,26 @@ test("a running call's record shows its latest progress", async () => {
       .toMatchObject({ state: 'running', result: expect.stringContaining(`${done}`) })
   }
 })
+
+test("a durable call's records follow its steps, keep its progress, and put a wait after the run", async () => {
+  const { app, clock, heard, startWorker, until } = await recordedApp()
+  const finishes = []
+  const work = () => new Promise((resolve) => finishes.push(resolve))
+  const handler = async (_, context) => {
+    await context.updateState('PROGRESS', 41)
+    await context.step('first', work)
+    await context.step('second', work)
+    await context.waitFor('form')
+  }
+  const task = app.task('long', none, handler, { durable: true })
+  await startWorker()
+  const call = await task.applyAsync({ args: [], headers: { celeriac_retry_of: 'old' } })
+  await expect.poll(() => finishes).toHaveLength(1)
+  clock.advance(1_000)
+  const { at } = await until(call, 'running')
+  const latest = () => expect.poll(() => heard.records.at(-1), { timeout: 20_000 })
+  finishes[0]()
+  await latest().toMatchObject({ state: 'running', result: '41', steps: { count: 1 }, retry_of: 'old' })
+  finishes[1]()
+  await latest().toMatchObject({ state: 'waiting', at: at + 1, steps: { count: 3 } })
+})
