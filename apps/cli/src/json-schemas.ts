@@ -6,6 +6,7 @@ import {
   problemSchema,
   runSchema,
   taskCallSchema,
+  taskCallStepSchema,
   taskErrorSchema,
 } from '@celeriac/contracts/http'
 import { z } from 'zod'
@@ -193,17 +194,7 @@ export const journalCallSchema = z.object({
   name: z.string(),
   state: z.string(),
   failure: taskCallSchema.nullable().describe('Null unless the call is in the list of failures.'),
-  steps: z.array(
-    z.object({
-      name: z.string(),
-      kind: z.string(),
-      state: z.string(),
-      outcome: z.string().nullable().describe('Display text, masked and shortened.'),
-      changed_at: z.string(),
-      due_at: z.string().nullable().describe('The end of a sleep, or the timeout.'),
-      child_ids: z.array(z.string()),
-    }),
-  ),
+  steps: z.array(taskCallStepSchema),
 })
 
 export const calledSchema = z.object({ task_id: z.string() })

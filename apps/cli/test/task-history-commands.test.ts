@@ -192,3 +192,19 @@ test('a retry sends its new arguments as they are written', async () => {
   await run('task', 'retry', 'a', '--args', args, '--kwargs', kwargs)
   expect(bodies()).toMatchObject([{ args_json: args, kwargs_json: kwargs }])
 })
+
+test('task show lists the steps of a durable call, and says what it leaves out', async () => {
+  const step = {
+    name: 'score',
+    kind: 'call',
+    state: 'waiting',
+    outcome: null,
+    changed_at: until,
+    due_at: null,
+  }
+  const answers = [[{ ...step, child_ids: ['c1'], child_count: 3 }], null]
+  const { run } = await serve(() => ({ body: recordedCall({ steps: answers.shift(), step_count: 60 }) }))
+  const show = async () => (await run('task', 'show', 'x', '--history')).out
+  expect(await show()).toMatch(/score +call +waiting.*c1 and 2 more\n1 of 60 steps/)
+  expect(await show()).toContain('only editors and admins')
+})

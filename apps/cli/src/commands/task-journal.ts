@@ -1,12 +1,10 @@
+import type { TaskCallStepView } from '@celeriac/contracts/http'
 import type { DurableCallDescription } from '@celeriac/tasks'
 import { printResult, type AddCommands, type Cli, type RemoteFlags } from '../cli.ts'
 import { CliFault } from '../cli-fault.ts'
 import { defineCommand } from '../define-command.ts'
-import type { Io } from '../io.ts'
 import { callLines } from '../output/call-lines.ts'
-import { localTime } from '../output/duration.ts'
-import { oneLine } from '../output/legible.ts'
-import { renderTable } from '../output/table.ts'
+import { stepTable } from '../output/step-table.ts'
 import { journalConfigSchema, withJournal } from '../tasks/call-source.ts'
 
 export const taskEmitCommand: AddCommands = (task, { io }) => {
@@ -49,29 +47,15 @@ export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Pr
     ])
   })
 
-const toStepView = ({ at, dueAt, childIds, ...step }: DurableCallDescription['steps'][number]) => ({
+const toStepView = ({
+  at,
+  dueAt,
+  childIds,
+  ...step
+}: DurableCallDescription['steps'][number]): TaskCallStepView => ({
   ...step,
   changed_at: new Date(at).toISOString(),
   due_at: dueAt === null ? null : new Date(dueAt).toISOString(),
-  child_ids: childIds,
+  child_ids: [...childIds],
+  child_count: childIds.length,
 })
-
-type StepView = ReturnType<typeof toStepView>
-
-const stepTable = (steps: readonly StepView[], io: Io): string =>
-  renderTable<StepView>(
-    [
-      { title: 'step', value: ({ name }) => oneLine(name), shrinksTo: 16 },
-      { title: 'kind', value: ({ kind }) => kind },
-      { title: 'state', value: ({ state }) => state },
-      { title: 'changed', value: (step) => localTime(step.changed_at), isOptional: true },
-      { title: 'until', value: (step) => (step.state === 'waiting' ? localTime(step.due_at) : '') },
-      {
-        title: 'outcome or calls',
-        value: (step) => oneLine(step.outcome ?? step.child_ids.join(' ')),
-        shrinksTo: 20,
-      },
-    ],
-    steps,
-    io,
-  )

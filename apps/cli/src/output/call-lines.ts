@@ -8,6 +8,7 @@ import { callStates, type CallState } from '@celeriac/core'
 import type { Io, Style } from '../io.ts'
 import { durationText, localTime } from './duration.ts'
 import { legible, oneLine } from './legible.ts'
+import { renderRecordedSteps } from './step-table.ts'
 import { renderTable, type Column } from './table.ts'
 
 const stateStyles: Readonly<Record<CallState, Style>> = {
@@ -97,7 +98,8 @@ export function* callLines(call: TaskCallView, io: Io): Generator<string> {
   const traceback =
     call.error &&
     (call.attempts.findLast(({ error }) => error !== null)?.error?.traceback ?? errorText(call.error))
-  for (const block of [attempts, relatives, traceback]) if (block) yield `\n${block.trimEnd()}`
+  for (const block of [attempts, renderRecordedSteps(call, io), relatives, traceback])
+    if (block) yield `\n${block.trimEnd()}`
 }
 
 export function statsTable({ items }: TaskStatsView, io: Io): string {
