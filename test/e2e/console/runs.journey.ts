@@ -7,7 +7,13 @@ import { rerunFailedDays } from './scenarios/dag-page.ts'
 import { addShout, followRun, rerunFailure, showMarkupInRun } from './scenarios/runs.ts'
 import type { Scene } from './scenarios/scene.ts'
 import { restrictDownloads, storeOutputs } from './scenarios/stored-outputs.ts'
-import { prepareCelery, retryFailedTask, showMarkupInTasks, type CeleryOnRedis } from './scenarios/tasks.ts'
+import {
+  followDurableCall,
+  prepareCelery,
+  retryFailedTask,
+  showMarkupInTasks,
+  type CeleryOnRedis,
+} from './scenarios/tasks.ts'
 import {
   confineFiles,
   confineFilesInNotebook,
@@ -40,6 +46,9 @@ test('a failed Python task is found, its traceback is read, and its retry succee
   retryFailedTask(scene, celery))
 
 test('markup stays text, on a phone and in Chinese too', () => showMarkupInTasks(scene))
+
+test('a durable call shows its steps and its wait, and links to its Python child', () =>
+  followDurableCall(scene))
 
 test('the 16 failed days among 54 are found and rerun in three clicks', () => rerunFailedDays(scene))
 

@@ -23,13 +23,13 @@ export const unfinishedStates: readonly Call['state'][] = ['waiting', 'running',
 /** Only these calls keep their message. */
 export const retryableStates: readonly Call['state'][] = ['failed', 'rejected', 'revoked']
 
-export function CallState({ state }: { readonly state: Call['state'] }) {
+export function CallState({ state, label }: { readonly state: Call['state']; readonly label?: string }) {
   const { t } = useTranslation('tasks')
   const { tone, icon: Icon } = callLook[state]
   return (
     <span className={styles['state']} data-tone={tone}>
       <Icon size={14} aria-hidden className={state === 'running' ? styles['turning'] : undefined} />
-      <span data-word>{t(`state.${state}`)}</span>
+      <span data-word>{label ?? t(`state.${state}`)}</span>
     </span>
   )
 }

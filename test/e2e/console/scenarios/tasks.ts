@@ -1,6 +1,9 @@
+import { silentLogger } from '@celeriac/runtime'
+import { Celeriac } from '@celeriac/tasks'
 import { useTestRedis } from '@celeriac/testkit'
 import type { Locator, Page } from 'playwright-core'
-import { expect } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
+import { z } from 'zod'
 import { StockCelery } from '../../../interop/stock-celery.ts'
 import { celeryCommand } from '../../../interop/support/celery-command.ts'
 import type { Platform } from '../../../support/platform.ts'
@@ -108,4 +111,37 @@ export async function showMarkupInTasks(scene: Scene): Promise<void> {
     expect(await console.findings()).toEqual([])
   }
   expect(await console.page.getByLabel('错误堆栈').innerText()).toContain(markup)
+}
+
+export async function followDurableCall(scene: Scene): Promise<void> {
+  const { platform } = scene
+  const app = new Celeriac({ broker: platform.env['CELERIAC_TASK_BROKER_URL'], logger: silentLogger() })
+  onTestFinished(() => app.stop())
+  app.task(
+    'onboard',
+    z.tuple([]),
+    async (_, context) => {
+      await context.step('create', () => ({ name: markup, password: 'hunter22' }))
+      await context.call('score', app.signature('tasks.add', { args: [40, 2], queue: 'celery' }))
+      await context.waitFor('coupon:42', { timeout: 0 })
+      return context.waitFor('form:42', { timeout: 86_400 })
+    },
+    { durable: true },
+  )
+  await app.worker({ queues: ['durable'] })
+  const { id } = await post<{ id: string }>(platform, 'task-calls', { name: 'onboard', queue: 'durable' })
+  // The page has been scanned before, but without steps.
+  const console = await openConsole({ ...scene, scanned: new Set() })
+  const page = await console.goto(`/tasks/${id}`)
+  const steps = page.getByRole('region', { name: 'Steps' })
+  const row = (name: string): Locator => steps.getByRole('row').filter({ hasText: name })
+  await see(row('form:42'), 'Times out')
+  await see(row('coupon:42'), 'timed out')
+  await see(row('create'), `{'name': '${markup}', 'password': '***'}`)
+  expect(await console.findings()).toEqual([])
+
+  await app.emit('form:42', 'signed')
+  await see(row('form:42'), "'signed'")
+  await row('score').getByRole('link', { name: 'tasks.add' }).click()
+  await page.getByRole('heading', { name: 'tasks.add' }).waitFor()
 }

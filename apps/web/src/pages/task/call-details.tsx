@@ -12,6 +12,7 @@ import { When } from '../../ui/format.tsx'
 import { Card, Facts, Grid, Page } from '../../ui/page.tsx'
 import { Attempts, Waited } from './attempts.tsx'
 import { CallActions } from './call-actions.tsx'
+import { Steps } from './steps.tsx'
 import styles from './task.module.css'
 import { Workflow } from './workflow.tsx'
 
@@ -53,6 +54,7 @@ export function CallDetails({ call, error, refetch, children }: CallDetailsProps
         <CallFacts call={call} />
       </Card>
       <Failure call={call} />
+      <Steps call={call} />
       <Values call={call} />
       {call.attempts.length > 1 && <Attempts call={call} />}
       {hasWorkflow && <Workflow call={call} />}
