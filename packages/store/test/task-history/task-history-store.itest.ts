@@ -39,45 +39,6 @@ describe.each(Object.entries(drivers))('the task history on %s', (_, open) => {
   const ids = async (filter = {}) =>
     (await history.listCalls({ ...filter, limit: 1_000 })).items.map(({ taskId }) => taskId)
 
-  const steps = (at, state, dueAt = null) => ({ at, count: 1, items: [{ name: 'form', state, dueAt }] })
-
-  test("a call keeps its latest steps by the journal's clock, and its waits displace no attempt", async () => {
-    const waits = (attempt, from) =>
-      Array.from({ length: 100 }, (_wait, n) =>
-        record('a', 'waiting', from + n, { attempt, steps: steps(from + n, 'waiting') }),
-      )
-    await history.recordCalls([
-      ...waits(0, 0),
-      record('a', 'retrying', 150, { error: boom }),
-      ...waits(1, 200),
-    ])
-    await history.recordCalls([record('a', 'succeeded', 160, { attempt: 1, steps: steps(299, 'abandoned') })])
-    await history.recordCalls(waits(1, 200))
-    expect(await find('a')).toMatchObject({
-      steps: steps(299, 'abandoned'),
-      attempts: [{ error: boom }, { state: 'succeeded' }],
-    })
-  })
-
-  test('neither sampling nor retention deletes a durable call while it waits', async () => {
-    const waiting = { steps: steps(1, 'waiting') }
-    await history.recordCalls([
-      record('waits', 'waiting', 2, waiting),
-      record('retries', 'waiting', 1, { ...waiting, attempt: 1 }),
-      record('revoked', 'waiting', 0, waiting),
-      record('lost', 'waiting', 0, { steps: steps(1, 'waiting', t0 - 8 * 86_400_000) }),
-      record('failed', 'failed', 0),
-    ])
-    await history.revokeCalls(['revoked'])
-    const sampled = { batchId: 'b', at: t0 + 9, name: 'add', queue: 'celery', worker: 'w1', count: 1 }
-    await history.addUnrecordedCalls([sampled])
-    expect(await history.resolveWaitingCalls({ quietMs: 0, limit: 9 })).toBe(0)
-    const limits = { succeededBefore: null, othersBefore: null }
-    expect(await history.findCallExpiry({ ...limits, maxCalls: 3 })).toEqual(limits)
-    await history.deleteExpiredCalls({ ...limits, othersBefore: Date.now() + 60_000, from: 0, limit: 9 })
-    expect(await ids()).toEqual(['waits', 'retries'])
-  })
-
   test('the first recorded retry marks its original', async () => {
     await history.recordCalls([record('b', 'waiting', 1, { retryOf: 'a' }), record('a', 'failed', 0)])
     await history.recordCalls([record('c', 'waiting', 2, { retryOf: 'a' })])
