@@ -20,12 +20,10 @@ import {
   encodeRecord,
   journalKeyOf,
   keptMs,
+  waitedHeader,
 } from './journal-records.ts'
 import type { JournalRecord, StepState } from './journal-records.ts'
 import { journalFull, journalLimits, StepError, type StepKind, type StepOutcome } from './step-protocol.ts'
-
-/** The message of a call that has waited names its journal here. */
-export const waitedHeader = 'celeriac_waited'
 
 /** Another run has opened the journal. */
 export class TakenOver extends Error {}

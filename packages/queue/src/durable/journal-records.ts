@@ -4,6 +4,9 @@ import { decodeJson, encodeJson, identifyCall, type TaskCall } from '@celeriac/c
 import type { JournalEntry } from '@celeriac/core'
 import type { StepKind, StepOutcome } from './step-protocol.ts'
 
+/** The message of a call that has waited names its journal here. */
+export const waitedHeader = 'celeriac_waited'
+
 export const dayMs = 86_400_000
 /** The due time of a wait without a timeout. */
 export const never = Date.UTC(9999, 0)

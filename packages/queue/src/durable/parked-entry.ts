@@ -4,9 +4,9 @@ import { readNote } from '../limits/call-note.ts'
 import { encodeMessage, entryPrefixOf, messageOf, StoredCall } from '../limits/stored-call.ts'
 import { freeLine } from '../limits/stores/line-text.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
-import { waitedHeader, type CallJournal } from './call-journal.ts'
+import type { CallJournal } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
-import { digest } from './journal-records.ts'
+import { digest, waitedHeader } from './journal-records.ts'
 
 const findPlace = ({ limited, call }: PlainTask): CallPlace =>
   limited?.findPlace() ?? {
