@@ -54,6 +54,16 @@ const counts = {
 
 export const taskCallExamples: Readonly<Record<string, unknown>> = {
   TaskCallSummary: call,
+  TaskCallStep: {
+    name: 'form:42',
+    kind: 'waitFor',
+    state: 'waiting',
+    outcome: null,
+    changed_at: '2026-11-02T09:00:00.000Z',
+    due_at: '2026-11-09T09:00:00.000Z',
+    child_ids: [],
+    child_count: 0,
+  },
   TaskCallPage: { items: [call], next_cursor: null, is_sampled: false },
   TaskCall: { ...call, attempts: [{ ...attempt, error: { ...error, traceback } }], relatives: [] },
   TaskStats: {
