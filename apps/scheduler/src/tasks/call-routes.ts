@@ -51,7 +51,7 @@ export const callRoutes: readonly Route<CallDeps>[] = [
   }),
   defineRoute('GET /api/v1/task-calls/{id}', {
     operationId: 'getTaskCall',
-    summary: 'Returns a call with its attempts, tracebacks, steps and relatives.',
+    summary: 'Returns a call with its attempts, tracebacks, durable steps and relatives.',
     access: 'viewer',
     params: taskParams,
     answers: { 200: { description: 'The call', schema: taskCallSchema } },

@@ -78,7 +78,7 @@ export const taskCallStepSchema = named(
     outcome: z.string().nullable().describe('Display text, masked and shortened.'),
     changed_at: instantSchema,
     due_at: instantSchema.nullable().describe('The end of a sleep, or the timeout.'),
-    child_ids: z.array(z.string()).describe('The calls whose results the step takes.'),
+    child_ids: z.array(z.string()).describe('The calls whose results it takes.'),
     child_count: z.int().describe('Includes the calls that `child_ids` leaves out.'),
   }),
 )
@@ -120,7 +120,7 @@ export const taskCallSchema = named(
       .describe(
         'Up to 50 steps of a durable call: those that wait, and the latest others. Null for viewers.',
       ),
-    step_count: z.int().optional().describe('Includes the steps that `steps` leaves out.'),
+    step_count: z.int().optional().describe('Includes those that `steps` leaves out.'),
     relatives: z
       .array(taskCallSummarySchema.pick({ id: true, name: true, state: true, parent_id: true }))
       .describe('Up to 50 other calls with the same root, oldest first. List by `root_id` for all of them.'),

@@ -133,7 +133,7 @@ export async function followDurableCall(scene: Scene): Promise<void> {
   // The page has been scanned before, but without steps.
   const console = await openConsole({ ...scene, scanned: new Set() })
   const page = await console.goto(`/tasks/${id}`)
-  const steps = page.getByRole('region', { name: 'Steps' })
+  const steps = page.getByRole('region', { name: 'Durable steps' })
   const row = (name: string): Locator => steps.getByRole('row').filter({ hasText: name })
   await see(row('form:42'), 'Times out')
   await see(row('coupon:42'), 'timed out')
