@@ -54,7 +54,7 @@ export const hasInlineTasks = (app: TaskApp, settings: PlainTaskSettings): boole
 
 /** What a worker needs to run the tasks of these modules. Throws CONFIG_INVALID when they cannot be loaded. */
 export async function plainTasksOf(
-  settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir' | 'queueConcurrency'>>,
+  settings: PlainTaskSettings & Partial<Pick<WorkerConfig, 'dataDir' | 'queues' | 'queueConcurrency'>>,
   queues: readonly string[],
   logger: Logger,
 ): Promise<PlainTasksOptions> {
@@ -70,6 +70,11 @@ export async function plainTasksOf(
   const modules = settings.import.map((name) => (name.startsWith('.') ? path.resolve(name) : name))
   const isolation = isolationOf[settings.pool]
   const app = await loadTaskApp(modules)
+  const defaultQueue = app.conf?.['task_default_queue']
+  if (settings.queues === null && typeof defaultQueue === 'string' && !queues.includes(defaultQueue))
+    logger.warn(
+      `this worker consumes ${queues.join(', ')}, but the application's default queue is ${defaultQueue}; pass -Q ${defaultQueue} to run its calls`,
+    )
   const childPool = (kind: 'process' | 'thread'): ChildPool =>
     new ChildPool({
       isolation: kind,

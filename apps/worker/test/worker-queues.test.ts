@@ -1,5 +1,7 @@
 import { buildTopology } from '@celeriac/broker'
-import { expect, test } from 'vitest'
+import { silentLogger } from '@celeriac/runtime'
+import { expect, test, vi } from 'vitest'
+import { noPlainTasks, plainTasksOf } from '../src/plain-tasks.ts'
 import { queuesToServe } from '../src/worker-queues.ts'
 
 const topology = buildTopology({ prefix: 'p.', executors: ['slow'] })
@@ -35,3 +37,17 @@ test('no queue at all is a fault of the configuration', () => {
     }),
   )
 })
+
+test.each([
+  [null, 'p.celery', [expect.stringContaining('pass -Q celery')]],
+  [null, 'celery', []],
+  [['mail'], 'mail', []],
+])(
+  'with -Q %j, a worker on %s warns only if it misses the default queue unasked',
+  async (queues, served, warnings) => {
+    const warn = vi.fn()
+    const settings = { ...noPlainTasks, queues, import: [`${import.meta.dirname}/plain-app.ts`] }
+    await plainTasksOf(settings, [served], { ...silentLogger(), warn })
+    expect(warn.mock.calls.flat()).toEqual(warnings)
+  },
+)
