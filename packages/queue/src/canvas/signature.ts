@@ -33,6 +33,7 @@ import {
   type TaskObject,
   type TaskValue,
 } from '@celeriac/celery'
+import { AppError } from '@celeriac/core'
 import { asArguments, type Sendable, type SendableKwargs } from '../app/sendable.ts'
 import { callSettings, type CallSettings } from './call-settings.ts'
 
@@ -170,6 +171,17 @@ export interface GroupSignature<
   immutable(): GroupSignature<readonly [], Results>
 }
 
+/** JavaScript callers can pass anything, and Python's habit is to pass a list. */
+const toNodes = (kind: 'chain' | 'group' | 'chord', members: readonly (AnySignature | undefined)[]): Node[] =>
+  members.map((member, index) => {
+    if (member?.node !== undefined) return member.node
+    const advice =
+      Array.isArray(member) && kind !== 'chord'
+        ? `to pass an array, write ${kind}(...list)`
+        : 'make one with task.s()'
+    throw new AppError('CONFIG_INVALID', `member ${index + 1} of the ${kind} is not a signature; ${advice}`)
+  })
+
 const isVisitor = (stamps: Stamps | StampingVisitor): stamps is StampingVisitor =>
   'onSignature' in stamps && typeof stamps.onSignature === 'function'
 
@@ -206,7 +218,7 @@ export function chain<Args extends readonly unknown[], Result>(
 export function chain(...steps: readonly AnySignature[]): AnySignature
 export function chain(...steps: readonly AnySignature[]): AnySignature {
   const [only] = steps
-  const nodes = steps.map((step) => step.node)
+  const nodes = toNodes('chain', steps)
   return Signature.ofNode(steps.length === 1 && only !== undefined ? chainNode(nodes) : chainOf(nodes))
 }
 
@@ -214,7 +226,7 @@ export function chain(...steps: readonly AnySignature[]): AnySignature {
 export function group<const Members extends readonly AnySignature[]>(
   ...members: Members
 ): GroupSignature<never, Results<Members>> {
-  const node = groupNode(members.map((member) => member.node))
+  const node = groupNode(toNodes('group', members))
   return Signature.ofNode<never, Results<Members>>(node) as GroupSignature<never, Results<Members>>
 }
 
@@ -249,7 +261,7 @@ export function chord<Result>(
   body: Signature<never, Result>,
   options?: { readonly settled: true },
 ): Signature<never, Result> {
-  const nodes = header instanceof Signature ? headerOf(header.node) : header.map((member) => member.node)
+  const nodes = header instanceof Signature ? headerOf(header.node) : toNodes('chord', header)
   return Signature.ofNode(chordNode(nodes, options?.settled ? markSettled(body.node) : body.node))
 }
 
