@@ -22,6 +22,7 @@ export interface DriverDeps {
   readonly log: AttemptLog
   readonly worker: PlainWorker
   readonly journal: MemoryJournalStore | null
+  readonly firesSchedules: boolean
   readonly maxAttempts: number
   readonly timeoutMs: number
 }
@@ -167,12 +168,20 @@ export class Driver {
   }
 
   #explainEndlessRun(due: readonly HeldCall[]): AppError {
-    const { log, maxAttempts } = this.#deps
+    const { log, worker, maxAttempts } = this.#deps
     const error = log.attempts.at(-1)?.error
     const last = error === undefined ? '' : ` (last error: ${messageOf(error)})`
+    const scheduled = log.attempts
+      .slice(-maxAttempts)
+      .filter(({ name, retries }) => retries === 0 && worker.tasks.find(name)?.options.schedule !== undefined)
+      .map(({ name }) => name)
+    const advice =
+      this.#deps.firesSchedules && scheduled.length > 1
+        ? `the schedule of ${list(scheduled)} keeps firing, so pass schedules: false to createTestQueue()`
+        : 'it may retry or call itself for ever, so use advance()'
     return invalid(
       `${list(due.map(nameOf))} is still enqueued after ${maxAttempts} attempts${last}; ` +
-        'it may retry or call itself for ever, so use advance(), or raise maxAttempts',
+        `${advice}, or raise maxAttempts`,
     )
   }
 

@@ -182,6 +182,7 @@ export async function startRig(
     log,
     worker: plain,
     journal,
+    firesSchedules: options.schedules !== false,
     maxAttempts,
     timeoutMs: timeout * 1_000,
   })
