@@ -13,6 +13,8 @@ export interface QueueCounts {
   /** Calls that wait in the limit store for their key's turn. */
   readonly limited: number | null
   readonly running: number | null
+  /** Durable calls that wait for a time, an event or a child. It is absent unless the store reports some. */
+  readonly sleeping?: number
   readonly isPaused: boolean
 }
 
@@ -22,6 +24,7 @@ export interface QueueHandleDeps {
   readonly prefix: string
   /** Absent where the application's limit store is unknown. */
   readonly countLimited?: ((queue: string) => Promise<number>) | undefined
+  readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
 }
@@ -59,10 +62,11 @@ export class QueueHandle {
   /** Asks the broker and the workers, which takes a second. A call that moves meanwhile may be missed or counted twice. */
   async counts(): Promise<QueueCounts> {
     const broker = await this.#deps.broker()
-    const [depths, delayed, stored, held] = await Promise.all([
+    const [depths, delayed, stored, sleeping, held] = await Promise.all([
       broker.depths([this.name, this.#marker]),
       broker.countDelayed?.(this.name),
       this.#deps.countLimited?.(this.name).catch(() => null),
+      this.#deps.countSleeping?.(this.name).catch(() => null),
       this.#ask('queue_counts', heldSchema),
     ])
     const depth = depths.find(({ queue }) => queue === this.name)
@@ -74,6 +78,7 @@ export class QueueHandle {
       delayed: delayed === undefined ? null : delayed + total('delayed'),
       limited: limited.length === 0 ? null : Math.max(...limited),
       running: held.length < Math.min(1, depth?.consumers ?? 0) ? null : total('running'),
+      ...(sleeping ? { sleeping } : {}),
       isPaused: depths.some(({ queue }) => queue === this.#marker),
     }
   }
@@ -94,7 +99,7 @@ export class QueueHandle {
 
   /**
    * Makes sure that a call which has not started never runs. The next worker that reads it ends it as revoked. On Redis a
-   * delayed call moves to the head of the queue for that.
+   * delayed call moves to the head of the queue for that. A durable call that waits is revoked too.
    */
   async remove(taskId: string): Promise<void> {
     await this.#deps.control.revoke(taskId)
