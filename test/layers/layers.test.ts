@@ -66,7 +66,7 @@ test.each([
   const means = [
     /'(node:)?(child_process|vm)'/,
     /'@celeriac\/(tasks|executors|python|python-pool|queue\/worker|serving\/(scoring|worker))\b/,
-    /\b(loadTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
+    /\b(loadTaskApp|importTaskApp|spawnProcess|spawnThread|eval|Function)\(/,
     /\bimport\((?!\s*'[^']+'\s*\))/,
   ]
   const files = listSources(folder)

@@ -55,7 +55,7 @@ export {
 } from '@celeriac/celery'
 export type { ScaleRange } from './worker/plain/autoscaler.ts'
 export { containHandlerErrors } from './worker/plain/current-task.ts'
-export { loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
+export { importTaskApp, loadTaskApp, type HasTaskApp } from './worker/plain/load-task-app.ts'
 export type { LimitKey, TaskLimitOptions } from './limits/limit-options.ts'
 export type { HistoryOptions } from './history/history-options.ts'
 export { taskLimitMetricTable } from './limits/metrics.ts'

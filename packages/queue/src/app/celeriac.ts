@@ -232,11 +232,13 @@ export class Celeriac {
 
   /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */
   queue(name: string = this.#connections.defaultQueue): QueueHandle {
+    const knowsStore = this.taskNames.length > 0 || this.#limits.hasStore
     return new QueueHandle(name, {
       broker: () => this.#connections.connectBroker(),
       control: this.control,
       prefix: this.#options.prefix ?? '',
-      countLimited: this.taskNames.length === 0 ? undefined : (queue) => this.#limits.countWaiting(queue),
+      countLimited: knowsStore ? (queue) => this.#limits.countWaiting(queue) : undefined,
+      countSleeping: (queue) => this.#limits.journal.countSleeping(queue),
       workers: this.#connections.substitutes === null ? undefined : 1,
     })
   }

@@ -54,7 +54,9 @@ export async function exposeBacklog(
   const countLimited = (queue: string): Promise<number> | undefined =>
     limits?.hasStore === true ? limits.countWaiting(queue) : undefined
   const countSleeping = (queue: string): Promise<number> | undefined =>
-    limits?.hasDurable === true ? limits.journal.countSleeping(queue) : undefined
+    limits?.journal.isAvailable === true && (limits.hasDurable || !limits.isUsed)
+      ? limits.journal.countSleeping(queue)
+      : undefined
   const registry = createMetrics({ processMetrics: false })
   reportBacklog(registry, async () =>
     broker ? new BacklogReader({ broker, clock, countLimited, countSleeping }).read(queues) : [],

@@ -93,10 +93,15 @@ export class FailureList {
     return Math.max(0, Math.floor(this.#deps.clock.now()) - failureBounds.keepMs)
   }
 
-  async #explainMissing(id: string): Promise<TaskCallOutcomeView> {
+  /** Finds the id of a call's latest retry. */
+  async findRetry(id: string): Promise<string | undefined> {
     const { journal } = this.#deps
     const key = (await (await journal.open()).findJournals(toRetryPrefix(id))).toSorted().at(-1)
-    const retryId = key === undefined ? key : findRetryId(await journal.read(key))
+    return key === undefined ? key : findRetryId(await journal.read(key))
+  }
+
+  async #explainMissing(id: string): Promise<TaskCallOutcomeView> {
+    const retryId = await this.findRetry(id)
     if (retryId !== undefined) return alreadyRetried(id, null, retryId)
     return { ...refused(id, null, 'not_found'), message: 'no failure with this id is kept' }
   }

@@ -19,6 +19,13 @@ export interface HasTaskApp {
  * @internal
  */
 export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> {
+  return (await importTaskApp(modules)).app
+}
+
+/** As {@link loadTaskApp}, but it also gives the exported object. @internal */
+export async function importTaskApp(
+  modules: readonly string[],
+): Promise<{ app: TaskApp; exported: HasTaskApp }> {
   const found = new Set<HasTaskApp>()
   for (const name of modules) {
     const exported = await load(name)
@@ -34,7 +41,7 @@ export async function loadTaskApp(modules: readonly string[]): Promise<TaskApp> 
   const app = await only.forWorker()
   if (app.broker?.url === 'memory://')
     throw new AppError('CONFIG_INVALID', `the broker of ${modules.join(', ')} ${memoryBrokerAdvice}`)
-  return app
+  return { app, exported: only }
 }
 
 const isTaskApp = (value: unknown): value is HasTaskApp =>
