@@ -1,8 +1,7 @@
 import type { QueueHandle } from '@celeriac/tasks'
-import { taskClientConfigSchema } from '../broker-config.ts'
 import { printResult, type AddCommands } from '../cli.ts'
 import { defineCommand, type CommandTraits } from '../define-command.ts'
-import { withTaskApp } from '../tasks/task-app.ts'
+import { storeConfigSchema, withStoreApp } from '../tasks/task-app.ts'
 
 interface QueueFlags {
   readonly json?: boolean
@@ -12,7 +11,7 @@ const withQueue = <Result>(
   name: string,
   flags: QueueFlags,
   work: (queue: QueueHandle) => Promise<Result>,
-): Promise<Result> => withTaskApp({ ...flags }, (app) => work(app.queue(name)))
+): Promise<Result> => withStoreApp({ ...flags }, (app) => work(app.queue(name)))
 
 export const queueCommands: AddCommands = (program, { io }) => {
   const group = defineCommand(program, 'queue', { group: 'Tasks' })
@@ -21,10 +20,10 @@ export const queueCommands: AddCommands = (program, { io }) => {
   const add = (name: string, description: string, traits: CommandTraits): typeof group =>
     defineCommand(group, name, traits)
       .description(description)
-      .settings(taskClientConfigSchema)
+      .settings(storeConfigSchema)
       .argument('<queue>', 'queue name, including the prefix')
 
-  add('counts', 'count the waiting, delayed, limited and running calls', { json: 'countedQueue' })
+  add('counts', 'count the waiting, delayed, limited, running and sleeping calls', { json: 'countedQueue' })
     .examples('celeriac queue counts celery')
     .action(async (queue: string, flags: QueueFlags) => {
       const { isPaused, ...counts } = await withQueue(queue, flags, (each) => each.counts())
@@ -43,7 +42,7 @@ export const queueCommands: AddCommands = (program, { io }) => {
         await withQueue(queue, flags, (each) => each[name]())
         printResult(io, flags, { queue, is_paused: name === 'pause' }, () => `${queue} is ${name}d`)
       })
-  add('remove', 'revoke a call that has not started', { json: 'removedCall' })
+  add('remove', 'revoke a call that has not started, or a durable call that waits', { json: 'removedCall' })
     .examples('celeriac queue remove celery album-7')
     .argument('<id>', 'task id')
     .action(async (queue: string, id: string, flags: QueueFlags) => {
