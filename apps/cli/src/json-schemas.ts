@@ -191,8 +191,9 @@ export const emittedSchema = z.object({ is_new: z.boolean().describe('False if i
 
 export const journalCallSchema = z.object({
   id: z.string(),
-  name: z.string(),
+  name: z.string().nullable().describe('Null if only the id of its retry is kept.'),
   state: z.string(),
+  retried_as: z.string().nullable().describe('The id of its retry.'),
   failure: taskCallSchema.nullable().describe('Null unless the call is in the list of failures.'),
   steps: z.array(taskCallStepSchema),
 })
@@ -218,6 +219,7 @@ export const countedQueueSchema = pausedQueueSchema.extend({
   delayed: callCount,
   limited: callCount,
   running: callCount,
+  sleeping: z.int().optional().describe('Durable calls that wait. Absent unless the store reports some.'),
 })
 
 export const removedCallSchema = z.object({ queue: z.string(), task_id: z.string() })

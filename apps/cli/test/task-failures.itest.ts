@@ -17,18 +17,19 @@ async function setUp(store: string) {
     await app.stop()
     await Promise.all([redis.close(), database?.drop()])
   })
-  const run = async (...args: string[]) => {
+  const runLine = async (...args: string[]) => {
     const io = recordedIo()
     const interrupt = { signal: () => new AbortController().signal, isInterrupted: () => false }
-    const code = await runCommandLine(
-      ['task', ...args, '--broker-url', broker, '--result-backend', backend],
-      { io, interrupt },
-    )
+    const code = await runCommandLine([...args, '--broker-url', broker, '--result-backend', backend], {
+      io,
+      interrupt,
+    })
     return { code, out: io.outLines.join('\n'), err: io.errLines.join('\n') }
   }
+  const run = (...args: string[]) => runLine('task', ...args)
   const json = async (name: string, ...args: string[]) =>
     jsonOutputs[`task ${name}`].schema.parse(JSON.parse((await run(name, ...args, '--json')).out))
-  return { app, run, json }
+  return { app, broker, run, runLine, json }
 }
 
 test.each(['Redis', 'PostgreSQL'])(
@@ -58,6 +59,8 @@ test.each(['Redis', 'PostgreSQL'])(
 
     broken.delete(2)
     expect((await run('retry', third.id, '--args', '[4]')).code).toBe(0)
+    const [{ retried_as: retryId }] = (await json('retry', third.id)).items
+    expect((await run('show', third.id)).out).toBe(`retried as ${retryId}`)
     expect((await json('retry', '--name', 'sync', '--yes')).items).toMatchObject([{ id, outcome: 'retried' }])
     await expect.poll(() => finished, patience).toEqual([[1, 2, 4]])
     expect((await json('retry', id)).items).toMatchObject([{ reason: 'already_retried' }])
@@ -91,4 +94,21 @@ test('a durable call is shown, gets its event, and goes on after its last step w
   isBroken = false
   const [{ retried_as: retryId }] = (await json('retry', id)).items
   expect([await app.result(retryId).get({ timeout: 20 }), created]).toEqual([{ plan: 'pro' }, 1])
+  expect(await show()).toContain(`retried as ${retryId}`)
+})
+
+test('callers that declare no tasks count a sleeping call without a worker', async () => {
+  const { app, broker, runLine } = await setUp('Redis')
+  const nap = app.task('nap', z.tuple([]), (_, context) => context.waitFor('bell'), { durable: true })
+  const caller = new Celeriac({ broker })
+  onTestFinished(() => caller.stop())
+  await app.worker()
+  await nap.delay()
+  await expect.poll(() => caller.metrics(), patience).toContain('task_queue_sleeping{queue="celery"} 1')
+  await app.stop()
+  const count = (...args: string[]) => runLine('queue', 'counts', ...args)
+  const [own, other] = await Promise.all([count('celery'), count('other')])
+  expect(own.out).toMatch(/limited +0[^]*sleeping +1/)
+  expect(other.out).toMatch(/running +0\npaused/)
+  expect((await count('celery', '--import', './tasks.mjs')).err).toContain('has its own URLs')
 })

@@ -29,20 +29,24 @@ export const taskEmitCommand: AddCommands = (task, { io }) => {
 export const showFromJournal = (id: string, flags: RemoteFlags, { io }: Cli): Promise<void> =>
   withJournal(flags, async (app) => {
     const [failure, durable] = await Promise.all([app.findFailure(id), app.describe(id)])
-    if (failure === null && durable === null)
+    const retryId = failure === null ? await app.failures.findRetry(id) : undefined
+    if (failure === null && durable === null && retryId === undefined)
       throw new CliFault('notFound', `no failure or steps are kept for the call ${id}`, {
         hint: 'without a scheduler, only failed calls and durable calls that have started can be shown',
       })
     const steps = (durable?.steps ?? []).map(toStepView)
     const call = {
       id,
-      name: durable?.task ?? failure?.name,
-      state: durable?.state ?? failure?.state,
+      name: durable?.task ?? failure?.name ?? null,
+      state: durable?.state ?? failure?.state ?? 'failed',
+      retried_as: retryId ?? null,
       failure,
       steps,
     }
     printResult(io, flags, call, () => [
-      ...(failure === null ? [`${call.name}: ${call.state}`] : callLines(failure, io)),
+      ...(failure === null ? [] : callLines(failure, io)),
+      ...(failure === null && durable !== null ? [`${durable.task}: ${durable.state}`] : []),
+      ...(retryId === undefined ? [] : [`retried as ${retryId}`]),
       ...(steps.length === 0 ? [] : ['', stepTable(steps, io)]),
     ])
   })
