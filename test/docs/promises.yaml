@@ -869,6 +869,7 @@ pages:
             queue_unknown,
             chord_member |,
             dependency |,
+            part_of_call |,
             part_of_run |,
             signed |,
             unreadable |,

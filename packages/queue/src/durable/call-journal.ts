@@ -19,10 +19,12 @@ import {
   decodeRecord,
   encodeRecord,
   journalKeyOf,
+  journalPrefixOf,
   keptMs,
   waitedHeader,
 } from './journal-records.ts'
 import type { JournalRecord, StepState } from './journal-records.ts'
+import { readLatestJournal } from './latest-journal.ts'
 import { journalFull, journalLimits, StepError, type StepKind, type StepOutcome } from './step-protocol.ts'
 
 /** Another run has opened the journal. */
@@ -145,16 +147,18 @@ export class CallJournal {
   /** The retry of a failed call begins with that call's records. */
   async #readResumed(): Promise<readonly JournalRecord[]> {
     const { journal, logger } = this.#deps
-    const { id, task, headers, retries } = this.#task.call
-    const { [resumesHeader]: token, [retryOfHeader]: failedId = id } = headers
-    if (typeof token !== 'string' || typeof failedId !== 'string' || retries > 0) return []
-    const key = (await (await journal.open()).findJournals(callPrefixOf(failedId, token, task))).at(-1)
-    if (key === undefined) {
+    const { id, task, headers, retries, replacedTaskNesting } = this.#task.call
+    const { [resumesHeader]: token, [retryOfHeader]: failedId } = headers
+    if (typeof failedId !== 'string' || retries > 0 || replacedTaskNesting > 0) return []
+    // The scheduler knows no token for a call that was revoked, or whose message was withheld.
+    const prefix = typeof token === 'string' ? callPrefixOf(failedId, token, task) : journalPrefixOf(failedId)
+    const { entries = [] } = (await readLatestJournal(journal, prefix)) ?? {}
+    const before = new CallState(entries)
+    if (before.task !== task) {
       logger.warn({ task, task_id: id }, 'the retried call has no journal, so it starts at its first step')
       return []
     }
-    const { entries } = await journal.read(key)
-    if (new CallState(entries).end === 'succeeded') return []
+    if (before.end === 'succeeded' || (before.end === 'replaced' && token === undefined)) return []
     return entries
       .map(decodeRecord)
       .filter(({ type }) => type !== 'end')

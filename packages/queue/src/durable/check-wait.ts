@@ -11,40 +11,54 @@ import { Abandoned } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import { answerKeyOf, type Answer } from './children.ts'
 import type { DurableDeps } from './durable-deps.ts'
-import { eventKeyOf } from './events.ts'
-import { never, type Children, type StepState } from './journal-records.ts'
+import { eventKeyOf, readEvent } from './events.ts'
+import { never, type CallState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
+
+export interface Pending {
+  readonly watches: readonly string[]
+  /** The journals to watch change at this time. */
+  readonly reviewAt?: number
+}
 
 export type WaitCheck =
   /** Waits that are found over together are recorded in the order of `at`, so a late worker picks the right winner. */
-  { readonly outcome: StepOutcome; readonly at: number } | { readonly watches: readonly string[] }
+  { readonly outcome: StepOutcome; readonly at: number } | Pending
 
 type TimedAnswer = Answer & { readonly at: number }
 
 /** Finds out whether a sleep, an event or a child is over. `now` was read from the store before this. */
 export async function checkWait(
   step: StepState,
-  seed: string,
+  state: CallState,
   now: number,
   deps: DurableDeps,
 ): Promise<WaitCheck> {
   const { kind, name, children, dueAt = never } = step
-  if (children !== undefined) return checkChildren(step, children, seed, now, deps)
-  const event = kind === 'waitFor' ? await readAnswer(eventKeyOf(name), deps) : null
-  if (event?.text !== undefined && event.at <= dueAt) return { outcome: { text: event.text }, at: event.at }
-  return dueAt <= now ? { outcome: {}, at: dueAt } : { watches: kind === 'waitFor' ? [eventKeyOf(name)] : [] }
+  if (children !== undefined) return checkChildren(step, children, state, now, deps)
+  const event =
+    kind === 'waitFor' ? readEvent(name, await deps.insist(() => deps.journal.read(eventKeyOf(name)))) : null
+  // Only a retried wait passes over a refused value. The schema of another call may accept it.
+  const correction = step.attempt > 0 ? event?.correction : undefined
+  if (event && !correction && event.at <= dueAt) return { outcome: { text: event.text }, at: event.at }
+  if (dueAt <= now) return { outcome: {}, at: dueAt }
+  return correction ?? { watches: kind === 'waitFor' ? [eventKeyOf(name)] : [] }
 }
 
 async function checkChildren(
   step: StepState,
   children: Children,
-  seed: string,
+  { seed, memberResults }: CallState,
   now: number,
   deps: DurableDeps,
 ): Promise<WaitCheck> {
   const { dueAt = never } = step
+  const { keys = [] } = children
   const answers = await Promise.all(
-    children.results.map((_, index) => readAnswer(answerKeyOf(seed, step, index), deps)),
+    children.results.map(async (_, index): Promise<TimedAnswer | null> => {
+      const kept = memberResults.get(keys[index])
+      return kept === undefined ? readAnswer(answerKeyOf(seed, step, index), deps) : { ...kept, at: 0 }
+    }),
   )
   // Members tend to end in their order, so watching the last one wakes the parent only a few times.
   if (answers.includes(null) && now < dueAt)
@@ -67,7 +81,14 @@ async function checkChildren(
     const message = `the step "${step.label}" got no answer in time; check its task's workers, or raise its timeout`
     failure ??= failureOf(new ResultTimeoutError(message))
   }
-  if (failure !== undefined) return { outcome: { failure, isPrivate }, at }
+  if (failure !== undefined) {
+    const members: Record<string, StepOutcome> = {}
+    for (const [index, key] of keys.entries()) {
+      const { text } = found[index] ?? {}
+      if (text !== undefined && !memberResults.has(key)) members[key] = { text, isPrivate }
+    }
+    return { outcome: { failure, isPrivate, members }, at }
+  }
   const texts = found.map((answer) => answer?.text).join(',')
   return { outcome: { text: children.isGroup ? `[${texts}]` : texts, isPrivate }, at }
 }

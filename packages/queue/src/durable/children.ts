@@ -29,11 +29,13 @@ import type {
   SignatureDict,
   SignatureOptions,
 } from '@celeriac/celery'
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import { z } from 'zod'
 import type { JournalWrite } from '@celeriac/core'
 import type { RegisteredTask } from '../worker/plain/registered-task.ts'
 import { derivedIds } from '../worker/plain/step-runner.ts'
-import { digest, type Children, type StepState } from './journal-records.ts'
+import { listMemberKeys } from './child-signatures.ts'
+import { digest, type CallState, type Children, type StepState } from './journal-records.ts'
 import type { StepOutcome } from './step-protocol.ts'
 
 /** Celery passes only an id to an errback that it does not know. */
@@ -46,17 +48,17 @@ export const answerKeyOf = (seed: string, { name, attempt }: StepState, member: 
   `answer:${digest(seed, name, attempt, member)}`
 
 export interface ChildOrder {
-  readonly seed: string
+  readonly state: CallState
   readonly step: StepState
   /** Leads to the parent's queue. */
   readonly route: SignatureOptions
   readonly keepMs: number
 }
 
-/** Plans the same ids whenever it is repeated. @throws AppError TASK_CANVAS_INVALID */
+/** Plans the same ids whenever it is repeated, and leaves out members that have succeeded. @throws AppError TASK_CANVAS_INVALID */
 export function planChildren(
   signature: SignatureDict,
-  { seed, step, route, keepMs }: ChildOrder,
+  { state: { seed, memberIds, memberResults }, step, route, keepMs }: ChildOrder,
   context: PlanContext,
 ): { readonly plan: CanvasPlan; readonly children: Children } {
   const withAnswers = (node: Node, member: number): Node => {
@@ -69,13 +71,25 @@ export function planChildren(
   }
   const given = cutChunks(nodeFromDict(signature))
   const isGroup = given.kind === 'group'
-  const node = isGroup ? { ...given, members: flatMembers(given).map(withAnswers) } : withAnswers(given, 0)
+  const all = isGroup ? flatMembers(given) : []
+  const keys = isGroup ? listMemberKeys(step.name, all) : [digest(step.name)]
+  const members = all.map(withAnswers).filter((_, index) => !memberResults.has(keys[index]))
+  const node = isGroup ? { ...given, members } : withAnswers(given, 0)
   const plan = planNode(node, {}, { ...context, newId: derivedIds(answerKeyOf(seed, step, 0)) })
   if (plan.result === null) throw new TypeError('an empty chain has no result')
-  const results = (plan.result[1] ?? [plan.result]).map(([[id]]) => id)
+  const newIds = (plan.result[1] ?? [plan.result]).map(([[id]]) => id)
+  const results = keys.map((key) => (memberResults.has(key) ? memberIds.get(key) : newIds.shift()) ?? '')
+  // A child that is durable itself resumes the call that it names.
+  const earlierIds = new Map(results.map((id, index) => [id, memberIds.get(keys[index])]))
+  const steps = plan.steps.map((each) => {
+    if (each.kind !== 'publish') return each
+    const earlierId = earlierIds.get(each.call.id)
+    if (earlierId === undefined) return each
+    return { ...each, call: { ...each.call, headers: { ...each.call.headers, [retryOfHeader]: earlierId } } }
+  })
   const others = new Set(listIds(plan.result))
   for (const id of results) others.delete(id)
-  return { plan, children: { results, others: [...others], isGroup } }
+  return { plan: { ...plan, steps }, children: { results, others: [...others], isGroup, keys } }
 }
 
 const cutChunks = (node: Node): Node =>

@@ -1,5 +1,6 @@
 import type { AppJournal } from '../journal/app-journal.ts'
 import { CallState, journalPrefixOf, never, type CallEnd, type StepState } from './journal-records.ts'
+import { readLatestJournal } from './latest-journal.ts'
 import type { StepKind } from './step-protocol.ts'
 
 /** All texts are masked. Times are epoch milliseconds. @internal */
@@ -36,13 +37,7 @@ export async function describeDurableCall(
   callId: string,
 ): Promise<DurableCallDescription | null> {
   if (!journal.isAvailable) return null
-  const store = await journal.open()
-  // A call that keeps replacing itself leaves a journal each time. Their keys differ only in the last nine digits.
-  const keys = new Map(
-    (await store.findJournals(journalPrefixOf(callId))).map((key) => [key.slice(0, -9), key]),
-  )
-  const found = await Promise.all([...keys.values()].map((key) => journal.read(key)))
-  const latest = found.sort((left, right) => (left.entries[0]?.at ?? 0) - (right.entries[0]?.at ?? 0)).at(-1)
+  const latest = await readLatestJournal(journal, journalPrefixOf(callId))
   if (latest === undefined || latest.entries.length === 0) return null
   const { task, end, steps } = new CallState(latest.entries)
   return {

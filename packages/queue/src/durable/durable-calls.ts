@@ -1,3 +1,4 @@
+import { retryOfHeader } from '@celeriac/contracts/messages'
 import { isAppError } from '@celeriac/core'
 import { backoffMs } from '@celeriac/runtime'
 import { ControlClient } from '../control/control-client.ts'
@@ -120,8 +121,10 @@ export class DurableCalls {
         )
     }
     const close = async (): Promise<void> => {
-      if ((await deps.journal.read(journal.key)).entries.length === 0) return
-      await journal.take()
+      if ((await deps.journal.read(journal.key)).entries.length > 0) await journal.take()
+      // A retry that never ran must still pass the finished steps on to the next one.
+      else if (retryOfHeader in task.call.headers) await journal.open()
+      else return
       await recordEnd(journal, task, end, [], deps)
     }
     await this.#insist(close).catch(report)

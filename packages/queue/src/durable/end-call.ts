@@ -2,6 +2,7 @@ import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { finalFailure, type TaskEnd } from '../worker/plain/settlement.ts'
 import type { CallJournal } from './call-journal.ts'
 import type { DurableDeps } from './durable-deps.ts'
+import { refuseEvent } from './events.ts'
 import { keptMs, type CallEnd, type JournalRecord } from './journal-records.ts'
 
 /** Gives null if the call runs again. */
@@ -28,6 +29,10 @@ export async function recordEnd(
   const open = state === 'revoked' ? steps.filter(({ children, outcome }) => children && !outcome) : []
   const ids = open.flatMap(({ children }) => (children ? [...children.results, ...children.others] : []))
   if (ids.length > 0) await deps.revoke(ids, end.kind === 'killed')
+  // A wait for an event fails only if its schema refuses the value.
+  for (const { name, kind, outcome: { text } = {} } of steps)
+    if (kind === 'waitFor' && text !== undefined && failed.includes(name))
+      await deps.insist(() => refuseEvent(deps.journal, name, text))
   const failedRetries = task.call.retries
   const records = [...open, ...steps.filter(({ name }) => failed.includes(name))].map(
     ({ name, kind }): JournalRecord => ({ type: 'blamed', ...journal.identify(name, kind), failedRetries }),

@@ -1,5 +1,6 @@
-import { encodeJson } from '@celeriac/celery'
-import { AppError } from '@celeriac/core'
+/** An event's journal holds its value. A refusal may follow, then a corrected value, and so on. */
+import { decodeJson, encodeJson } from '@celeriac/celery'
+import { AppError, type JournalContents, type JournalEntry } from '@celeriac/core'
 import type { Sendable } from '../app/sendable.ts'
 import type { AppJournal } from '../journal/app-journal.ts'
 import { digest, keptMs } from './journal-records.ts'
@@ -10,8 +11,44 @@ const mostBytes = 1_048_576
 /** The name is hashed, because it may hold a secret. */
 export const eventKeyOf = (name: string): string => `event:${digest(name)}`
 
+const isRefusal = ({ name }: JournalEntry): boolean => name.startsWith('refused:')
+
+/** A call can only watch for a journal to appear, so the value that follows a refusal is announced in one. */
+const correctionKeyOf = (name: string, refusal: JournalEntry): string =>
+  `event:${digest(name, refusal.name, refusal.at)}`
+
+interface StoredEvent {
+  readonly text: string
+  readonly at: number
+  /** The value was refused. This tells how to wait for the next one, until the event expires. */
+  readonly correction?: { readonly watches: readonly string[]; readonly reviewAt: number }
+}
+
+/** Gives the latest value of an event. @internal */
+export function readEvent(name: string, { entries }: JournalContents): StoredEvent | null {
+  const [entry, last] = [entries.findLast((each) => !isRefusal(each)), entries.at(-1)]
+  if (entry === undefined || last === undefined) return null
+  const event = { ...(decodeJson(entry.value) as { text: string }), at: entry.at }
+  if (last === entry) return event
+  return {
+    ...event,
+    correction: { watches: [correctionKeyOf(name, last)], reviewAt: last.at + keptMs.event },
+  }
+}
+
+/** Lets the next `emit` replace this value. @internal */
+export async function refuseEvent(journal: AppJournal, name: string, text: string): Promise<void> {
+  const key = eventKeyOf(name)
+  const contents = await journal.read(key)
+  const event = readEvent(name, contents)
+  if (event?.text !== text || event.correction !== undefined) return
+  // The entries are written again in case the event has just expired.
+  const entries = [...contents.entries, { name: `refused:${contents.entries.length}`, value: '' }]
+  await journal.write({ key, action: 'put', entries, keepMs: keptMs.event })
+}
+
 /**
- * Stores an event and wakes the calls that wait for it. Resolves with false if it was emitted before.
+ * Stores an event and wakes the calls that wait for it. Resolves with false if it has a value that no call has refused.
  * @throws AppError CONFIG_INVALID, BROKER_MESSAGE_UNENCODABLE, STORE_UNAVAILABLE
  * @internal
  */
@@ -32,8 +69,18 @@ export async function emitEvent(journal: AppJournal, name: string, value: Sendab
       'CONFIG_INVALID',
       "an event's value is larger than 1 MiB; store it and pass a reference",
     )
-  const entries = [{ name: 'outcome', value: encodeJson({ text }) }]
-  const key = eventKeyOf(name)
+  const [key, stored] = [eventKeyOf(name), encodeJson({ text })]
+  if (await put(journal, key, 'outcome', stored)) return true
+  const refusal = (await journal.read(key)).entries.findLast(isRefusal)
+  if (refusal === undefined) return false
+  const isNew = await put(journal, key, `after:${refusal.name}`, stored)
+  // A repeat announces the value too, in case the first caller died here.
+  await put(journal, correctionKeyOf(name, refusal), 'corrected', '')
+  return isNew
+}
+
+async function put(journal: AppJournal, key: string, name: string, value: string): Promise<boolean> {
+  const entries = [{ name, value }]
   const answer = await journal.write({ key, action: 'put', entries, keepMs: keptMs.event, needsRoom: true })
   if (!answer.isAccepted)
     throw new AppError(

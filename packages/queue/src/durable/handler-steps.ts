@@ -110,7 +110,7 @@ export class HandlerSteps {
           'waitFor',
           options,
           () => replay.beginWait({ name, kind: 'waitFor', seconds: options.timeout ?? null }),
-          (text) => (text === undefined ? null : (options.schema ?? z.unknown()).parse(decodeJson(text))),
+          (text) => (text === undefined ? null : parseEvent(name, text, options.schema)),
         ),
       call: (name, given, options = {}) =>
         this.#add(name, 'call', options, () => {
@@ -144,6 +144,8 @@ export class HandlerSteps {
           this.#sources.set(error, name)
           reject(isRetried === true ? Object.assign(error, { [retriedMark]: true }) : error)
         } catch (error) {
+          this.#sources.set(error, name)
+          this.#replay.noteFailed(name)
           reject(error)
         }
       }
@@ -217,4 +219,14 @@ function readSignature(name: string, read: () => SignatureDict): SignatureDict {
   } catch (error) {
     throw new StepError(`the step "${name}" needs a signature that can be sent: ${wordsOf(error)}`)
   }
+}
+
+function parseEvent(name: string, text: string, schema: z.ZodType = z.unknown()): unknown {
+  const { data, error } = schema.safeParse(decodeJson(text))
+  if (error === undefined) return data
+  const problems = error.issues.slice(0, 3).map(({ path, message }) => [...path, message].join(': '))
+  throw new TypeError(
+    `the event "${name}" does not fit its schema: ${problems.join(', ')}; emit a corrected value, and retry the call`,
+    { cause: error },
+  )
 }

@@ -20,6 +20,8 @@ export interface Children {
   /** The other tasks of chains and chords. */
   readonly others: readonly string[]
   readonly isGroup: boolean
+  /** Each member has the same key in all attempts of the step. */
+  readonly keys?: readonly string[]
 }
 
 export interface StepState {
@@ -77,6 +79,10 @@ export class CallState {
   end: CallEnd | null = null
   /** The latest attempt of each step. Those with an outcome are in the order of their outcomes. */
   readonly steps = new Map<string, StepState & { readonly at: number }>()
+  /** The id under which each member was last sent, by its key. */
+  readonly memberIds = new Map<string | undefined, string>()
+  /** The results that the members of failed groups have delivered, by their keys. */
+  readonly memberResults = new Map<string | undefined, StepOutcome>()
 
   constructor(entries: readonly JournalEntry[] = []) {
     for (const entry of entries) this.add(decodeRecord(entry), entry.at)
@@ -86,6 +92,10 @@ export class CallState {
     if (record.type === 'call') [this.task, this.seed] = [record.task, record.seed]
     else if (record.type === 'end') this.end ??= record.state
     else {
+      const { keys = [], results = [] } = (record.type === 'sent' && record.children) || {}
+      for (const [index, key] of keys.entries()) this.memberIds.set(key, results[index] ?? '')
+      for (const [key, result] of Object.entries(record.outcome?.members ?? {}))
+        this.memberResults.set(key, result)
       const known = this.steps.get(record.name)
       if (record.type === 'ended') this.steps.delete(record.name)
       this.steps.set(record.name, { ...(known?.attempt === record.attempt && known), ...record, at })

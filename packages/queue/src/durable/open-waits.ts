@@ -1,11 +1,13 @@
 import { wordsOf, type CanvasPlan, type SignatureDict } from '@celeriac/celery'
+import { isPrivate } from '../history/shared-outcomes.ts'
 import { saltChild } from '../identity/salt-canvas.ts'
 import { Abandoned } from '../worker/delivery/patience.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { markSensitive } from '../worker/plain/sensitive-steps.ts'
 import { StepRunner } from '../worker/plain/step-runner.ts'
 import type { CallJournal } from './call-journal.ts'
-import { checkWait } from './check-wait.ts'
+import { checkWait, type Pending } from './check-wait.ts'
+import { hiddenArguments, hideArguments } from './child-signatures.ts'
 import { answerExchangeOf, answerKeyOf, planChildren } from './children.ts'
 import type { DurableDeps } from './durable-deps.ts'
 import { keptMs, never, type JournalRecord, type StepState } from './journal-records.ts'
@@ -22,7 +24,7 @@ export class OpenWaits {
   readonly #journal: CallJournal
   readonly #deps: DurableDeps
   /** The journals that each step watches. */
-  readonly #open = new Map<StepState, readonly string[]>()
+  readonly #open = new Map<StepState, Pending>()
 
   constructor(task: PlainTask, journal: CallJournal, deps: DurableDeps) {
     this.#task = task
@@ -31,11 +33,14 @@ export class OpenWaits {
   }
 
   get dueAt(): number {
-    return Math.min(never, ...[...this.#open.keys()].map(({ dueAt = never }) => dueAt))
+    return Math.min(
+      never,
+      ...[...this.#open].flatMap(([{ dueAt = never }, { reviewAt = never }]) => [dueAt, reviewAt]),
+    )
   }
 
   get watches(): readonly string[] {
-    return [...this.#open.values()].flat()
+    return [...this.#open.values()].flatMap(({ watches }) => watches)
   }
 
   /** Begins the new waits, and gives the records of all that are over, earliest first. */
@@ -45,8 +50,8 @@ export class OpenWaits {
     const { now } = await deps.insist(() => deps.journal.read('clock'))
     await this.#begin(requests, now)
     const checks = [...this.#open.keys()].map(async (step) => {
-      const check = await checkWait(step, journal.state.seed, now, deps)
-      if ('watches' in check) this.#open.set(step, check.watches)
+      const check = await checkWait(step, journal.state, now, deps)
+      if ('watches' in check) this.#open.set(step, check)
       else this.#open.delete(step)
       return 'watches' in check ? [] : [{ ...check, step }]
     })
@@ -81,7 +86,7 @@ export class OpenWaits {
         unsent.set((step = { ...step, children }), plan)
       }
       if (known?.dueAt === undefined) began.push({ ...step, type: 'began' })
-      this.#open.set(step, [])
+      this.#open.set(step, { watches: [] })
     }
     if (began.length + unsent.size > 0) await journal.append(began)
     const sending = [...unsent].map(async ([step, { steps }]) => {
@@ -102,17 +107,18 @@ export class OpenWaits {
     runner: StepRunner,
   ): ReturnType<typeof planChildren> {
     const { queue, deliveries } = this.#task
+    const isHidden = this.#journal.isSensitive || isPrivate(signature, this.#task, this.#deps.history)
     const route = {
       exchange: answerExchangeOf(this.#deps.topology.prefix),
       routing_key: queue,
       // The child's worker may prefer pickle. An application that does not use JSON may not accept it either.
       ...(deliveries[0].contentType === 'application/json' && { serializer: 'json' }),
-      ...(this.#journal.isSensitive && { argsrepr: '(...)', kwargsrepr: '{...}' }),
+      ...(isHidden && hiddenArguments),
     }
-    const order = { seed: this.#journal.state.seed, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
+    const order = { state: this.#journal.state, step, route, keepMs: Math.ceil(timeoutMs) + keptMs.event }
     try {
       const [salted] = saltChild(this.#task.call, signature, {})
-      return planChildren(salted, order, runner.context)
+      return planChildren(isHidden ? (hideArguments(salted) as SignatureDict) : salted, order, runner.context)
     } catch (error) {
       throw explainUnsent(step, error)
     }

@@ -94,6 +94,11 @@ export class Replay {
     this.#waits.push(wait)
   }
 
+  /** The step has a value, but has failed all the same. */
+  noteFailed(name: string): void {
+    this.#lastFailures.push(name)
+  }
+
   noteAwaited(name: string): void {
     this.#awaited.add(name)
     this.#wake()

@@ -11,6 +11,8 @@ export interface StepOutcome {
   readonly isRetried?: boolean
   /** It comes from a sensitive call. */
   readonly isPrivate?: boolean
+  /** The members of a failed group that have succeeded in this attempt, by their keys. */
+  readonly members?: Readonly<Record<string, StepOutcome>>
 }
 
 export interface KnownStep {

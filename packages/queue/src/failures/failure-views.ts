@@ -3,8 +3,10 @@ import type { TaskCallFilter, TaskCallSummaryView, TaskCallView } from '@celeria
 import { retryOfHeader, type HistoryRecord } from '@celeriac/contracts/messages'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import type { RetriedCall } from './retry/retry-plan.ts'
+import type { FailureRecord } from './stored-failure.ts'
 
-export const toRetriedCall = (record: HistoryRecord): RetriedCall => ({
+export const toRetriedCall = (record: FailureRecord): RetriedCall => ({
+  token: record.token,
   taskId: record.id,
   name: record.name,
   state: 'failed',

@@ -48,7 +48,7 @@ export class FailureWriter {
     await this.attempt(async () => {
       const failures = await (await this.journal.open()).listFailures({ callId, limit: batchSize })
       const retried = failures.find((each) =>
-        resumesHeader in headers ? each.key === key : readRecord(each).reason === 'dependency',
+        resumesHeader in headers ? each.key === key : !readRecord(each).message?.body,
       )
       if (retried !== undefined) await markRetried(this.journal, retried, id)
     })

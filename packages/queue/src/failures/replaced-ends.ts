@@ -17,6 +17,7 @@ import type { Outcome } from '../limits/key-state.ts'
 import type { WorkerNode } from '../worker/node/worker-node.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { describeReplaced, type Settlement, type TaskEnd } from '../worker/plain/settlement.ts'
+import { answersStep } from './answers-step.ts'
 
 export interface FlowDeps extends WorkerNode {
   readonly history: WorkerHistory
@@ -95,6 +96,7 @@ export async function failReplacedCalls(
       call.rootId,
       { type: failure.exception.exc_type, message },
       causes,
+      !answersStep(call),
     )
   }
 }

@@ -18,10 +18,13 @@ export const toStoredFailure = (record: HistoryRecord, token: string): StoredFai
   callId: record.id,
   task: record.name,
   at: Math.floor(record.at),
-  value: JSON.stringify(record),
+  value: JSON.stringify({ ...record, token }),
 })
 
-export const readRecord = ({ value }: StoredFailure): HistoryRecord => JSON.parse(value) as HistoryRecord
+/** A retry needs the call's token also if the message was withheld. */
+export type FailureRecord = HistoryRecord & { readonly token?: string }
+
+export const readRecord = ({ value }: StoredFailure): FailureRecord => JSON.parse(value) as FailureRecord
 
 export const toRetryPrefix = (callId: string): string => `retry:${toKey(callId)}:`
 

@@ -1,5 +1,5 @@
 /** Searches a call for the values that must stay out of the history. */
-import { hasNone, isTaggedValue, taskFailedName, type TaskCall } from '@celeriac/celery'
+import { hasNone, isStepAnswer, isTaggedValue, taskFailedName, type TaskCall } from '@celeriac/celery'
 import { isSecretName } from '@celeriac/core'
 import type { HistoryPolicies, HistoryPolicy } from './history-options.ts'
 
@@ -114,7 +114,8 @@ class Search {
 
   /** A signature may still get further arguments in front, so its positions say nothing. All its values count as private. */
   #checkSignature({ task, args, kwargs, options }: Readonly<Record<string, unknown>>): void {
-    if (typeof task !== 'string' || !Array.isArray(args)) return
+    // The answer to a durable call is sensitive because of the outcome that it will get. Its signature holds none.
+    if (typeof task !== 'string' || !Array.isArray(args) || isStepAnswer(task)) return
     const { isRecorded, isSensitive, redact, parameterNames } = this.#policies.of(task)
     const isPrivate =
       isSensitive ||

@@ -63,7 +63,8 @@ export function hidePrivateOutcome(
   return { ...settlement, steps: markSensitive(steps, getsOutcome) }
 }
 
-function isPrivate(value: TaskValue, task: PlainTask, context: RecordContext): boolean {
+/** Tells whether a value holds something that the task redacts. */
+export function isPrivate(value: TaskValue, task: PlainTask, context: RecordContext): boolean {
   const { policies } = context
   const { redact } = policies.of(task.name)
   if (redact.size === 0 || value === null) return false

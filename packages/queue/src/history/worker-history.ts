@@ -3,6 +3,7 @@ import { retryOfHeader, type HistoryRecord, type HistoryState } from '@celeriac/
 import type { AppError, CallError, Clock, Delivery } from '@celeriac/core'
 import { errorTypeOf } from '@celeriac/runtime'
 import { waitedHeader, type CallState } from '../durable/journal-records.ts'
+import { answersStep } from '../failures/answers-step.ts'
 import type { FailureWriter } from '../failures/failure-writer.ts'
 import { unknownTaskLabel } from '../worker/plain/metrics.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
@@ -153,6 +154,7 @@ export class WorkerHistory {
     rootId: string,
     error: Pick<CallError, 'type' | 'message'>,
     causes: readonly string[] | null,
+    isListed = true,
   ): Promise<void> | undefined {
     if (!this.policies.of(call.task).isRecorded) return undefined
     const record = {
@@ -160,7 +162,10 @@ export class WorkerHistory {
       worker: this.#options.worker,
     }
     const isAdded = this.#sender.takesRecords && this.#sender.add(() => record)
-    return all(isAdded && this.#sender.flush(), causes !== null && this.failures?.add(record, call.token))
+    return all(
+      isAdded && this.#sender.flush(),
+      isListed && causes !== null && this.failures?.add(record, call.token),
+    )
   }
 
   /** A message without an id cannot be recorded. It is only parked. */
@@ -183,7 +188,7 @@ export class WorkerHistory {
 
   async #keep(task: PlainTask, build: () => HistoryRecord): Promise<void> {
     try {
-      await this.failures?.add(build(), identifyCall(task.call).token)
+      if (!answersStep(task.call)) await this.failures?.add(build(), identifyCall(task.call).token)
     } catch (error) {
       this.#options.logger.warn(
         { exc_type: errorTypeOf(error), task_id: task.id },

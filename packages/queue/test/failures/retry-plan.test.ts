@@ -7,6 +7,7 @@ import {
   nodeToDict,
   planApply,
   serializerNames,
+  stepFailedName,
   takesFailure,
 } from '@celeriac/celery'
 import { chain, chord, group, signature } from '@celeriac/queue'
@@ -194,6 +195,7 @@ test.each([
   ['queue_reserved', failed(add), { queue: 'celeriac.local' }],
   ['signed', failed({ ...add, headers: { 'celeriac-signature': '1.key.mac' } }), {}],
   ['part_of_run', failed({ ...add, errbacks: [step('celeriac.task_failed').toJSON()] }), {}],
+  ['part_of_call', failed({ ...add, errbacks: [step(stepFailedName).toJSON()] }), {}],
   [
     'built_in',
     { ...failed({ ...add, task: 'celery.map' }), name: 'replaced' },

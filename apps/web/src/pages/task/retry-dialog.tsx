@@ -23,7 +23,7 @@ import { Stack } from '../../ui/page.tsx'
 
 /** The refusals that a field of this dialog can lift. */
 const needArguments = ['repr_only', 'repr_incomplete', 'no_message', 'sensitive']
-const needDetach = ['chord_member', 'part_of_run']
+const needDetach = ['chord_member', 'part_of_call', 'part_of_run']
 
 export interface RetryDialogProps {
   readonly call: TaskCallView

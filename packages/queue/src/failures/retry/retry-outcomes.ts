@@ -13,7 +13,8 @@ export const publishFaults: Readonly<Record<Exclude<PublishOutcome, 'confirmed'>
 export const refused = (id: string, name: string | null, reason: RetryRefusal): TaskCallOutcomeView => ({
   id,
   name,
-  outcome: 'refused',
+  // The retry of its parent sends it again, so a retry of many calls has nothing left to do for it.
+  outcome: reason === 'part_of_call' ? 'unchanged' : 'refused',
   reason,
   message: retryRefusals[reason],
   retried_as: null,
@@ -30,7 +31,7 @@ export const alreadyRetried = (id: string, name: string | null, retryId: string)
 
 /** @throws AppError NOT_FOUND_TASK, CONFLICT_TASK_RETRY or BROKER_UNAVAILABLE if the retry was refused */
 export function requireRetried(outcome: TaskCallOutcomeView): TaskCallOutcomeView {
-  if (outcome.outcome !== 'refused') return outcome
+  if (outcome.outcome !== 'refused' && outcome.reason !== 'part_of_call') return outcome
   const { id, reason, message } = outcome
   const code =
     reason === 'not_found'
@@ -51,7 +52,7 @@ export async function retryCauses(
   if (causes === null) return null
   const { taskId: id, name } = call
   const outcomes = await retry(causes)
-  const refusal = outcomes.find(({ outcome }) => outcome === 'refused')
+  const refusal = outcomes.find(({ outcome, reason }) => outcome === 'refused' || reason === 'part_of_call')
   if (refusal !== undefined)
     return {
       ...refusal,

@@ -20,6 +20,7 @@ import type { RetryTaskCallBody } from '@celeriac/contracts'
 import { retryOfHeader, type HistoryMessage } from '@celeriac/contracts/messages'
 import { maxTaskBytes, type JsonObject, type OutgoingMessage, type RecordedCallDetails } from '@celeriac/core'
 import { derivedId } from '@celeriac/runtime'
+import { answersStep } from '../answers-step.ts'
 import { causesHeader, journalHeader, resumesHeader, tokenHeader } from '../failure-headers.ts'
 import { isPresumed, unfinishedStates } from './call-states.ts'
 import { hasNewArguments, readArguments } from './given-arguments.ts'
@@ -40,7 +41,9 @@ export type RetriedCall = Pick<
   RecordedCallDetails,
   'taskId' | 'name' | 'state' | 'source' | 'queue' | 'reason'
 > &
-  Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'>
+  Pick<RecordedCallDetails, 'rootId' | 'parentId' | 'args' | 'kwargs' | 'message'> & {
+    readonly token?: string | undefined
+  }
 
 export interface RetryPlan {
   readonly queue: string
@@ -102,6 +105,7 @@ export function planRetry(
   const queue = options.queue ?? call.queue
   if (queue === null) return 'queue_unknown'
   if (queue !== call.queue && isReservedQueue(queue, prefix)) return 'queue_reserved'
+  const token = typeof stored === 'string' ? call.token : stored.headers[tokenHeader]
 
   const toMessage = (id: string, now?: number, replyTo: string | null = null): OutgoingMessage => {
     const rootId = call.rootId === null || call.rootId === taskId ? id : call.rootId
@@ -115,7 +119,11 @@ export function planRetry(
       group: content.isChordMember === true ? derivedId('group', id) : null,
     }
     const message = writeTask(fresh, { exchange: '', routingKey: queue }, content.encode(id))
-    Object.assign(message.headers, content.headers, { [retryOfHeader]: taskId })
+    Object.assign(
+      message.headers,
+      content.headers,
+      defined({ [retryOfHeader]: taskId, [resumesHeader]: token }),
+    )
     if (now !== undefined) message.headers[callHeader] = writeIdentity(now, '', id)
     if (signer !== null) message.headers[signatureHeader] = signer.sign(message)
     return { ...message, maxBytes: maxTaskBytes }
@@ -166,11 +174,7 @@ function reuse(
   // Protocol 1 has the id in its body.
   if (!('task' in stored.headers)) return 'unreadable'
   const ownHeaders = Object.keys(stored.headers).filter((name) => name.startsWith('celeriac_'))
-  const headers = {
-    ...without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders),
-    // Steps that ran with other arguments must run again.
-    ...(!hasNewArguments(options) && defined({ [resumesHeader]: stored.headers[tokenHeader] })),
-  } as JsonObject
+  const headers = without(headersSentAgain(stored.headers), ...oldCallHeaders, ...ownHeaders) as JsonObject
   const unchanged: Content = {
     headers,
     priority: stored.priority ?? 0,
@@ -193,6 +197,7 @@ function reuse(
     }
   }
   if (!options.detach && isOperatorOfRun(body.embed)) return 'part_of_run'
+  if (!options.detach && answersStep(body.embed)) return 'part_of_call'
   const resumesChord = !options.detach && reportsToChord(body.embed)
   const embed = resumesChord ? markFailedPart(body.embed, stored.headers['group'], taskId) : body.embed
   if (embed === null || (resumesChord && stored.headers[journalHeader] !== true)) return 'chord_member'

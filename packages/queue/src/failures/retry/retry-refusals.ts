@@ -17,6 +17,7 @@ export const retryRefusals = {
   unreadable:
     'its message cannot be read here, and would have to be changed; call the task again from your application',
   part_of_run: 'it is an operator of a DAG run; use celeriac rerun, or run it alone (--detach)',
+  part_of_call: 'it is a step of a durable call; retry that call, or run it alone (--detach)',
   chord_member: 'its chord has already counted it; apply the chord again, or run it alone (--detach)',
   dependency: 'it has no message of its own, because other calls failed; retry those, or call the task again',
   queue_unknown: 'its queue was not recorded; name one (--to-queue)',
