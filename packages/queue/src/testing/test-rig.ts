@@ -136,7 +136,6 @@ export async function startRig(
       broker: connection,
       backend: storesNothing ? 'disabled://' : createBackend(),
       limitStore,
-      history: false,
       clock,
       logger,
     },

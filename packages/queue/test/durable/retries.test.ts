@@ -16,8 +16,7 @@ async function setup(handler, options = {}) {
     await step('charge', () => work(card)),
     await step('ship', () => work('bad')),
   ]
-  // The test kit keeps the failures only of tasks that ask for a history.
-  const declare = (name, schema, run, more = {}) => app.task(name, schema, run, { history: {}, ...more })
+  const declare = (name, schema, run, more = {}) => app.task(name, schema, run, more)
   const [schema, one] = [z.object({ card: z.string() }), z.tuple([z.string()])]
   const child = declare('child', one, ([name], { request }) => (shown.push(request.argsrepr), work(name)))
   const replaced = declare('replaced', one, ([name], ctx) => ctx.replace(group(child.si(name))))
