@@ -114,6 +114,7 @@ export class Consumers {
   /** Takes no more tasks, and gives back those that have not started. */
   async stopTaking(): Promise<void> {
     this.plain?.autoscaler?.stop()
+    this.plain?.durable?.stopTaking()
     await Promise.all([this.plain?.schedules.stop(), ...this.#all.map((consumer) => consumer.stopTaking())])
   }
 

@@ -171,11 +171,6 @@ export class PlainWorker extends QueueSlots<PlainWorkerOptions> {
     await this.limiter?.addQueue(queue)
   }
 
-  override stopTaking(): Promise<void> {
-    this.durable?.stopTaking()
-    return super.stopTaking()
-  }
-
   /** Ends the pools and the backend, once the worker is drained. */
   async close(): Promise<void> {
     await Promise.all([...this.#pools.values()].map((pool) => pool.stop()))
