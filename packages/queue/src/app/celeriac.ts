@@ -232,12 +232,15 @@ export class Celeriac {
 
   /** Gives a handle that counts, pauses and resumes a queue (default: the default queue), and removes calls from it. */
   queue(name: string = this.#connections.defaultQueue): QueueHandle {
-    const knowsStore = this.taskNames.length > 0 || this.#limits.hasStore
+    const { limitStore, backend = 'disabled://' } = this.#options
+    const namesStore = this.#limits.hasStore && (limitStore !== undefined || backend !== 'disabled://')
+    // The workers may have another store than the broker, so finding nothing there proves nothing.
+    const none = this.taskNames.length > 0 || namesStore ? 0 : null
     return new QueueHandle(name, {
       broker: () => this.#connections.connectBroker(),
       control: this.control,
       prefix: this.#options.prefix ?? '',
-      countLimited: knowsStore ? (queue) => this.#limits.countWaiting(queue) : undefined,
+      countLimited: async (queue) => (await this.#limits.countWaiting(queue)) || none,
       countSleeping: (queue) => this.#limits.journal.countSleeping(queue),
       workers: this.#connections.substitutes === null ? undefined : 1,
     })

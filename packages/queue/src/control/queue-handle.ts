@@ -22,8 +22,8 @@ export interface QueueHandleDeps {
   readonly broker: () => Promise<Broker>
   readonly control: ControlClient
   readonly prefix: string
-  /** Absent where the application's limit store is unknown. */
-  readonly countLimited?: ((queue: string) => Promise<number>) | undefined
+  /** Gives null where the application's limit store is unknown. */
+  readonly countLimited?: ((queue: string) => Promise<number | null>) | undefined
   readonly countSleeping?: (queue: string) => Promise<number>
   /** The number of workers, if it is known. Otherwise their answers are awaited for a second. */
   readonly workers?: number | undefined
