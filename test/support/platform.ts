@@ -223,6 +223,7 @@ export class Platform {
       const history = [historyQueue(this.topology), historyEventQueue(this.topology)]
       for (const { name } of [...this.topology.queues, ...queues, ...history]) await channel.deleteQueue(name)
       await channel.deleteQueue(`${this.topology.prefix}celeriac.copies.celery`)
+      await channel.deleteExchange(`${this.topology.prefix}celeriac.steps`)
       for (const { name } of [...this.topology.exchanges, ...exchanges]) await channel.deleteExchange(name)
       for (let partition = partitionCount; partition < served; partition++)
         await channel.deleteQueue(this.topology.eventQueue(partition))

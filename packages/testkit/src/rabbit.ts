@@ -63,7 +63,10 @@ export async function useTestRabbit(): Promise<TestRabbit> {
           .map(({ name }) => name)
           // Workers with limited tasks declare it.
           .concat(`${topology.prefix}celeriac.copies.celery`),
-        exchanges: [...topology.exchanges, ...exchanges].map(({ name }) => name),
+        exchanges: [...topology.exchanges, ...exchanges]
+          .map(({ name }) => name)
+          // Workers with durable tasks declare it.
+          .concat(`${topology.prefix}celeriac.steps`),
       })
       await connection.close()
     },
