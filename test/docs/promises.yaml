@@ -1171,3 +1171,9 @@ elsewhere:
   - says: [A worker and the modules that it loads share one copy of Celeriac]
     tests:
       - apps/cli/test/one-copy.itest.ts
+  - says: [A durable call survives kills and deploys and repeats no finished step]
+    tests:
+      - test/durable/workflows.chaos.ts
+  - says: [Workers miss no due time of a declared schedule]
+    tests:
+      - test/install/install.journey.ts > the tasks-only package fires every due time through kills and a deploy, and reports failures and the backlog
