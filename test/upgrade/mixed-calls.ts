@@ -1,6 +1,7 @@
 import { pathToFileURL } from 'node:url'
 import { useTestRabbit, useTestRedis } from '@celeriac/testkit'
 import { expect } from 'vitest'
+import { until } from '../support/until.ts'
 import { placeModule, type Service, thisVersion, type Version } from './version.ts'
 
 type Env = Readonly<Record<string, string>>
@@ -57,7 +58,9 @@ async function mixOn(options: object, old: Version, start: Start): Promise<void>
     const newWorker = await now.startWorker()
     await checkLeft()
     expect(await get(now.app.result('reused'))).toBe('first')
-    expect(await get(await now.app.sendTask('echo', ['second'], {}, { taskId: 'reused' }))).toBe('second')
+    // A result without a token may be the new call's own, so the handle shows it until that call has ended.
+    const reused = await now.app.sendTask('echo', ['second'], {}, { taskId: 'reused' })
+    await until(async () => expect(await get(reused)).toBe('second'))
     expect(await get(before.app.result('reused'))).toBe('first')
     expect(await get(await now.app.sendTask('unique', [{ key: 'to-old', n: 9 }]))).toMatchObject({ n: 0 })
     const failures = []
