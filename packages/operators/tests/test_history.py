@@ -39,7 +39,8 @@ def test_the_plugin_loads_no_scientific_library():
 
 def test_limits_are_those_of_the_contract():
     source = (PACKAGES / "contracts" / "src" / "messages" / "task-history.ts").read_text()
-    limits = [int(each) for each in re.findall(r"^  \w+: ([\d_]+),$", source, re.MULTILINE)]
+    # Python workers run no durable tasks, so they need no limits for steps.
+    limits = [int(each) for each in re.findall(r"^  (?!step)\w+: ([\d_]+),$", source, re.MULTILINE)]
     assert limits == [
         records.NAME_LIMIT,
         records.VALUE_LIMIT,

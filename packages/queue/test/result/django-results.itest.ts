@@ -48,7 +48,7 @@ test('a worker writes the same row as Django does', async () => {
     ...(await loadRow(id)),
     id: row.id,
     task_id: ours.id,
-    meta: JSON.parse((await loadRow(id)).meta),
+    meta: { ...JSON.parse((await loadRow(id)).meta), celeriac_call: expect.stringMatching(/^[\d.]+ -$/) },
     date_created: moment,
     date_started: moment,
     date_done: moment,
