@@ -20,6 +20,7 @@ const unserved = { 'messages mail': 3, 'consumers mail': 0, 'messages celery': 0
 test('on RabbitMQ the application and a worker report a queue that has no worker', async () => {
   const rabbit = await useTestRabbit()
   onTestFinished(() => rabbit.close())
+  onTestFinished(() => rabbit.remove({ queues: [`${rabbit.topology.prefix}mail`], exchanges: [] }))
   const { app, read } = await fillQueue(rabbit.url, rabbit.topology.prefix)
   await expect.poll(() => read(app)).toEqual({ ...unserved, 'consumers celery': 0 })
   const worker = await app.worker()
