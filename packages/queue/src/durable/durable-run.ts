@@ -20,6 +20,7 @@ import type { DurableDeps } from './durable-deps.ts'
 import { findKeepMs, recordEnd } from './end-call.ts'
 import { dayMs } from './journal-records.ts'
 import { OpenWaits } from './open-waits.ts'
+import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import { createParkedEntry, keepStored, leadsGroup } from './parked-entry.ts'
 import { StepError, type KnownStep, type StepReply, type StepRequest } from './step-protocol.ts'
 
@@ -68,7 +69,7 @@ export class DurableRun {
         error instanceof Abandoned ? handedBack : { kind: 'failed', failure: failureOf(error) },
       )
       .finally(() => lease.stopRenewing())
-    return Object.assign(Object.create(running) as RunningJob, { end })
+    return new GuardedJob(running, end)
   }
 
   /** Call it when the task is settled, because it removes the standby. The journal expires later if this fails. */

@@ -6,6 +6,7 @@ import { retryBackoff, type Patience } from '../worker/delivery/patience.ts'
 import { failureOf } from '../worker/plain/handler-outcome.ts'
 import type { PlainTask } from '../worker/plain/plain-task.ts'
 import { finalFailure } from '../worker/plain/settlement.ts'
+import { GuardedJob } from '../worker/pool/guarded-job.ts'
 import type { Job, JobEnd, RunningJob, TaskPool } from '../worker/pool/task-pool.ts'
 import { noteHeader } from './call-note.ts'
 import type { KeyHold } from './key-hold.ts'
@@ -115,14 +116,10 @@ export class LimitedRun implements LeaseListener {
     if (this.#call.stored !== undefined) this.#call.stored.hasStarted = true
     this.#deps.thread?.flush()
     const running = (this.#job = pool.run(job))
-    return {
-      get pid() {
-        return running.pid
-      },
-      end: Promise.resolve(running.end).then((end) => this.#finish(end, running, limitS)),
-      abort: (reason) => running.abort(reason),
-      kill: (reason) => running.kill(reason),
-    }
+    return new GuardedJob(
+      running,
+      Promise.resolve(running.end).then((end) => this.#finish(end, running, limitS)),
+    )
   }
 
   /** The outcome is recorded before anyone hears of it, so a caller who sees a failure finds the key free. */

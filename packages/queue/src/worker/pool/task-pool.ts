@@ -42,7 +42,7 @@ export interface RunningJob {
   /** Never rejects. The end itself where the job has ended already: many do, and a promise costs more than they. */
   readonly end: JobEnd | Promise<JobEnd>
   /** Resolves when the handler has returned, in a pool where it can outlive a kill. */
-  readonly returned?: Promise<unknown>
+  readonly returned?: Promise<unknown> | undefined
   /** Aborts the handler's signal with this error; the handler may go on. */
   abort(reason: 'soft_time_limit'): void
   /** Ends exactly this job, at once. */
