@@ -25,11 +25,12 @@ function linkFile(file, workspaces) {
   })
   if (linked === text) return
   // Whole or not at all: processes may be running from these files.
-  writeFileSync(`${file}.draft`, linked)
+  const draft = `${file}.${process.pid}.draft`
+  writeFileSync(draft, linked)
   // A newer declaration file would make the next `tsc -b` compile every dependent again, and it writes in place.
   const { atime, mtime } = statSync(file)
-  utimesSync(`${file}.draft`, atime, mtime)
-  renameSync(`${file}.draft`, file)
+  utimesSync(draft, atime, mtime)
+  renameSync(draft, file)
 }
 
 function entryOf(workspaces, name, subpath) {
