@@ -1,4 +1,4 @@
-/** What a worker does so that a chord can be finished after members have failed. */
+/** A worker keeps the results of a failed chord, so that retries of its members can finish it. */
 import {
   failedPartOption,
   flowHeader,

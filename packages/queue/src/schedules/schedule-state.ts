@@ -19,7 +19,7 @@ export interface ScheduleState {
   readonly pending: { readonly due: readonly Instant[]; readonly until: Instant } | null
 }
 
-/** What one worker knows when it reads the record. */
+/** A worker knows these facts when it reads the record. */
 export interface Look {
   readonly text: string
   readonly times: DueTimes

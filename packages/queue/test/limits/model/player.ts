@@ -19,7 +19,7 @@ export class Player {
   readonly #calling = new Set<string>()
   readonly #firings = new Firings()
   readonly #frozenBy = new Set<string>()
-  /** A call that shares its id is watched only after its run, so that a skipped call is told from a wrong result. */
+  /** A call that shares its id is watched only after its run, so that the test can distinguish a skipped call from a wrong result. */
   readonly #lateWatches = new Map<Call, () => void>()
   #session: Session
   #model: ReferenceModel
