@@ -127,3 +127,9 @@ for at = 1, #page[2], 2 do
 end
 return { found, page[1] }
 `)
+
+/** Gives the milliseconds until the last delayed message is due. */
+export const longestDelayScript = defineScript(String.raw`${luaPrelude}
+local last = call('ZRANGE', own .. 'delayed', -1, -1, 'WITHSCORES')[2]
+return last and math.max(0, last - now) or 0
+`)

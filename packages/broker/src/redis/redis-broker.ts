@@ -29,8 +29,13 @@ import { StateCell, stoppedError } from '../state-cell.ts'
 import { fixedQueue, type Topology } from '../topology.ts'
 import { LeaseThread } from './lease-thread.ts'
 import { peekHeaders } from './peek-headers.ts'
-import { longestDelayScript } from './longest-delay.ts'
-import { deleteQueueScript, depthsScript, purgeScript, scanDelayedScript } from './queue-scripts.ts'
+import {
+  deleteQueueScript,
+  depthsScript,
+  longestDelayScript,
+  purgeScript,
+  scanDelayedScript,
+} from './queue-scripts.ts'
 import { RedisConsumers } from './redis-consumers.ts'
 import { RedisDeclarations } from './redis-declarations.ts'
 import { isReplyError } from './redis-errors.ts'
