@@ -55,4 +55,7 @@ export const migrationNames: readonly string[] = [
   '0052_call_steps',
   '0053_line_limits',
   '0054_task_journals',
+  '0055_worker_pauses',
+  '0056_private_teams',
+  '0057_prediction_logs',
 ]

@@ -1,0 +1,3 @@
+-- compatible: changes nothing.
+
+SELECT 1;
