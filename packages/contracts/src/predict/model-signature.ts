@@ -1,6 +1,9 @@
 import type { JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
+/** Each value is a list of the column's type. A number gives the length of every list. */
+const listSchema = z.union([z.boolean(), z.number().int().positive()]).optional()
+
 /** What a request to a deployed model must bring, in the order in which rows as lists are given. */
 export const signatureColumnSchema = z.looseObject({
   name: z.string(),
@@ -11,13 +14,31 @@ export const signatureColumnSchema = z.looseObject({
   integer: z.boolean().optional(),
   /** The model needs every digit of an integer, and also takes them as text. With `integer`, long ones must be text. */
   long: z.boolean().optional(),
+  /** A row must name the input. `nullable` says whether its value may be null. */
+  required: z.boolean().optional(),
+  /** Other values are refused. */
+  categories: z.array(z.union([z.string(), z.number(), z.boolean()])).optional(),
+  /** An IANA name. Times with an offset are converted to this zone, and bare times are read in it. */
+  zone: z.string().optional(),
+  list: listSchema,
+  /** Facts about the training rows, which lead only to warnings. An absent fact is unknown. */
+  observed: z
+    .looseObject({
+      /** Whether any row lacked a value. */
+      missing: z.boolean().optional(),
+      /** The zone of the times, or null if they had none. Dates leave it out. */
+      zone: z.string().nullable().optional(),
+    })
+    .optional(),
 })
 export type SignatureColumn = z.output<typeof signatureColumnSchema>
 
 /** The `signature` of a deployment's sidecar. */
 export const modelSignatureSchema = z.looseObject({
   inputs: z.array(signatureColumnSchema),
-  outputs: z.array(z.looseObject({ name: z.string(), type: z.string() })),
+  outputs: z.array(z.looseObject({ name: z.string(), type: z.string(), list: listSchema })),
+  /** Warnings refuse the request. */
+  strict: z.boolean().optional(),
 })
 export type ModelSignature = z.output<typeof modelSignatureSchema>
 

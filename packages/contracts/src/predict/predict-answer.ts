@@ -21,6 +21,7 @@ const answerSchema = z.discriminatedUnion('status', [
       predictions: predictionList,
       /** Workers of the release before do not tell it. */
       timing: timingSchema.nullish(),
+      changed: z.array(z.string()).optional(),
     }),
   }),
   z.looseObject({
@@ -40,6 +41,8 @@ export type PredictOutcome =
       readonly predictions: readonly Prediction[]
       /** This is null when the worker does not tell. */
       readonly timing: { readonly queueMs: number; readonly computeMs: number } | null
+      /** The libraries and files that differ from those that the version recorded. */
+      readonly changed?: readonly string[]
     }
   | { readonly kind: 'failure'; readonly error: AppError }
 
@@ -55,6 +58,7 @@ function plainPredictions(answer: unknown): PredictOutcome | null {
   const result = answer['result']
   if (!isTaskObject(result) || !Array.isArray(result['predictions']) || !isTaskObject(result['timing']))
     return null
+  if (result['changed'] !== undefined) return null
   const { queue_ms: queueMs, compute_ms: computeMs } = result['timing']
   if (!isDuration(queueMs) || !isDuration(computeMs)) return null
   return { kind: 'predictions', predictions: result['predictions'], timing: { queueMs, computeMs } }
@@ -64,11 +68,12 @@ const isDuration = (value: unknown): value is number => Number.isFinite(value) &
 
 function outcomeOf(answer: z.output<typeof answerSchema>): PredictOutcome {
   if (answer.status === 'SUCCESS') {
-    const { predictions, timing } = answer.result
+    const { predictions, timing, changed } = answer.result
     return {
       kind: 'predictions',
       predictions,
       timing: timing == null ? null : { queueMs: timing.queue_ms, computeMs: timing.compute_ms },
+      ...(changed && { changed }),
     }
   }
   const { code = 'TASK_FAILED', message = 'the prediction failed', details = {} } = answer.result
