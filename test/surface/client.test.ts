@@ -21,7 +21,7 @@ test('each method has the verb, path and schemas of its route', () => {
     expect(route.replace(' ', ' /api/v1'), id).toBe(`${method.toUpperCase()} ${path}`)
     const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name]) => `<${name}>`)
     expect(decodeURIComponent(requests[id](...names).path), id).toBe(path.replaceAll(/\{(\w+)\}/g, '<$1>'))
-    expect(schemaOf(more.query) === query, `query of ${id}`).toBe(true)
+    expect(schemaOf(more.loads ? 'switchQuery' : more.query) === query, `query of ${id}`).toBe(true)
     const accepted = body?.content ?? {}
     if (more.body === 'file') expect(Object.keys(accepted), id).toContain('application/octet-stream')
     else expect(schemaOf(more.body) === accepted['application/json'], `body of ${id}`).toBe(true)

@@ -71,6 +71,7 @@ import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-rout
 import { parseModelSetting } from './predict/model-setting.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
 import { createConnectionLookups } from './fleet/connection-lookups.ts'
+import { ModelSwitch } from './models/model-switch.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
@@ -277,6 +278,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...coding,
         intake,
         maxModelBytes,
+        modelSwitch: new ModelSwitch(store, predictions.fleet),
+        predictFleet: predictions.fleet,
         scores: predictions.scores,
         modelChanged: (model) => predictions.changed(model),
       },

@@ -13,6 +13,8 @@ export type OperationSpec = readonly [
     /** The body may also be a string, which is sent with this content type. */
     readonly text?: string
     readonly query?: SchemaName
+    /** The server first waits for a model to load, unless the call has the option `now`. */
+    readonly loads?: true
     /** The answer is a stream of server-sent events. */
     readonly events?: true
   },
@@ -155,14 +157,23 @@ export const operations = {
   getModel: ['GET /models/{name}', 'model', { query: 'modelQuery' }],
   getModelVersion: ['GET /models/{name}/versions/{version}', 'model'],
   downloadModelVersion: ['GET /models/{name}/versions/{version}/download', 'file'],
+  getModelLogs: ['GET /models/{name}/versions/{version}/logs', 'modelLogs'],
   getModelRoute: ['GET /models/{name}/route', 'modelRoute'],
   listModelChanges: ['GET /models/{name}/changes', 'modelChangePage', { query: 'pageQuery' }],
   importModel: ['POST /models/{name}/versions', 'submittedTask', { body: 'file', query: 'importModelQuery' }],
-  setModelAlias: ['PUT /models/{name}/aliases/{alias}', 'modelStateAnswer', { body: 'setAliasBody' }],
-  removeModelAlias: ['DELETE /models/{name}/aliases/{alias}', 'modelStateAnswer'],
-  promoteModel: ['POST /models/{name}/promote', 'modelStateAnswer', { body: 'promoteBody' }],
-  rollBackModel: ['POST /models/{name}/rollback', 'modelStateAnswer'],
-  setModelTraffic: ['PUT /models/{name}/traffic', 'modelStateAnswer', { body: 'modelTrafficBody' }],
+  setModelAlias: [
+    'PUT /models/{name}/aliases/{alias}',
+    'modelStateAnswer',
+    { loads: true, body: 'setAliasBody' },
+  ],
+  removeModelAlias: ['DELETE /models/{name}/aliases/{alias}', 'modelStateAnswer', { loads: true }],
+  promoteModel: ['POST /models/{name}/promote', 'modelStateAnswer', { loads: true, body: 'promoteBody' }],
+  rollBackModel: ['POST /models/{name}/rollback', 'modelStateAnswer', { loads: true }],
+  setModelTraffic: [
+    'PUT /models/{name}/traffic',
+    'modelStateAnswer',
+    { loads: true, body: 'modelTrafficBody' },
+  ],
   archiveModelVersion: ['POST /models/{name}/versions/{version}/archive', 'model'],
   restoreModelVersion: ['POST /models/{name}/versions/{version}/restore', 'model'],
   deleteModelVersion: ['DELETE /models/{name}/versions/{version}', 'model'],

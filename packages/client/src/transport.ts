@@ -1,6 +1,7 @@
 import { ApiError, networkError } from './api-error.ts'
 import { formatUrl, type ApiRequest } from './requests.ts'
 import { explainUploadFailure, reportProgress, sendWithXhr, type UploadListener } from './upload.ts'
+import { operations, type OperationSpec } from './operations.ts'
 
 export interface ClientOptions {
   /** The scheduler's URL, which may have a path prefix. In a browser, '' is the origin of the page. */
@@ -25,6 +26,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined
   /** Overrides the client's limit for this call. */
   readonly timeoutMs?: number | null
+  /** Changes a model's aliases or traffic at once, without waiting for predict workers to load the version. */
+  readonly now?: boolean | undefined
   /** Submitting again with the same key starts nothing new. */
   readonly idempotencyKey?: string | undefined
   /** Where a DAG document comes from. It is recorded with a new version. */
@@ -45,6 +48,8 @@ export interface CallOptions {
 }
 
 const defaultTimeoutMs = 30_000
+/** The server waits up to a minute for a model to load. */
+const loadTimeoutMs = 90_000
 /** Event streams have a heartbeat every 15 s. */
 const defaultIdleTimeoutMs = 45_000
 const eventStream = 'text/event-stream'
@@ -60,11 +65,13 @@ export class Transport {
   }
 
   send<Answer>(request: ApiRequest<Answer>, options: CallOptions = {}): Promise<Answer> {
-    return repeatWhilePreparing(() => this.#sendOnce(request, options))
+    const sent = options.now === true ? { ...request, query: { ...request.query, now: true } } : request
+    return repeatWhilePreparing(() => this.#sendOnce(sent, options))
   }
 
   async #sendOnce<Answer>(request: ApiRequest<Answer>, options: CallOptions): Promise<Answer> {
-    const { timeoutMs: usualMs = defaultTimeoutMs, parse } = this.#options
+    const spec: OperationSpec | undefined = request.operation && operations[request.operation]
+    const { timeoutMs: usualMs = spec?.[2]?.loads ? loadTimeoutMs : defaultTimeoutMs, parse } = this.#options
     const { timeoutMs = request.contentType === 'application/octet-stream' ? null : usualMs } = options
     const exchange = new Exchange(this.server, options.signal)
     const [status, answer] = await exchange

@@ -27,6 +27,7 @@ export {
   fileReader,
   type ArtifactReader,
   loadDeployment,
+  PredictFleet,
   reportServing,
   type LoadedDeployment,
   type Scorer,

@@ -13,7 +13,7 @@ import {
   type ResultFrame,
 } from './frames.ts'
 import { KeptMemory } from './kept-memory.ts'
-import { LineSplitter } from './line-splitter.ts'
+import { LineSplitter, type RawLine } from './line-splitter.ts'
 import type { LogBudget } from './log-budget.ts'
 import type { ChildConnection } from './runner.ts'
 
@@ -70,6 +70,8 @@ export class PoolChild {
   readonly pid: number
   /** Jobs taken so far. */
   jobs = 0
+  /** Gets every line of output, also between jobs. It suits a process that works for only one owner. */
+  onOutput?: (line: RawLine, stream: Stream) => void
   readonly memory = new KeptMemory()
   readonly #control: Socket
   readonly #clock: Clock
@@ -276,6 +278,7 @@ export class PoolChild {
     }
     const splitter = new LineSplitter(this.#lineBytes, {
       onLine: (line) => {
+        this.onOutput?.(line, stream)
         // Output between two jobs belongs to nobody and is dropped.
         const logs = this.#running?.job.logs
         if (!logs || !this.#running?.openLogs.has(stream)) return

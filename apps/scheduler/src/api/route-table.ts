@@ -25,6 +25,7 @@ import { irisRoutes } from '../iris/iris-routes.ts'
 import { logRoutes } from '../runs/log-routes.ts'
 import { mlflowRoutes } from '../predict/mlflow-routes.ts'
 import { modelChangeRoutes } from '../models/change-routes.ts'
+import { versionLogRoutes } from '../models/version-log-routes.ts'
 import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
@@ -83,6 +84,7 @@ const features = {
     ...modelRoutes,
     ...modelImportRoutes,
     ...modelChangeRoutes,
+    ...versionLogRoutes,
     ...modelDriftRoutes,
   ]),
   predict: withTag('models', predictRoutes),

@@ -41,7 +41,7 @@ const mostVersions = 200
 export interface InferenceDeps extends PredictDeps {
   readonly store: Store
   readonly version: string
-  readonly modelHealth: Pick<ModelHealth, 'isServed' | 'require'>
+  readonly modelHealth: Pick<ModelHealth, 'isServed' | 'isStarting' | 'require'>
   readonly readiness: () => Promise<{ readonly ready: boolean }>
 }
 
@@ -77,7 +77,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
   defineRoute('GET /v2/health/ready', {
     ...v2Route,
     operationId: 'v2Ready',
-    summary: 'Readiness check: like `/readyz`, and also requires a predict worker.',
+    summary:
+      'Readiness check: like `/readyz`, and also requires a predict worker that has loaded its models.',
     access: 'public',
     answers: {
       200: { description: 'Ready', schema: v2ReadySchema },
@@ -86,7 +87,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     examples: { InferenceServerReady: { ready: true } },
     async handle(_input, deps) {
       const { ready: isReady } = await deps.readiness()
-      const ready = isReady && (await deps.modelHealth.isServed())
+      const ready = isReady && (await deps.modelHealth.isServed()) && !(await deps.modelHealth.isStarting())
       return { status: ready ? 200 : 503, body: { ready } }
     },
   }),

@@ -39,6 +39,7 @@ import { problemForm } from '../../src/http/error-form.ts'
 import { routesByPath } from '../../src/http/methods.ts'
 import { routes } from '../../src/api/route-table.ts'
 import { TinyEngine } from './tiny-engine.ts'
+import { ModelSwitch } from '../../src/models/model-switch.ts'
 
 // The thread that checks large documents must load the sources too.
 const register = join(
@@ -183,8 +184,15 @@ export async function startApi(overrides = {}): Promise<Harness> {
     pools: { usage: () => null, refresh: async () => {} },
     predictions: { overload: () => null, refuse: () => {}, describe: shed, predict: shed },
     predictionCounts: { of: () => null },
-    modelHealth: { isServed: async () => true, require: async () => {}, findFaults: async () => new Map() },
+    modelHealth: {
+      isStarting: async () => false,
+      isServed: async () => true,
+      require: async () => {},
+      findFaults: async () => new Map(),
+    },
     modelMemory: { load: shed, unload: shed },
+    modelSwitch: new ModelSwitch(store, overrides.predictFleet ?? { warm: async () => null }),
+    predictFleet: { survey: async () => ({ workers: 0, reports: [] }) },
     modelChanged: () => {},
     scores: new ScoreWatch(overrides.clock ?? systemClock),
     invocationsModel: null,

@@ -218,6 +218,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   getModelRoute: { good: () => ({ path: '/api/v1/models/model/route', status: 200 }) },
   listModelChanges: { good: () => ({ path: '/api/v1/models/model/changes', status: 200 }) },
   getModelDrift: { good: () => ({ path: '/api/v1/models/model/versions/1/drift', status: 200 }) },
+  getModelLogs: { good: () => ({ path: '/api/v1/models/model/versions/1/logs', status: 200 }) },
   setModelAlias: {
     good: () => ({ path: '/api/v1/models/model/aliases/blue', status: 200, options: json('{"version":2}') }),
     bad: [

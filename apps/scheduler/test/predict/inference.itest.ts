@@ -255,6 +255,7 @@ test('models and server are ready when a worker answers, and finds the files', a
     store: api.store,
     predictions: service,
     modelHealth: {
+      isStarting: async () => false,
       isServed: () => Promise.resolve(false),
       require: ({ version }) => (version === 3 ? Promise.resolve() : Promise.reject(missing)),
       findFaults: () => Promise.resolve(new Map()),

@@ -18,6 +18,7 @@ beforeAll(async () => {
     predictions: counts,
     predictionCounts: counts,
     modelHealth: {
+      isStarting: async () => false,
       isServed: () => Promise.resolve(true),
       require: () => Promise.resolve(),
       findFaults: () => Promise.resolve(new Map([[lost, 'its files are gone']])),

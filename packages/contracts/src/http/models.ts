@@ -120,7 +120,9 @@ export const modelStateAnswerSchema = named(
     warnings: z
       .array(z.string())
       .optional()
-      .describe('Present if the change gave an alias or traffic to a version that failed its serving check.'),
+      .describe(
+        'Present if a version failed its serving check, may not be loaded yet, or got a share that has no effect.',
+      ),
   }),
 )
 export type ModelStateView = z.output<typeof modelStateAnswerSchema>
@@ -131,8 +133,12 @@ export const modelRouteSchema = named(
     primary: shareSchema
       .nullable()
       .describe(
-        'The version that serves the remaining requests: the champion, otherwise the newest version that is neither archived nor held. Null if there is none.',
+        'The version that serves the remaining requests: the champion, otherwise the newest version that is neither archived nor held, preferring one without a share. Null if there is none.',
       ),
+    loading: z
+      .object({ version: z.number().int(), loaded: z.number().int(), workers: z.number().int() })
+      .optional()
+      .describe('Present while a change on this scheduler waits for predict workers to load a version.'),
   }),
 )
 export type ModelRouteView = z.output<typeof modelRouteSchema>
@@ -168,6 +174,34 @@ export const newAliasSchema = textSchema(100).regex(/\D/, { message: 'an alias c
 const alias = textSchema(100).describe('Alias of the version.')
 // Bodies are JSON: a version is a number there.
 const bodyVersion = z.number().int().min(1).max(2_147_483_647).describe('Version number.')
+
+export const switchQuerySchema = z.object({
+  now: flagSchema
+    .optional()
+    .describe(
+      'True: switch at once. By default, predict workers get up to 60 seconds to load the version first.',
+    ),
+})
+
+export const modelLogsSchema = named(
+  'ModelLogs',
+  z.object({
+    workers: z
+      .array(z.object({ name: z.string(), state: z.enum(['absent', 'loading', 'loaded', 'failed']) }))
+      .describe('The predict workers that answered, and whether each has the version in memory.'),
+    lines: z
+      .array(
+        z.object({
+          at: instantSchema,
+          worker: z.string(),
+          stream: z.enum(['stdout', 'stderr', 'system']),
+          text: z.string(),
+        }),
+      )
+      .describe('The latest 1,000 lines, oldest first.'),
+  }),
+)
+export type ModelLogsView = z.output<typeof modelLogsSchema>
 
 export const setAliasBodySchema = named('SetModelAliasBody', z.strictObject({ version: bodyVersion }))
 

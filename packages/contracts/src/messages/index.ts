@@ -10,6 +10,7 @@ export * from './engine-message.ts'
 export * from './json-body.ts'
 export * from './model-changed.ts'
 export * from './models-routed.ts'
+export * from './version-query.ts'
 export * from './names.ts'
 export * from './operator-task.ts'
 export {

@@ -28,3 +28,6 @@ export const modelChangedMessageType = 'celeriac.model-changed'
 /** AMQP `type` of a predict worker's question, on the same exchange, which models are asked for; and of the answers. */
 export const modelsWantedMessageType = 'celeriac.models-wanted'
 export const modelsRoutedMessageType = 'celeriac.models-routed'
+/** AMQP `type` of a question to all predict workers about one version, on the same exchange; and of their reports. */
+export const versionQueryMessageType = 'celeriac.version-query'
+export const versionReportMessageType = 'celeriac.version-report'

@@ -263,6 +263,26 @@ export const writtenInFull = {
     'model changed': contracts.encodeModelChanged('celeriac.models', model),
     'models wanted': contracts.encodeModelsWanted('celeriac.models', 'q'),
     'models routed': contracts.encodeModelsRouted('q', [model]),
+    // Releases up to 0.4.0 lack these two.
+    ...('encodeVersionQuery' in contracts && {
+      'version query': contracts.encodeVersionQuery(
+        'celeriac.models',
+        { replyTo: 'q', correlationId: 'c' },
+        { uri: 'file:///m/1', load: true, if_serving: 'm', log: true },
+      ),
+      'version report': contracts.encodeVersionReport(
+        { replyTo: 'q', correlationId: 'c' },
+        {
+          worker: 'w1',
+          id: 'a',
+          is_serving: true,
+          is_starting: false,
+          state: 'failed',
+          error: 'no',
+          lines: [{ at: 1, stream: 'stdout', text: 'hello' }],
+        },
+      ),
+    }),
     'predict call': contracts.encodePredictCall(prediction, 'celeriac.predict'),
     'explain call': contracts.encodePredictCall({ ...prediction, explain: true }, 'celeriac.predict'),
     'predict answer': succeed({

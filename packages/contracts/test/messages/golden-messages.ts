@@ -56,6 +56,8 @@ export const decoders: Readonly<Record<string, (delivery: Delivery) => unknown>>
   'task history': contracts.decodeHistoryBatch,
   'model changed': contracts.decodeModelChanged,
   'models routed': contracts.decodeModelsRouted,
+  'version query': contracts.decodeVersionQuery,
+  'version report': contracts.decodeVersionReport,
   'predict call': contracts.plainPredictCall,
   'predict answer': contracts.decodePredictAnswer,
   'models wanted': (delivery) => ({ replyTo: contracts.wantsModels(delivery) }),

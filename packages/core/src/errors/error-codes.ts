@@ -166,6 +166,16 @@ export const errorCodes = {
     false,
     'The model version is archived: it cannot be served or given an alias; restore it first.',
   ),
+  CONFLICT_MODEL_CHANGED: code(
+    409,
+    false,
+    'Another change to the model was made while the version was loading; check its route, and try again.',
+  ),
+  CONFLICT_MODEL_NOT_LOADED: code(
+    409,
+    false,
+    'A predict worker could not load the version, so nothing was changed; read `celeriac models logs`.',
+  ),
   CONFLICT_MODEL_HELD: code(
     409,
     false,

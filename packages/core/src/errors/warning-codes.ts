@@ -129,6 +129,8 @@ export const warningCodes = {
     threshold_differs: 'The version decides at another threshold than its report. Use one `threshold`.',
     step_not_served:
       'A served model may not repeat part of its training DAG. Change the operator that the message names, or send prepared values.',
+    version_not_loaded:
+      'A predict worker had not loaded the version when it was registered, so requests to it may fail. Read `celeriac models logs`.',
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:

@@ -36,7 +36,7 @@ export interface ModelRoute {
   readonly name: string
   /** Grows with every change of the model's aliases, traffic and versions. */
   readonly revision: number
-  /** The champion, else the newest version that is neither archived nor held. */
+  /** The champion, else the newest version that is neither archived nor held, preferring one without a share. */
   readonly primary: ModelVersionRecord
   /** Answers this share instead of the primary. */
   readonly canary: { readonly version: ModelVersionRecord; readonly percent: number } | null
