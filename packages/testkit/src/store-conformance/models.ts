@@ -167,6 +167,20 @@ export function exerciseModels(use: () => StoreUnderTest): void {
     expect(await store.findModelRoute(name)).toMatchObject({ canary: { percent: 12.5 }, shadow: null })
   })
 
+  test('without a champion, a canary and a shadow get only their shares', async () => {
+    const { store } = use()
+    const name = await aModel(store, 3)
+    await traffic(name, 3, 2)
+    expect(await store.findModelRoute(name)).toMatchObject({
+      primary: { version: 1 },
+      canary: { percent: 12.5, version: { version: 3 } },
+      shadow: { version: { version: 2 } },
+    })
+    const single = await aModel(store, 1)
+    await traffic(single, 1, 1)
+    expect(await store.findModelRoute(single)).toMatchObject({ primary: { version: 1 }, canary: null })
+  })
+
   test('rolling back ends the canary, and done again goes further back', async () => {
     const { store } = use()
     const name = await aModel(store, 4)

@@ -6,12 +6,17 @@ import { modelVersionColumns } from './model-versions.ts'
 
 /**
  * In one statement: a route never shows the champion of one moment beside the canary of another. A held version serves
- * only as the champion, or if the migration `held_versions` found it serving.
+ * only as the champion, or if the migration `held_versions` found it serving. Without a champion, a canary or
+ * shadow keeps to its share for as long as another version can answer the rest.
  */
 export const findModelRoute: Operation<'findModelRoute'> = async (database, name) => {
   const chosen = sql`lateral (
     select 'primary' as role, null::float8 as percent, coalesce(
       (select a.version from model_aliases a where a.name = ${models.name} and a.alias = ${championAlias}),
+      (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
+        and v.deployment -> 'held' is null
+        and v.version <> all (array(select t.version from model_traffic t where t.name = ${models.name}))
+        order by v.version desc limit 1),
       (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
         and v.deployment -> 'held' is null order by v.version desc limit 1),
       (select v.version from model_versions v where v.name = ${models.name} and v.archived_at is null
@@ -41,7 +46,7 @@ export const findModelRoute: Operation<'findModelRoute'> = async (database, name
   if (primary === undefined) return null
   const shareOf = (role: 'canary' | 'shadow'): ModelRoute['canary'] => {
     const row = of(role)
-    // Without a champion the newest version is primary, whatever share it had before.
+    // A share of the primary itself means nothing.
     if (row === undefined || row.version.version === primary.version.version) return null
     return { version: row.version, percent: row.percent ?? 0 }
   }
