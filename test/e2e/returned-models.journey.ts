@@ -4,6 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { inProcessCli } from '../support/in-process-cli.ts'
 import { Platform } from '../support/platform.ts'
 import { runCheck } from './returned-models.ts'
+import { promoteSlowModel } from './slow-model.ts'
 
 let platform: Platform
 
@@ -35,3 +36,6 @@ test('the text classifier gives its own answers to requests and in batch scoring
 
 test('register_model refuses a model that holds a secret of the environment', () =>
   runCheck(platform, 'secret'))
+
+test('a model that loads slowly is promoted under traffic without a failure, and has a log', () =>
+  promoteSlowModel(platform))

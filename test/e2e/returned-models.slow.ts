@@ -1,9 +1,11 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Platform } from '../support/platform.ts'
 import { runCommand } from '../support/processes.ts'
 import { runCheck } from './returned-models.ts'
+import { promoteSlowModel, restartWithSlowModel } from './slow-model.ts'
 
 let platform: Platform
 
@@ -41,3 +43,11 @@ test(
     await expect.poll(predict, { timeout: 120_000, interval: 500 }).toMatchObject({ predictions })
   },
 )
+
+test('a model that loads for 20 seconds is promoted on two workers without a failure', async () => {
+  const fleet = await Platform.create('distributed')
+  onTestFinished(() => fleet.destroy())
+  await fleet.start({ workers: 2 })
+  await promoteSlowModel(fleet, () => sleep(20_000))
+  await restartWithSlowModel(fleet)
+})

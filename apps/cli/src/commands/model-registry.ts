@@ -9,6 +9,7 @@ import { asFileName, writeWhole } from '../client/download-file.ts'
 import { defineClientCommand, defineCommand, type CliCommand } from '../define-command.ts'
 import { driftLines } from '../output/drift-lines.ts'
 import { oneLine } from '../output/legible.ts'
+import { showLoadProgress } from '../output/load-progress.ts'
 import { describeDifferences } from '../output/model-differences.ts'
 import { changeTable, modelLines, stateLines } from '../output/model-tables.ts'
 import { withPage, type PageFlags, wholeNumber } from './options.ts'
@@ -18,7 +19,11 @@ interface VersionFlags extends RemoteFlags {
   readonly alias?: string
 }
 
-interface TrafficFlags extends RemoteFlags {
+interface SwitchFlags extends RemoteFlags {
+  readonly now?: boolean
+}
+
+interface TrafficFlags extends SwitchFlags {
   readonly canary?: Share
   readonly shadow?: Share
   readonly none?: boolean
@@ -31,6 +36,10 @@ interface Share {
 }
 
 const nameArgument = ['<name>', 'name of the model'] as const
+const nowOption = [
+  '--now',
+  'switch at once, without waiting for predict workers to load the version',
+] as const
 const versionArgument = ['<version>', 'version number', wholeNumber] as const
 
 const withVersion = (command: CliCommand, otherwise: string): CliCommand =>
@@ -65,7 +74,7 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     const client = await connect(flags)
     // It serves only the warning, so a failure must not prevent the move.
     const before = await client.getModelRoute(name).catch(() => null)
-    const state = await move(client)
+    const state = await showLoadProgress(move(client), { client, name, io })
     printState(state, flags)
     const from = alias === championAlias ? before?.primary?.version : before?.aliases[alias]
     await warnOfMove(client, name, from, state.aliases[alias])
@@ -84,9 +93,10 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .description('make a version the champion, which serves requests by default')
     .examples('celeriac models promote credit', 'celeriac models promote credit --version 3')
     .argument(...nameArgument)
-    .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
+    .option(...nowOption)
+    .action(async (name: string, { version, alias, now, ...flags }: VersionFlags & SwitchFlags) => {
       await moveAlias({ name, alias: championAlias, flags }, (client) =>
-        client.promoteModel(name, { version, alias }),
+        client.promoteModel(name, { version, alias }, { now }),
       )
     })
 
@@ -94,8 +104,9 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .description('restore the previous champion; repeat to go further back')
     .examples('celeriac models rollback credit')
     .argument(...nameArgument)
-    .action(async (name: string, flags: RemoteFlags) => {
-      await moveAlias({ name, alias: championAlias, flags }, (client) => client.rollBackModel(name))
+    .option(...nowOption)
+    .action(async (name: string, { now, ...flags }: SwitchFlags) => {
+      await moveAlias({ name, alias: championAlias, flags }, (client) => client.rollBackModel(name, { now }))
     })
 
   const aliases = defineCommand(models, 'alias')
@@ -107,16 +118,24 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
     .argument(...nameArgument)
     .argument('<alias>', 'alias name; cannot be a number')
     .argument(...versionArgument)
-    .action(async (name: string, alias: string, version: number, flags: RemoteFlags) => {
-      await moveAlias({ name, alias, flags }, (client) => client.setModelAlias(name, alias, { version }))
+    .option(...nowOption)
+    .action(async (name: string, alias: string, version: number, { now, ...flags }: SwitchFlags) => {
+      await moveAlias({ name, alias, flags }, (client) =>
+        client.setModelAlias(name, alias, { version }, { now }),
+      )
     })
   defineClientCommand(aliases, 'remove', { json: 'modelStateAnswer' })
     .description('remove an alias; the version is kept')
     .examples('celeriac models alias remove credit blue')
     .argument(...nameArgument)
     .argument('<alias>', 'the alias')
-    .action(async (name: string, alias: string, flags: RemoteFlags) => {
-      printState(await (await connect(flags)).removeModelAlias(name, alias), flags)
+    .option(...nowOption)
+    .action(async (name: string, alias: string, { now, ...flags }: SwitchFlags) => {
+      const client = await connect(flags)
+      printState(
+        await showLoadProgress(client.removeModelAlias(name, alias, { now }), { client, name, io }),
+        flags,
+      )
     })
 
   defineClientCommand(models, 'traffic', { json: 'modelRoute' })
@@ -138,10 +157,18 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       share,
     )
     .addOption(new Option('--none', 'stop canary and shadow traffic').conflicts(['canary', 'shadow']))
-    .action(async (name: string, { canary, shadow, none, ...flags }: TrafficFlags) => {
+    .option(...nowOption)
+    .action(async (name: string, { canary, shadow, none, now, ...flags }: TrafficFlags) => {
       const client = await connect(flags)
-      if (canary !== undefined || shadow !== undefined || none === true)
-        await client.setModelTraffic(name, { canary: canary ?? null, shadow: shadow ?? null })
+      if (canary !== undefined || shadow !== undefined || none === true) {
+        const change = client.setModelTraffic(
+          name,
+          { canary: canary ?? null, shadow: shadow ?? null },
+          { now },
+        )
+        const { warnings } = await showLoadProgress(change, { client, name, io })
+        warnings?.forEach(warn)
+      }
       const route = await client.getModelRoute(name)
       printState(route, flags)
       await warnOfMove(client, name, route.primary?.version, route.canary?.version)
@@ -201,6 +228,21 @@ export function addRegistryCommands(models: Command, cli: Cli): void {
       const client = await connect(flags)
       const page = await client.listModelChanges(name, { limit, cursor })
       printResult(io, flags, page, () => changeTable(page.items, io) || 'no changes')
+    })
+
+  withVersion(defineClientCommand(models, 'logs', { json: 'modelLogs' }), 'the serving version')
+    .description("show the latest output of a version's code, with its loads and failures")
+    .examples('celeriac models logs credit', 'celeriac models logs credit --alias candidate')
+    .argument(...nameArgument)
+    .action(async (name: string, { version, alias, ...flags }: VersionFlags) => {
+      const client = await connect(flags)
+      const log = await client.getModelLogs(name, version ?? (await numberOf(client, name, alias)))
+      const lines = log.lines.map(({ at, worker, text }) => oneLine(`${at} ${worker} ${text}`))
+      const empty =
+        log.workers.length === 0
+          ? 'no predict worker answered'
+          : 'no running predict worker has loaded this version'
+      printResult(io, flags, log, () => lines.join('\n') || empty)
     })
 
   withVersion(defineClientCommand(models, 'drift', { json: 'modelDrift' }), 'the serving version')

@@ -4,6 +4,7 @@ import {
   modelTrafficBodySchema,
   promoteBodySchema,
   setAliasBodySchema,
+  switchQuerySchema,
   type WantedShare,
 } from '@celeriac/contracts'
 import {
@@ -17,6 +18,7 @@ import { jsonBody } from '@celeriac/runtime/http'
 import { describeMismatches, modelStateView, modelView } from '@celeriac/workflows'
 import { nameOf } from '../http/caller.ts'
 import { defineRoute, type Route } from '../http/route.ts'
+import { findFallback, findRollbackTarget, type ModelSwitch, type SwitchRequest } from './model-switch.ts'
 import { findModelVersion } from './routes.ts'
 import {
   modelAliasParams,
@@ -26,12 +28,14 @@ import {
 } from '../http/path-params.ts'
 
 const answers = { 200: { description: 'The updated model', schema: modelStateAnswerSchema } }
+const switchErrors = ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NOT_LOADED', 'CONFLICT_MODEL_CHANGED'] as const
 const aliasTarget = ({ name, alias }: Readonly<Record<string, unknown>>) => `${String(name)}@${String(alias)}`
 const versionTarget = ({ name, version }: Readonly<Record<string, unknown>>) =>
   `${String(name)}/${String(version)}`
 
 export interface ModelChangeDeps {
   readonly store: Store
+  readonly modelSwitch: ModelSwitch
   /** Called after a change to a model's aliases, traffic or versions is stored. */
   readonly modelChanged: (name: string) => void
 }
@@ -50,14 +54,15 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     },
     params: newModelAliasParams,
     body: jsonBody(setAliasBodySchema),
+    query: switchQuerySchema,
     answers,
-    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { SetModelAliasBody: { version: 2 } },
-    handle({ params, body: { version }, caller }, deps) {
-      return changed(
+    handle({ params, body: { version }, query, caller, signal }, deps) {
+      return switchModel(
         deps,
-        deps.store.setModelAlias({ ...params, version, actor: nameOf(caller), kind: 'alias_set' }),
-        version,
+        { ...params, isNow: query.now, signal, favoured: version, findTargets: () => [version] },
+        () => deps.store.setModelAlias({ ...params, version, actor: nameOf(caller), kind: 'alias_set' }),
       )
     },
   }),
@@ -69,10 +74,17 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     ownership: 'model',
     audit: { action: 'model.alias_remove', text: 'an alias of a model was removed', target: aliasTarget },
     params: modelAliasParams,
+    query: switchQuerySchema,
     answers,
-    errors: ['NOT_FOUND_MODEL'],
-    handle({ params, caller }, deps) {
-      return changed(deps, deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }))
+    errors: switchErrors,
+    handle({ params, query, caller, signal }, deps) {
+      const findTargets = async ({ name, aliases, canary, shadow }: ModelSummary) =>
+        params.alias === championAlias && championAlias in aliases
+          ? [await findFallback(deps.store, name, [canary?.version, shadow?.version])]
+          : []
+      return switchModel(deps, { ...params, isNow: query.now, signal, findTargets }, () =>
+        deps.store.removeModelAlias({ ...params, actor: nameOf(caller) }),
+      )
     },
   }),
   defineRoute('POST /api/v1/models/{name}/promote', {
@@ -88,14 +100,26 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     },
     params: modelParams,
     body: jsonBody(promoteBodySchema, { optional: true }),
+    query: switchQuerySchema,
     answers,
-    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: { PromoteModelBody: { version: 2 } },
-    async handle({ params: { name }, body, caller }, deps) {
+    async handle({ params: { name }, body, query, caller, signal }, deps) {
       const wanted = body.version === undefined ? { alias: body.alias ?? candidateAlias } : body
       const version = await versionOf(name, wanted, deps.store)
       const change = { name, alias: championAlias, version, actor: nameOf(caller), kind: 'promoted' } as const
-      return changed(deps, deps.store.setModelAlias(change), version)
+      return switchModel(
+        deps,
+        {
+          name,
+          alias: championAlias,
+          isNow: query.now,
+          signal,
+          favoured: version,
+          findTargets: () => [version],
+        },
+        () => deps.store.setModelAlias(change),
+      )
     },
   }),
   defineRoute('POST /api/v1/models/{name}/rollback', {
@@ -110,16 +134,21 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
       target: ({ name }) => name,
     },
     params: modelParams,
+    query: switchQuerySchema,
     answers,
-    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_NO_PREVIOUS'],
-    handle({ params, caller }, deps) {
-      return changed(deps, deps.store.rollbackModel({ ...params, actor: nameOf(caller) }))
+    errors: [...switchErrors, 'CONFLICT_MODEL_NO_PREVIOUS'],
+    handle({ params: { name }, query, caller, signal }, deps) {
+      const findTargets = async () => [await findRollbackTarget(deps.store, name)]
+      return switchModel(deps, { name, alias: championAlias, isNow: query.now, signal, findTargets }, () =>
+        deps.store.rollbackModel({ name, actor: nameOf(caller) }),
+      )
     },
   }),
   defineRoute('PUT /api/v1/models/{name}/traffic', {
     operationId: 'setModelTraffic',
     summary: 'Sets canary and shadow traffic. An omitted or null value turns it off.',
-    description: 'A share for the version that is already serving has no effect.',
+    description:
+      'A share for the champion has no effect. Without a champion, the newest version that has no share answers the remaining requests.',
     access: 'editor',
     ownership: 'model',
     audit: {
@@ -129,18 +158,26 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
     },
     params: modelParams,
     body: jsonBody(modelTrafficBodySchema),
+    query: switchQuerySchema,
     answers,
-    errors: ['NOT_FOUND_MODEL', 'CONFLICT_MODEL_ARCHIVED'],
+    errors: [...switchErrors, 'CONFLICT_MODEL_ARCHIVED'],
     examples: {
       ModelTrafficBody: { canary: { version: 2, percent: 10 }, shadow: { alias: 'candidate', percent: 100 } },
     },
-    async handle({ params: { name }, body, caller }, deps) {
+    async handle({ params: { name }, body, query, caller, signal }, deps) {
       const canary = await shareOf(name, body.canary, deps.store)
       const shadow = await shareOf(name, body.shadow, deps.store)
-      return changed(
+      const findTargets = async (before: ModelSummary) => [
+        findGrown(canary, before.canary),
+        findGrown(shadow, before.shadow),
+        championAlias in before.aliases
+          ? undefined
+          : await findFallback(deps.store, name, [canary?.version, shadow?.version]),
+      ]
+      return switchModel(
         deps,
-        deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }),
-        canary?.version,
+        { name, alias: null, isNow: query.now, signal, favoured: canary?.version, findTargets },
+        () => deps.store.setModelTraffic({ name, canary, shadow, actor: nameOf(caller) }),
       )
     },
   }),
@@ -200,17 +237,30 @@ export const modelChangeRoutes: readonly Route<ModelChangeDeps>[] = [
   }),
 ]
 
-/** Announces a finished change to the gateways. Warns if the version `favoured` is known to answer wrongly. */
-async function changed(
-  { modelChanged, store }: ModelChangeDeps,
-  change: Promise<ModelSummary>,
-  favoured?: number,
+/** Lowering the share of a broken version must not wait for it to load. */
+const findGrown = (share: TrafficShare | null, before: TrafficShare | null): number | undefined =>
+  share !== null && share.percent > (share.version === before?.version ? before.percent : 0)
+    ? share.version
+    : undefined
+
+/** Loads, commits, and announces a change to the gateways. Warns if the version `favoured` is known to answer wrongly. */
+async function switchModel(
+  { modelChanged, modelSwitch, store }: ModelChangeDeps,
+  { favoured, ...request }: SwitchRequest & { readonly favoured?: number | undefined },
+  commit: () => Promise<ModelSummary>,
 ) {
-  const summary = await change
+  const warnings = [...(await modelSwitch.prepare(request))]
+  const summary = await commit()
   modelChanged(summary.name)
   const found =
     favoured === undefined ? null : await store.findModelVersion({ name: summary.name, version: favoured })
-  const warnings = found === null ? [] : describeMismatches(found)
+  if (found !== null) warnings.push(...describeMismatches(found))
+  const primary =
+    request.alias === null ? (await store.findModelRoute(summary.name))?.primary.version : undefined
+  if (primary !== undefined && [summary.canary?.version, summary.shadow?.version].includes(primary))
+    warnings.push(
+      `the share of version ${primary} has no effect, because it answers all remaining requests; promote another version`,
+    )
   return { status: 200, body: { ...modelStateView(summary), ...(warnings.length > 0 && { warnings }) } }
 }
 

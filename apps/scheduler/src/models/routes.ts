@@ -22,8 +22,10 @@ import { attachment } from '../http/attachment.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { modelParams, modelVersionParams } from '../http/path-params.ts'
 import { modelAddress } from '../predict/model-setting.ts'
+import type { ModelSwitch } from './model-switch.ts'
 
 export interface ModelDeps {
+  readonly modelSwitch: ModelSwitch
   readonly store: Store
   readonly artifacts: ArtifactLayout
 }
@@ -96,9 +98,12 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     params: modelParams,
     answers: { 200: { description: 'Aliases and traffic', schema: modelRouteSchema } },
     errors: ['NOT_FOUND_MODEL'],
-    async handle({ params: { name } }, { store }) {
+    async handle({ params: { name } }, { store, modelSwitch }) {
       const { summary, route } = await summaryAndRoute(name, store)
-      return { status: 200, body: modelRouteView(summary, route) }
+      return {
+        status: 200,
+        body: { ...modelRouteView(summary, route), loading: modelSwitch.progressOf(name) },
+      }
     },
   }),
   defineRoute('GET /api/v1/models/{name}/changes', {

@@ -1,16 +1,21 @@
 import { pathOf } from '@celeriac/artifacts'
+import type { PredictFleet } from '@celeriac/serving'
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { tokenOf } from '../api/a-token.ts'
 import { chainDocument, startApi, token, type Harness } from '../api/api-harness.ts'
 
 let api: Harness
 const told: string[] = []
+let warm: PredictFleet['warm'] = async () => null
 beforeAll(async () => {
-  api = await startApi({ modelChanged: (name) => told.push(name) })
+  api = await startApi({
+    modelChanged: (name) => told.push(name),
+    predictFleet: { warm: (...given) => warm(...given), survey: async () => ({ workers: 0, reports: [] }) },
+  })
   await api.engine.start()
 })
 afterAll(() => api.close())
@@ -289,4 +294,38 @@ test('nothing outside of the artifact store is downloaded', async () => {
   } finally {
     await rm(outside, { recursive: true })
   }
+})
+
+test('each change first loads the versions that it sends requests to', async () => {
+  onTestFinished(() => void (warm = async () => null))
+  const folders = ['']
+  for (let count = 0; count < 3; count++)
+    folders.push((await deploy({ name: 'slow', alias: 'candidate' })).folder)
+  const loadsOf = async (method: string, path: string, body?: object) => {
+    const versions: number[] = []
+    warm = async (uri) => (versions.push(folders.indexOf(pathOf(uri))), null)
+    expect((await send(method, at('slow', path), body)).status).toBe(200)
+    return versions.toSorted((a, b) => a - b)
+  }
+  expect(await loadsOf('PUT', '/traffic', { canary: { version: 3, percent: 10 } })).toEqual([2, 3])
+  expect(await loadsOf('PUT', '/aliases/champion', { version: 1 })).toEqual([1])
+  expect(await loadsOf('PUT', '/traffic', { canary: { version: 3, percent: 5 } })).toEqual([])
+  expect(await loadsOf('POST', '/promote')).toEqual([3])
+  expect(await loadsOf('POST', '/rollback')).toEqual([1])
+  expect(await loadsOf('DELETE', '/aliases/champion')).toEqual([3])
+  expect(await loadsOf('POST', '/promote?now=true')).toEqual([])
+
+  warm = async (_uri, options) => {
+    options?.onProgress?.({ loaded: 0, workers: 1 })
+    await send('POST', at('slow', '/promote?now=true'), { version: 1 })
+    return null
+  }
+  expect((await send('POST', at('slow', '/promote'), { version: 2 })).body.code).toBe(
+    'CONFLICT_MODEL_CHANGED',
+  )
+  warm = async () => ({ kind: 'late', text: 'was still loading' })
+  expect((await send('POST', at('slow', '/promote'), { version: 2 })).body).toMatchObject({
+    aliases: { champion: 2 },
+    warnings: ['version 2 was still loading; its first requests may fail'],
+  })
 })

@@ -30,6 +30,9 @@ export interface ActButtonProps {
   /** What was typed is not ready to be sent. */
   readonly isIncomplete?: boolean
   readonly onOpen?: () => void
+  readonly onClose?: () => void
+  /** It is shown while the request is under way. */
+  readonly progress?: ReactNode
 }
 
 /** A button that says what it will do before it does it. */
@@ -58,6 +61,7 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
   const close = (): void => {
     setOpen(false)
     change.reset()
+    props.onClose?.()
   }
   return (
     <>
@@ -82,6 +86,7 @@ export function ActButton({ act, changes, role = 'editor', ...props }: ActButton
         <Stack>
           <p>{meaning}</p>
           {props.children}
+          {change.isPending && props.progress}
           <Fault error={change.error} />
         </Stack>
       </Dialog>

@@ -27,11 +27,16 @@ const isFromOlderWorker = (answer: PredictOutcome): boolean =>
     : answer.predictions[0]?.['explanation'] === undefined
 
 /** Gives each call of the message the predictions for its own rows. */
-export function settleCalls(batch: Batch, predictions: readonly Prediction[], computeMs: number): void {
+export function settleCalls(
+  batch: Batch,
+  predictions: readonly Prediction[],
+  computeMs: number,
+  changed?: readonly string[],
+): void {
   let from = 0
   for (const call of batch.calls) {
     const own = batch.calls.length === 1 ? predictions : predictions.slice(from, from + call.rows)
     from += call.rows
-    call.settle({ predictions: own, computeMs, messageRows: batch.rows })
+    call.settle({ predictions: own, computeMs, messageRows: batch.rows, changed })
   }
 }

@@ -30,6 +30,7 @@ export type CallOutcome =
       readonly predictions: readonly Prediction[]
       readonly computeMs: number
       readonly messageRows: number
+      readonly changed?: readonly string[] | undefined
     }
   | { readonly error: AppError }
 

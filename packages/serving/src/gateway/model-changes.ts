@@ -12,18 +12,36 @@ import {
   wantsModels,
   type ModelChanged,
 } from '@celeriac/contracts'
-import { isAppError, messageOf, type Broker, type Delivery, type ModelRoute } from '@celeriac/core'
-import type { Logger } from '@celeriac/runtime'
+import {
+  isAppError,
+  messageOf,
+  type Broker,
+  type Delivery,
+  type Clock,
+  type ModelRegistry,
+  type ModelRoute,
+  type ModelVersionRecord,
+} from '@celeriac/core'
+import { within, type Logger } from '@celeriac/runtime'
 import type { ModelRoutes } from './model-routes.ts'
 
 export interface ModelChangesDeps {
   readonly broker: Broker
   readonly topology: Topology
-  readonly routes: Pick<ModelRoutes, 'changed' | 'compareSoon' | 'inUse' | 'routeOf'>
+  readonly routes: Pick<ModelRoutes, 'changed' | 'compareSoon' | 'inUse' | 'namedVersions' | 'routeOf'>
+  readonly registry: Pick<ModelRegistry, 'findModelRoute' | 'listModelVersionHeads'>
+  readonly clock: Clock
   readonly logger: Logger
   /** Name of this scheduler, unique among those alive. */
   readonly name: string
 }
+
+/** After a restart no model is known to be in use, so the latest deployed ones stand in, up to this many in all. */
+const mostGuessed = 8
+const searchedVersions = 200
+const guessWaitMs = 1_000
+/** Versions of one model, apart from its route, that a new worker loads. */
+const mostNamed = 4
 
 export class ModelChanges {
   readonly #deps: ModelChangesDeps
@@ -65,12 +83,28 @@ export class ModelChanges {
 
   /** A worker has come; it should not have to load each model under its first request. */
   async #tellAll(replyTo: string): Promise<void> {
-    const { broker, routes, logger } = this.#deps
+    const { broker, routes, clock, logger } = this.#deps
     try {
-      await broker.publish([encodeModelsRouted(replyTo, routes.inUse().map(changeOf))])
+      const guessed = (await within(guessWaitMs, this.#guessRoutes(), clock).catch(() => [])) ?? []
+      const models = [...routes.inUse(), ...guessed].map((route) =>
+        changeOf(route, routes.namedVersions(route.name).slice(-mostNamed)),
+      )
+      await broker.publish([encodeModelsRouted(replyTo, models)])
     } catch (error) {
       logger.warn({ err: messageOf(error) }, 'a predict worker was not told which models are served')
     }
+  }
+
+  async #guessRoutes(): Promise<readonly ModelRoute[]> {
+    const { registry, routes } = this.#deps
+    const known = new Set(routes.inUse().map(({ name }) => name))
+    if (known.size >= mostGuessed) return []
+    const heads = await registry.listModelVersionHeads(searchedVersions)
+    const names = new Set([...known, ...heads.filter((each) => !each.isArchived).map(({ name }) => name)])
+    const found = await Promise.all(
+      [...names].slice(known.size, mostGuessed).map((name) => registry.findModelRoute(name)),
+    )
+    return found.filter((route) => route !== null)
   }
 
   #onDelivery(delivery: Delivery): void {
@@ -87,10 +121,13 @@ export class ModelChanges {
   }
 }
 
-const changeOf = ({ name, revision, primary, canary, shadow }: ModelRoute): ModelChanged => ({
+const changeOf = (
+  { name, revision, primary, canary, shadow }: ModelRoute,
+  named: readonly ModelVersionRecord[] = [],
+): ModelChanged => ({
   name,
   revision,
-  load: [primary, canary?.version, shadow?.version]
+  load: [primary, canary?.version, shadow?.version, ...named]
     .filter((model) => model !== undefined)
     .map(({ version, uri }) => ({ version, uri })),
 })

@@ -10,6 +10,7 @@ import {
 import { AppError, type Clock, type ModelVersionRecord } from '@celeriac/core'
 import { within, type ArtifactStoreProbe } from '@celeriac/runtime'
 import { noWorker } from '../call-errors.ts'
+import type { PredictFleet } from '../predict-fleet.ts'
 import type { WorkerPresence } from './worker-presence.ts'
 
 type Version = Pick<ModelVersionRecord, 'name' | 'version' | 'uri'>
@@ -30,6 +31,8 @@ interface Outages {
 }
 
 const storeWaitMs = 1_000
+/** Probes time out after a second, and workers of earlier releases never report. */
+const reportWaitMs = 400
 const checkedPerCall = 32
 const notStored = 'its files are not in the artifact store'
 
@@ -40,13 +43,17 @@ export class ModelHealth {
   readonly #outages: Outages | undefined
   #checks: ReadonlyMap<string, Check> = new Map()
   #turn = 0
+  readonly #fleet: Pick<PredictFleet, 'survey'> | undefined
+  readonly #surveys = new Map<string | undefined, ReturnType<PredictFleet['survey']>>()
 
   constructor(deps: {
     readonly workers: Pick<WorkerPresence, 'isServed'>
     readonly artifacts: Pick<ArtifactLayout, 'root'>
     readonly outages?: Outages
+    readonly fleet?: Pick<PredictFleet, 'survey'>
   }) {
     this.#workers = deps.workers
+    this.#fleet = deps.fleet
     this.#artifacts = deps.artifacts
     this.#outages = isObjectStore(deps.artifacts.root) ? deps.outages : undefined
   }
@@ -54,6 +61,21 @@ export class ModelHealth {
   /** Whether a worker takes predictions. */
   async isServed(): Promise<boolean> {
     return this.#workers.isServed()
+  }
+
+  /** Whether every worker that takes predictions has just started, and is still loading its models or this version. */
+  async isStarting(uri?: string): Promise<boolean> {
+    if (this.#fleet === undefined) return false
+    // Probes need no token, so concurrent ones share a broadcast.
+    const survey =
+      this.#surveys.get(uri) ??
+      this.#fleet.survey({ uri }, reportWaitMs).finally(() => this.#surveys.delete(uri))
+    this.#surveys.set(uri, survey)
+    const { workers, reports } = await survey
+    const starting = reports.filter(
+      (each) => each.is_serving && each.is_starting && (uri === undefined || each.state === 'loading'),
+    )
+    return workers > 0 && starting.length >= workers
   }
 
   /** Throws PREDICT_SHED when no worker takes predictions, TASK_ARTIFACT_NOT_FOUND when it would not find the model. */
@@ -65,6 +87,8 @@ export class ModelHealth {
         details: { name, version, uri },
       })
     if (!(await this.isServed())) throw noWorker()
+    if (await this.isStarting(uri))
+      throw new AppError('PREDICT_SHED', 'the model is still loading; try again shortly')
   }
 
   /** Why workers cannot load a version, or null if all of its files are there. Throws STORE_UNAVAILABLE. */

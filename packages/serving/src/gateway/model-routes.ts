@@ -121,6 +121,13 @@ export class ModelRoutes {
       .flatMap(({ entry }) => entry?.route ?? [])
   }
 
+  /** The versions that callers have asked for by alias or number since the model last changed. */
+  namedVersions(name: string): readonly ModelVersionRecord[] {
+    return [...(this.#slots.get(name)?.entry?.named.values() ?? [])].filter(
+      (each) => each.archivedAt === null,
+    )
+  }
+
   /** The model has changed: what is known of it is read anew before it is used again. */
   changed(name: string, revision?: number): void {
     const slot = this.#slots.get(name)

@@ -69,6 +69,7 @@ export interface CallAnswer {
   readonly computeMs: number
   /** Rows of that message, those of other callers too. */
   readonly messageRows: number
+  readonly changed?: readonly string[] | undefined
 }
 
 /** More rows of one message would hold up the worker's other callers; large requests are split, and shared out. */
@@ -173,6 +174,7 @@ export class PredictClient {
       predictions: answers.flatMap(({ predictions }) => predictions),
       computeMs: Math.max(...answers.map(({ computeMs }) => computeMs)),
       messageRows: Math.max(...answers.map(({ messageRows }) => messageRows)),
+      changed: answers.find(({ changed }) => changed)?.changed,
     }
   }
 
@@ -310,7 +312,7 @@ export class PredictClient {
       batch.lane.scored(computeMs)
       this.#deps.onScored?.(batch.lane.uri)
       this.#close(batch)
-      settleCalls(batch, answer.predictions, computeMs)
+      settleCalls(batch, answer.predictions, computeMs, answer.changed)
     } catch (error) {
       this.#end(batch, { error: asAppError(error, 'the answer cannot be read') })
     }

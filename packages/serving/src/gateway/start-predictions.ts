@@ -10,9 +10,10 @@ import {
 } from '@celeriac/runtime'
 import { reportLimits, reportWaiting } from './limit-metrics.ts'
 import { createGatewayMetrics } from './metrics.ts'
-import { ModelChanges } from './model-changes.ts'
+import { ModelChanges, type ModelChangesDeps } from './model-changes.ts'
 import { ModelHealth } from './model-health.ts'
 import { ModelRoutes, type RouteReader } from './model-routes.ts'
+import { PredictFleet } from '../predict-fleet.ts'
 import { canReadInThread, RowReader } from '../rows/row-reader.ts'
 import { PredictClient } from './predict-client.ts'
 import { PredictGateway } from './predict-gateway.ts'
@@ -23,7 +24,7 @@ import { Shadow } from './shadow.ts'
 import { Signatures } from './signatures.ts'
 
 export interface PredictionParts {
-  readonly registry: RouteReader & DriftStore
+  readonly registry: RouteReader & DriftStore & ModelChangesDeps['registry']
   readonly broker: Broker
   readonly topology: Topology
   readonly artifacts: Pick<ArtifactLayout, 'root'>
@@ -41,6 +42,7 @@ export interface Predictions extends Service {
   /** The scores that callers got. */
   readonly scores: ScoreWatch
   readonly health: ModelHealth
+  readonly fleet: PredictFleet
   /** A model was changed, and that is in the database. Returns at once. */
   changed(name: string): void
 }
@@ -52,6 +54,7 @@ export function createPredictions(parts: PredictionParts): Predictions {
   const metrics = createGatewayMetrics(parts.metrics)
   const routes = new ModelRoutes({ ...parts, onRefresh: (reason) => metrics.refreshes.inc({ reason }) })
   const changes = new ModelChanges({ ...parts, routes })
+  const fleet = new PredictFleet(parts)
   const messageRows = metrics.messageRows.labels({})
   const scoredUris = new RecentMap<string, true>(mostScoredUris)
   const client = new PredictClient({
@@ -80,7 +83,9 @@ export function createPredictions(parts: PredictionParts): Predictions {
     name: 'predictions',
     gateway,
     scores,
+    fleet,
     health: new ModelHealth({
+      fleet,
       workers: client.presence,
       artifacts: parts.artifacts,
       outages: {

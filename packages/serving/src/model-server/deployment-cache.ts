@@ -43,6 +43,11 @@ export class DeploymentCache {
     return this.#resident.use(uri)
   }
 
+  /** Whether any version of the model is in memory. */
+  hasModel(name: string): boolean {
+    return this.#resident.values.some((each) => each.name === name)
+  }
+
   /** Rejects as `LoadDeployment` does. */
   get(uri: string): Promise<LoadedDeployment> {
     const resident = this.#resident.use(uri)

@@ -7,7 +7,7 @@ import {
   defaultLogLimits,
   type PythonCommand,
 } from '@celeriac/python-pool'
-import { systemClock, within, type Logger, type MetricsRegistry } from '@celeriac/runtime'
+import { maskKnownSecrets, systemClock, type Logger, type MetricsRegistry } from '@celeriac/runtime'
 import type { LoadedDeployment } from '../scoring/scorer.ts'
 import { DeploymentCache, type LoadDeployment } from './deployment-cache.ts'
 import { servingMeter, type Runtime, type ServingOutcome } from './metrics.ts'
@@ -15,6 +15,8 @@ import { scoreNatively } from './native-scoring.ts'
 import { deadlinePassed, rowsInvalid } from './prediction-faults.ts'
 import { PythonServing, type PythonServingOptions } from './python-serving.ts'
 import { scoreInPython } from './score-in-python.ts'
+import { VersionLoader } from './version-loader.ts'
+import { VersionLogs } from './version-logs.ts'
 
 export interface PredictRequest {
   /** URI of a Deployment artifact. */
@@ -33,6 +35,8 @@ export interface PredictResponse {
   readonly predictions: readonly Prediction[]
   readonly model: { readonly name: string }
   readonly runtime: Runtime
+  /** The libraries and files that differ from those the version was registered with. */
+  readonly changed?: readonly string[] | undefined
   readonly timing: {
     /** From the call to the start of the scoring: loading, waiting for a process and for the batch. */
     readonly queueMs: number
@@ -73,15 +77,14 @@ export interface ModelServerOptions {
   readonly processes?: number
   /** Loads a routed model only at its first request. @default false */
   readonly isLazy?: boolean
+  /** Hides secrets in the logs of versions. @default the secrets of this process */
+  readonly mask?: (text: string) => string
   readonly logger: Logger
   /** The time of day: deadlines come from other machines. */
   readonly clock?: Clock
   readonly limits?: Partial<ModelServerLimits>
   readonly metrics?: MetricsRegistry
 }
-
-/** A model that takes longer to load than a Python process may keeps others waiting no more. */
-const preloadMs = 60_000
 
 /** Calls for explanations that may wait. More would fill the worker's prefetch, and keep plain predictions out. */
 const mostExplainCalls = 16
@@ -108,21 +111,18 @@ export class ModelServer {
   readonly #explaining: PythonServing
   #explainCalls = 0
   readonly #meter: ReturnType<typeof servingMeter> | null
-  readonly #routed = new Map<string, readonly string[]>()
-  readonly #isLazy: boolean
-  /** Loads ahead of requests, one after the other: of many at once the memory would be taken many times. */
-  #preloads: Promise<void> = Promise.resolve()
-  /** Likewise for isolated models. Nothing waits for these, because they may take minutes. */
-  #isolatedPreloads: Promise<void> = Promise.resolve()
+  readonly #logs: VersionLogs
+  /** @internal */
+  readonly versions: VersionLoader
 
   constructor(options: ModelServerOptions) {
     const limits = { ...defaultModelServerLimits, ...options.limits }
     const residency = { maxBytes: limits.memoryBytes, maxCount: limits.maxModels }
-    this.#isLazy = options.isLazy ?? false
     this.#clock = options.clock ?? systemClock
     this.#logger = options.logger.child({ component: 'serving' })
     this.#meter = options.metrics === undefined ? null : servingMeter(options.metrics)
-    const isRouted = (uri: string): boolean => this.#isRouted(uri)
+    this.#logs = new VersionLogs(this.#clock, options.mask ?? maskKnownSecrets)
+    const isRouted = (uri: string): boolean => this.versions.isHeld(uri)
     const pythonOptions = (poolMeter: ReturnType<typeof executorMeter> | null): PythonServingOptions => ({
       createPool: ({ onReady }) => {
         const pool = new PythonPool({
@@ -145,6 +145,7 @@ export class ModelServer {
       logger: this.#logger,
       limits: { ...limits, residency },
       isRouted,
+      logs: this.#logs,
       meter: this.#meter,
     })
     this.#python = new PythonServing(
@@ -162,6 +163,14 @@ export class ModelServer {
         ),
       onEvicted: () => this.#meter?.evicted('native', 1),
     })
+    this.versions = new VersionLoader({
+      cache: this.#cache,
+      python: this.#python,
+      logs: this.#logs,
+      clock: this.#clock,
+      logger: this.#logger,
+      isLazy: options.isLazy ?? false,
+    })
     options.metrics?.onExpose(() => this.#report())
   }
 
@@ -172,7 +181,7 @@ export class ModelServer {
 
   /** Requests that wait fail with EXECUTOR_UNAVAILABLE. */
   async stop(): Promise<void> {
-    this.#routed.clear()
+    this.versions.stop()
     await Promise.all([this.#python.stop(), this.#explaining.stop()])
   }
 
@@ -211,34 +220,13 @@ export class ModelServer {
    * when that is done or has failed (which is logged: the first request will say it again).
    */
   async route({ name, uris, unload = [] }: RoutedVersions): Promise<void> {
-    if (uris.length === 0) this.#routed.delete(name)
-    else this.#routed.set(name, uris)
+    const loaded = this.versions.route(name, uris)
     for (const uri of unload.filter((each) => !uris.includes(each))) {
       this.#cache.remove(uri)
       this.#python.unload(uri)
       this.#explaining.unload(uri)
     }
-    if (this.#isLazy) return
-    for (const uri of uris)
-      this.#preloads = this.#preloads.then(() => within(preloadMs, this.#preload(uri), this.#clock))
-    await this.#preloads
-  }
-
-  async #preload(uri: string, isIsolatedTurn = false): Promise<void> {
-    // It may have been told otherwise meanwhile.
-    if (!this.#isRouted(uri)) return
-    try {
-      const deployment = await this.#cache.get(uri)
-      if (deployment.isIsolated === true && !isIsolatedTurn)
-        this.#isolatedPreloads = this.#isolatedPreloads.then(() =>
-          within(preloadMs, this.#preload(uri, true), this.#clock),
-        )
-      else if (deployment.scorer === null) await this.#python.load(deployment)
-    } catch (error) {
-      // After a stop nothing is routed, and nobody misses the model.
-      if (!this.#isRouted(uri)) return
-      this.#logger.warn({ err: error, model_uri: uri }, 'a model could not be loaded before its traffic')
-    }
+    await loaded
   }
 
   async #score(
@@ -253,7 +241,8 @@ export class ModelServer {
       const queueMs = answer.sentAtMs - startedAtMs
       this.#meter?.queued('python', queueMs)
       const { predictions, computeMs, batchRows } = answer
-      return { predictions, model, runtime: 'python', timing: { queueMs, computeMs, batchRows } }
+      const changed = this.#python.find(deployment.uri)?.changed
+      return { predictions, model, runtime: 'python', changed, timing: { queueMs, computeMs, batchRows } }
     }
     const scoredFromMs = performance.now()
     const pending = scoreNatively(deployment.scorer, rows, () => {
@@ -289,7 +278,14 @@ export class ModelServer {
         deadlineAtMs,
       )
       const model = { name: deployment.name }
-      return { predictions, model, runtime: 'python', timing: { queueMs: sentAtMs - startedAtMs, ...timing } }
+      const changed = this.#explaining.find(deployment.uri)?.changed
+      return {
+        predictions,
+        model,
+        runtime: 'python',
+        changed,
+        timing: { queueMs: sentAtMs - startedAtMs, ...timing },
+      }
     } finally {
       this.#explainCalls--
     }
@@ -307,17 +303,14 @@ export class ModelServer {
     try {
       const deployment = await load(uri)
       this.#meter?.loaded('native', performance.now() - startedAtMs)
+      if (deployment.scorer !== null) this.#logs.note(uri, 'loaded; it is served without Python')
       return deployment
     } catch (error) {
       this.#meter?.loadFailed('native')
+      this.#logs.note(uri, 'loading failed', error)
       this.#logger.warn({ model_uri: uri, reason: messageOf(error) }, 'a model could not be loaded')
       throw error
     }
-  }
-
-  #isRouted(uri: string): boolean {
-    for (const uris of this.#routed.values()) if (uris.includes(uri)) return true
-    return false
   }
 
   #report(): void {

@@ -1,5 +1,5 @@
 import type { RowProblem } from '@celeriac/contracts'
-import { AppError, isErrorCode, type JsonObject, type JsonValue } from '@celeriac/core'
+import { AppError, isAppError, isErrorCode, type JsonObject, type JsonValue } from '@celeriac/core'
 import type { ErrorOfChild } from '@celeriac/python-pool'
 
 export const deadlinePassed = (): AppError =>
@@ -17,6 +17,9 @@ export const stillLoading = (): AppError =>
     'EXECUTOR_UNAVAILABLE',
     'the model is still loading, perhaps installing its requirements; try again shortly',
   )
+
+export const toFault = (error: unknown): AppError =>
+  isAppError(error) ? error : new AppError('INTERNAL_ERROR', 'the prediction failed', { cause: error })
 
 /** Invalid input has passed the signature, and was then refused by a transform or by the model's own code. */
 const refusals: ReadonlyMap<unknown, string> = new Map([

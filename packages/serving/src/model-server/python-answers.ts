@@ -27,6 +27,13 @@ export function readPredictions(end: JobEnd, rows: number): Ended<readonly Predi
   })
 }
 
+/** The libraries and files that the process found to differ from the version's record. */
+export function readChanged(end: JobEnd): readonly string[] | undefined {
+  if (end.kind !== 'result' || end.frame.status === 'FAILURE') return undefined
+  const changed = (end.frame.result as { readonly changed?: unknown } | null)?.changed
+  return Array.isArray(changed) ? changed.map(String) : undefined
+}
+
 export function readLoad(end: JobEnd): Ended<LoadAnswer> {
   return read(end, (result) => loadSchema.safeParse(result).data ?? null)
 }

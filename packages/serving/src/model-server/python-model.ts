@@ -6,7 +6,7 @@ import { BatchQueue, type BatchQueueOptions } from './batch-queue.ts'
 /** A model that Python processes answer: its queue, and what is asked of the pool on its behalf at the moment. */
 export class PythonModel {
   readonly uri: string
-  /** Also becomes true when a shared process finds a user's code in the model. */
+  /** Also becomes true when a shared process finds a user's code in the model, or when it loads slowly. */
   isIsolated: boolean
   /** Rows to warm a process up with; few, since a load holds the process up. */
   readonly warmUp: readonly CheckedRow[]
@@ -23,6 +23,8 @@ export class PythonModel {
   deathsInLoad = 0
   /** What it took of the last process that loaded it; 0 before. */
   bytes = 0
+  /** The libraries and files that differed from the recorded ones in the last batch. */
+  changed: readonly string[] | undefined
   readonly #loadWaiters: ((error: AppError | null) => void)[] = []
 
   constructor({ uri, sample, isIsolated = false }: LoadedDeployment, limits: BatchQueueOptions) {

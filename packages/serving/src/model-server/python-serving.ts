@@ -1,4 +1,4 @@
-import { AppError, isAppError, type Clock } from '@celeriac/core'
+import type { AppError, Clock } from '@celeriac/core'
 import type { PythonPool, RequestFrame, JobEnd, PoolChild } from '@celeriac/python-pool'
 import type { Logger } from '@celeriac/runtime'
 import type { LoadedDeployment } from '../scoring/scorer.ts'
@@ -6,10 +6,11 @@ import { tickMs } from './batch-policy.ts'
 import type { Batch, BatchQueueOptions, QueuedRequest } from './batch-queue.ts'
 import { isGone, IsolatedProcesses } from './isolated-processes.ts'
 import type { ServingMeter } from './metrics.ts'
-import { serverStopped, stillLoading } from './prediction-faults.ts'
-import { isProcessLost, readLoad, readPredictions } from './python-answers.ts'
+import { serverStopped, stillLoading, toFault } from './prediction-faults.ts'
+import { isProcessLost, readChanged, readLoad, readPredictions } from './python-answers.ts'
 import { PythonModel } from './python-model.ts'
 import { ResidentModels, type ResidencyLimits } from './resident-models.ts'
+import type { VersionLogs } from './version-logs.ts'
 
 /**
  * DESIGN
@@ -29,6 +30,7 @@ export interface PythonServingOptions {
   readonly createPool: (listener: { readonly onReady: (child: PoolChild) => void }) => PythonPool
   readonly clock: Clock
   readonly logger: Logger
+  readonly logs: VersionLogs
   readonly limits: BatchQueueOptions & { readonly residency: ResidencyLimits; readonly overrunMs: number }
   /** Traffic is routed to it. */
   readonly isRouted: (uri: string) => boolean
@@ -87,7 +89,7 @@ export class PythonServing {
 
   /** Throws PREDICT_SHED, or EXECUTOR_UNAVAILABLE during a long load. */
   add(deployment: LoadedDeployment, requests: readonly QueuedRequest[]): void {
-    const model = this.#modelOf(deployment)
+    const model = this.modelOf(deployment)
     const nowMs = performance.now()
     // A load that has already taken longer than a request may wait is unlikely to end in time.
     const loadingMs = model.isIsolated ? nowMs - (model.loadStartedAtMs ?? nowMs) : 0
@@ -103,8 +105,8 @@ export class PythonServing {
 
   /** Resolves when one process has the model at least; rejects with what prevented it. */
   load(deployment: LoadedDeployment): Promise<void> {
-    const model = this.#modelOf(deployment)
-    if (this.#copiesOf(model.uri) > 0) return Promise.resolve()
+    const model = this.modelOf(deployment)
+    if (this.copiesOf(model.uri) > 0) return Promise.resolve()
     return new Promise((resolve, reject) => {
       model.onLoaded((error) => (error === null ? resolve() : reject(error)))
       this.#withPool(model)
@@ -130,7 +132,11 @@ export class PythonServing {
     await this.#pool?.stop()
   }
 
-  #modelOf(deployment: LoadedDeployment): PythonModel {
+  find(uri: string): PythonModel | undefined {
+    return this.#models.get(uri)
+  }
+
+  modelOf(deployment: LoadedDeployment): PythonModel {
     const known = this.#models.get(deployment.uri)
     if (known !== undefined) return known
     const model = new PythonModel(deployment, this.#options.limits)
@@ -161,6 +167,7 @@ export class PythonServing {
     for (const known of this.#residents.keys()) if (isGone(known)) this.#residents.delete(known)
     this.#residents.set(child, new ResidentModels(this.#options.limits.residency))
     const owner = this.#isolated?.assign(child)
+    if (owner) this.#options.logs.capture(owner, child)
     for (const model of this.#models.values())
       if (this.#isHeld(model.uri) && (!model.isIsolated || model.uri === owner)) this.#considerLoad(model)
   }
@@ -171,7 +178,7 @@ export class PythonServing {
     if (this.#isStopped) return this.#fail(model, serverStopped())
     if (this.#pool === null) return
     this.#considerLoad(model)
-    if (model.queue.isEmpty || model.isTicking || this.#copiesOf(model.uri) === 0) return
+    if (model.queue.isEmpty || model.isTicking || this.copiesOf(model.uri) === 0) return
     if (model.withdrawAsk !== null && !isUrgent) return
     model.withdrawAsk?.()
     let isAnswered = false
@@ -215,12 +222,14 @@ export class PythonServing {
   }
 
   #onScored(model: PythonModel, batch: Batch, end: JobEnd): void {
-    const { meter } = this.#options
+    const { meter, logs } = this.#options
     const { queue } = model
     const ended = readPredictions(end, batch.rows.length)
     const nowMs = performance.now()
+    if (ended.kind !== 'answer') logs.note(model.uri, 'a prediction failed', ended.error)
     if (ended.kind === 'answer') {
       meter?.scored('python', batch.rows.length, nowMs - batch.sentAtMs)
+      model.changed = readChanged(end)
       queue.scored(batch, ended.answer, nowMs)
     } else if (ended.kind === 'refused') {
       const again = queue.refused(batch, ended.error)
@@ -252,7 +261,7 @@ export class PythonServing {
     const residents = this.#residents.get(child)
     if (residents === undefined || isGone(child) || residents.has(model.uri)) return false
     if (this.#isolated?.mayLoad(child, model.isIsolated ? model.uri : null) === false) return false
-    return residents.hasRoomFor(model.bytes) || this.#copiesOf(model.uri) === 0
+    return residents.hasRoomFor(model.bytes) || this.copiesOf(model.uri) === 0
   }
 
   #load(model: PythonModel, child: PoolChild): void {
@@ -272,13 +281,14 @@ export class PythonServing {
   }
 
   #onLoaded(model: PythonModel, child: PoolChild, end: JobEnd, startedAtMs: number): void {
-    const { logger, meter } = this.#options
+    const { logger, logs, meter } = this.#options
     const ended = readLoad(end)
     const nowMs = performance.now()
     model.isLoading = false
     model.loadStartedAtMs = null
     if (ended.kind === 'answer') {
       const { bytes, timings } = ended.answer
+      logs.note(model.uri, `loaded in ${((nowMs - startedAtMs) / 1_000).toFixed(1)} s`)
       model.bytes = bytes
       model.deathsInLoad = 0
       const residents = this.#residents.get(child)
@@ -302,13 +312,14 @@ export class PythonServing {
       return this.#considerLoad(model)
     }
     meter?.loadFailed('python')
+    logs.note(model.uri, 'loading failed', ended.error)
     const fields = { model_uri: model.uri, err: ended.error, details: ended.error.details }
     logger.warn(fields, 'a Python process could not load a model')
     model.deathsInLoad += ended.kind === 'died' ? 1 : 0
     if (ended.kind === 'died' && model.deathsInLoad < mostDeathsInLoad) return this.#considerLoad(model)
     model.deathsInLoad = 0
     // Where another process has it, nobody is worse off than before.
-    if (this.#copiesOf(model.uri) === 0) this.#fail(model, ended.error)
+    if (this.copiesOf(model.uri) === 0) this.#fail(model, ended.error)
   }
 
   #tellToUnload(child: PoolChild, unload: readonly string[]): void {
@@ -358,7 +369,7 @@ export class PythonServing {
     this.#options.meter?.evicted('python', uris.length)
     for (const uri of uris) {
       const model = this.#models.get(uri)
-      if (model === undefined || this.#copiesOf(uri) > 0) continue
+      if (model === undefined || this.copiesOf(uri) > 0) continue
       if (model.isIdle) this.#models.delete(uri)
       else this.#considerLoad(model)
     }
@@ -367,12 +378,12 @@ export class PythonServing {
   #fail(model: PythonModel, error: AppError): void {
     model.queue.failAll(error)
     model.loadEnded(error)
-    if (!model.isIdle || this.#copiesOf(model.uri) > 0) return
+    if (!model.isIdle || this.copiesOf(model.uri) > 0) return
     if (model.isIsolated) this.#isolated?.release(model.uri)
     else this.#models.delete(model.uri)
   }
 
-  #copiesOf(uri: string): number {
+  copiesOf(uri: string): number {
     let copies = 0
     for (const [child, residents] of this.#residents) if (!isGone(child) && residents.has(uri)) copies += 1
     return copies
@@ -384,6 +395,3 @@ export class PythonServing {
 }
 
 type DistributiveOmit<T, K extends PropertyKey> = T extends unknown ? Omit<T, K> : never
-
-const toFault = (error: unknown): AppError =>
-  isAppError(error) ? error : new AppError('INTERNAL_ERROR', 'the prediction failed', { cause: error })

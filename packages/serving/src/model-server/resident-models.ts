@@ -34,6 +34,10 @@ export class ResidentModels<T> {
     return [...this.#models.keys()]
   }
 
+  get values(): readonly T[] {
+    return Array.from(this.#models.values(), ({ value }) => value)
+  }
+
   has(uri: string): boolean {
     return this.#models.has(uri)
   }

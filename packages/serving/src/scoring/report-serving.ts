@@ -6,8 +6,10 @@ import {
   type Clock,
   type Executor,
   type JsonObject,
+  type TaskResult,
 } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
+import type { PredictFleet } from '../predict-fleet.ts'
 import { loadDeployment, reasonOf } from './load-deployment.ts'
 import type { LoadedDeployment, ServingReport } from './scorer.ts'
 
@@ -30,37 +32,80 @@ export const servingJson = ({
  * An executor whose deploying attempts tell how their model will be served: each deployment in a result is loaded and
  * compared with Python's answers, and gets `serving: {runtime, reason, max_difference, tolerance, rows}`. A deployment
  * that cannot be loaded here is served by Python; the attempt does not fail for it. While the store is unreachable there
- * is no report, because the version would keep a wrong one.
+ * is no report, because the version would keep a wrong one. With `warm`, predict workers load a version that Python
+ * serves before the result is reported, because registering it may send traffic to it.
  */
 export function reportServing(
   executor: Executor,
   {
     clock = systemClock,
     load = loadDeployment,
-  }: { readonly clock?: Clock; readonly load?: (uri: string) => Promise<LoadedDeployment> } = {},
+    warm,
+  }: {
+    readonly clock?: Clock
+    readonly load?: (uri: string) => Promise<LoadedDeployment>
+    readonly warm?: PredictFleet['warm'] | undefined
+  } = {},
 ): Executor {
-  const reported = (listener: AttemptListener) => {
-    return async (outcome: AttemptOutcome): Promise<AttemptOutcome> => {
+  const waits = new Map<string, AbortController>()
+  const loadFirst = async (
+    attemptId: string,
+    result: TaskResult,
+    say: (text: string) => void,
+  ): Promise<TaskResult> => {
+    const { name, model_uri: uri, held } = result.deployment ?? {}
+    if (warm === undefined || typeof name !== 'string' || typeof uri !== 'string' || held) return result
+    const wait = new AbortController()
+    waits.set(attemptId, wait)
+    let shown = -1
+    const problem = await warm(uri, {
+      ifServing: name,
+      signal: wait.signal,
+      onProgress({ loaded, workers }) {
+        if (loaded !== shown) say(`loading the version: ${loaded} of ${workers} predict workers are ready`)
+        shown = loaded
+      },
+    })
+    waits.delete(attemptId)
+    if (problem === null) return result
+    const message = `the version ${problem.text}`
+    say(message)
+    // During a rolling upgrade, every deployment would warn of the older workers.
+    if (problem.kind === 'unknown') return result
+    return { ...result, warnings: [...(result.warnings ?? []), { code: 'version_not_loaded', message }] }
+  }
+  const withReport = (
+    { attemptId, outcome: ended }: AttemptHandle,
+    listener: AttemptListener,
+  ): AttemptHandle => ({
+    attemptId,
+    outcome: ended.then(async (outcome): Promise<AttemptOutcome> => {
       if (outcome.status !== 'succeeded' || outcome.result.deployment === undefined) return outcome
       const { deployment } = outcome.result
       const report = await reportOf(deployment, load)
       if (report === null) return outcome
-      listener.onLog([{ at: clock.now(), stream: 'system', text: sentence(report) }])
-      const serving = servingJson(report)
-      return { ...outcome, result: { ...outcome.result, deployment: { ...deployment, serving } } }
-    }
-  }
-  const withReport = (handle: AttemptHandle, listener: AttemptListener): AttemptHandle => ({
-    attemptId: handle.attemptId,
-    outcome: handle.outcome.then(reported(listener)),
+      const say = (text: string): void => listener.onLog([{ at: clock.now(), stream: 'system', text }])
+      say(sentence(report))
+      const result = { ...outcome.result, deployment: { ...deployment, serving: servingJson(report) } }
+      return {
+        ...outcome,
+        result: report.runtime === 'python' ? await loadFirst(attemptId, result, say) : result,
+      }
+    }),
   })
   return {
     name: executor.name,
     start: () => executor.start(),
-    stop: () => executor.stop(),
+    stop() {
+      for (const wait of waits.values()) wait.abort()
+      return executor.stop()
+    },
     run: (attempt, listener) => withReport(executor.run(attempt, listener), listener),
     status: (attemptId) => executor.status(attemptId),
-    cancel: (attemptId, reason) => executor.cancel(attemptId, reason),
+    cancel(attemptId, reason) {
+      waits.get(attemptId)?.abort()
+      return executor.cancel(attemptId, reason)
+    },
     ...(executor.handBack === undefined ? {} : { handBack: executor.handBack.bind(executor) }),
     adopt: async (attempt, listener) => {
       const adopted = await executor.adopt(attempt, listener)

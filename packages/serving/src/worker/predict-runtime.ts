@@ -1,4 +1,4 @@
-import type { Executor } from '@celeriac/core'
+import type { Executor, LogLine } from '@celeriac/core'
 import type { ReceivedCall } from './prediction-call.ts'
 
 /** Scores the rows of a call. It rejects with AppErrors that the caller is told. @internal */
@@ -10,6 +10,8 @@ export interface PredictAnswer {
   readonly model: { readonly name: string }
   /** Who scored them: `native` or `python`. */
   readonly runtime: string
+  /** The libraries and files that differ from those the version was registered with. */
+  readonly changed?: readonly string[] | undefined
   readonly timing: { readonly queueMs: number; readonly computeMs: number; readonly batchRows: number }
 }
 
@@ -23,6 +25,17 @@ export interface PredictRuntime extends Pick<Executor, 'name' | 'start' | 'stop'
     /** Versions that are not to stay in memory. */
     readonly unload: readonly string[]
   }) => Promise<void>
+  readonly versions?: ServedVersions
+}
+
+/** The versions in a runtime's memory. @internal */
+export interface ServedVersions {
+  stateOf(uri: string): 'absent' | 'loading' | 'loaded'
+  /** Starts a load, which resolves with its error or with null. Returns null if this worker does not need the version. */
+  warm(uri: string, ifServing?: string): Promise<string | null> | null
+  /** Resolves when no routed version is loading any more. */
+  settled(): Promise<void>
+  readLog(uri: string): readonly LogLine[]
 }
 
 export interface PredictOptions {
@@ -30,4 +43,6 @@ export interface PredictOptions {
   readonly runtime: PredictRuntime
   /** So many calls are taken at a time. */
   readonly prefetch: number
+  /** Reports whether the starting worker leaves all calls to other workers, because it is still loading models. */
+  readonly onHeldBack?: (isHeldBack: boolean) => void
 }

@@ -1,13 +1,4 @@
-import {
-  decodeModelChanged,
-  decodeModelsRouted,
-  encodeModelsWanted,
-  explainTaskName,
-  isModelChanged,
-  isModelsRouted,
-  predictTaskName,
-  type ModelChanged,
-} from '@celeriac/contracts/messages'
+import { explainTaskName, predictTaskName } from '@celeriac/contracts/messages'
 import {
   AppError,
   isAppError,
@@ -17,8 +8,6 @@ import {
   type OutgoingMessage,
 } from '@celeriac/core'
 import {
-  listenPrivately,
-  type StopListening,
   type Room,
   mostLostWorkers,
   TaskConsumer,
@@ -29,24 +18,22 @@ import {
   activeTracer,
   errorTypeOf,
   maskKnownSecrets,
-  newId,
   sleep,
   startRunSpan,
   within,
   type Tracer,
 } from '@celeriac/runtime'
 import { setImmediate } from 'node:timers/promises'
+import { ModelListener } from './model-listener.ts'
 import type { PredictAnswer, PredictOptions } from './predict-runtime.ts'
 import { failureMessage, predictionMessage } from './prediction-answers.ts'
 import { readPrediction, type PredictMessage, type ReceivedCall } from './prediction-call.ts'
 import { lostWorkersOf, notedCopy, workersLost } from './returned-calls.ts'
 
-/** How long a new worker waits to hear from a scheduler which models are asked for. */
-const hearMs = 250
 /** The time that an ack gets to travel from the socket to the broker. */
 const ackSentMs = 100
-/** How long a new worker loads models before it takes calls. Where it is the only worker, nobody serves meanwhile. */
-const warmUpMs = 2_000
+/** How often a loading worker checks that others still take the calls. */
+const lookEveryMs = 250
 
 /** Makes a worker answer predictions. */
 export function createPredictExtension(node: ConsumerOptions, options: PredictOptions): WorkerExtension {
@@ -66,30 +53,44 @@ export function createPredictExtension(node: ConsumerOptions, options: PredictOp
  */
 export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions & PredictOptions> {
   readonly queue = this.options.queue
-  #stopListening?: StopListening
-  /** The loads of models that are under way. */
-  readonly #loads = new Set<Promise<void>>()
+  readonly #models = new ModelListener(
+    this.options,
+    () => this.isTaking && this.subscriptions.has(this.queue),
+  )
   /** The copies of returned calls that the broker has not confirmed yet. */
   readonly #notings = new Set<Promise<boolean>>()
 
-  /** Calls are taken when the models that traffic is routed to are loaded, or soon after. */
+  /** While other workers take the calls, this one loads its models first. Alone, it answers whatever it can at once. */
   async start(): Promise<void> {
     if (this.isStopping) return
-    const { queue, runtime, clock, logger } = this.options
-    if (runtime.route !== undefined) await this.#listen()
-    if (this.isStopping) return this.#stopListening?.()
-    if (this.#loads.size === 0) return this.consume(queue)
-    void within(warmUpMs, Promise.all(this.#loads), clock)
-      .then((loaded) => {
-        if (loaded === undefined) logger.warn('models are still being loaded; calls for them wait')
-        return this.consume(queue)
-      })
-      .catch((err: unknown) => logger.error({ err }, 'the predict worker takes no calls'))
+    const { queue, runtime, logger } = this.options
+    if (runtime.route === undefined) return this.consume(queue)
+    await this.#models.start()
+    const isAlone = await this.#isAlone()
+    if (this.isStopping) return this.#models.stop()
+    if (isAlone) return this.consume(queue)
+    this.#consumeWhenLoaded().catch((err: unknown) =>
+      logger.error({ err }, 'the predict worker takes no calls'),
+    )
+  }
+
+  async #consumeWhenLoaded(): Promise<void> {
+    const { queue, clock, onHeldBack } = this.options
+    onHeldBack?.(true)
+    const loaded = this.#models.waitForModels().then(() => true)
+    while (!(await within(lookEveryMs, loaded, clock))) if (await this.#isAlone()) break
+    if (!this.isStopping) await this.consume(queue)
+    onHeldBack?.(false)
+  }
+
+  async #isAlone(): Promise<boolean> {
+    const [depth] = await this.options.broker.depths([this.queue]).catch(() => [])
+    return depth?.consumers === 0
   }
 
   /** No call is given back, because its return would count as a lost worker. All that were taken are answered. */
   override async stopTaking(): Promise<void> {
-    await Promise.all([super.stopTaking(), this.#stopListening?.()])
+    await Promise.all([super.stopTaking(), this.#models.stop()])
     await this.drained()
   }
 
@@ -109,50 +110,14 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
   protected onMalformed({ correlationId = '', replyTo = '' }: Delivery, error: AppError): void {
     if (correlationId === '' || replyTo === '') return
     const failure = failureMessage(correlationId, replyTo, this.options.worker, error)
-    this.#send(failure, 'the sender of a malformed message was not told')
+    const { broker, logger } = this.options
+    broker
+      .publish([failure])
+      .catch((err: unknown) => logger.warn({ err }, 'the sender of a malformed message was not told'))
   }
 
   protected take(delivery: Delivery, message: PredictMessage): void {
     this.track(this.#handle(delivery, message))
-  }
-
-  #send(message: OutgoingMessage, warning: string): void {
-    this.options.broker.publish([message]).catch((err: unknown) => this.options.logger.warn({ err }, warning))
-  }
-
-  /** Hears which models are routed to, so that they are warm before their first request, and waits for a first answer. */
-  async #listen(): Promise<void> {
-    const { broker, topology, clock, queue, logger } = this.options
-    const name = `${queue}.changes.${newId()}`
-    const question = encodeModelsWanted(topology.modelExchange, name)
-    let onHeard: () => void
-    const heard = new Promise<void>((resolve) => (onHeard = resolve))
-    this.#stopListening = await listenPrivately(broker, {
-      name,
-      bindings: [{ exchange: topology.modelExchange, routingKey: '' }],
-      onDelivery: (delivery) => {
-        try {
-          if (isModelChanged(delivery)) this.#route([decodeModelChanged(delivery)])
-          if (!isModelsRouted(delivery)) return
-          this.#route(decodeModelsRouted(delivery))
-          onHeard()
-        } catch (err) {
-          logger.warn({ err }, 'a change of a model cannot be read')
-        }
-      },
-      onActive: () => this.#send(question, 'schedulers were not asked which models they serve'),
-    })
-    await within(hearMs, heard, clock)
-  }
-
-  #route(models: readonly ModelChanged[]): void {
-    const { runtime } = this.options
-    for (const { name, load, unload } of models) {
-      const uris = load.map(({ uri }) => uri)
-      const loading = runtime.route?.({ name, uris, unload: unload ?? [] }) ?? Promise.resolve()
-      this.#loads.add(loading)
-      void loading.finally(() => this.#loads.delete(loading))
-    }
   }
 
   async #handle(delivery: Delivery, message: PredictMessage): Promise<void> {

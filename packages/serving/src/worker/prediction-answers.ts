@@ -14,7 +14,7 @@ const passing = { mandatory: false, persistent: false } as const
 export function predictionMessage(
   { id, replyTo }: Pick<TaskMessage, 'id' | 'replyTo'>,
   worker: string,
-  { predictions, model, runtime, timing }: PredictAnswer,
+  { predictions, model, runtime, timing, changed }: PredictAnswer,
 ): OutgoingMessage {
   const text = JSON.stringify({
     task_id: id,
@@ -23,6 +23,7 @@ export function predictionMessage(
       predictions,
       model,
       runtime,
+      changed,
       timing: {
         queue_ms: rounded(timing.queueMs),
         compute_ms: rounded(timing.computeMs),

@@ -1,7 +1,7 @@
 /** Predict workers that hear over RabbitMQ what is served, so that requests find it loaded. */
 import { createAmqpBroker } from '@celeriac/broker'
 import type { ModelRoute } from '@celeriac/core'
-import { silentLogger } from '@celeriac/runtime'
+import { silentLogger, systemClock } from '@celeriac/runtime'
 import { createTaskWorker } from '@celeriac/tasks'
 import { TcpProxy, useTestRabbit } from '@celeriac/testkit'
 import { expect, onTestFinished, test } from 'vitest'
@@ -36,9 +36,12 @@ test('a worker hears what is served when it comes, when that changes, and when i
     routes: {
       changed: () => undefined,
       compareSoon: () => undefined,
+      namedVersions: () => [],
       inUse: () => [...served.values()],
       routeOf: (name) => Promise.resolve(served.get(name) ?? routed(name, 1)),
     },
+    registry: { listModelVersionHeads: async () => [], findModelRoute: async () => null },
+    clock: systemClock,
     logger: silentLogger(),
     name: 's1',
   })

@@ -180,3 +180,16 @@ test.each(['starts', 'loads it'])(
     expect(lines).toEqual([])
   },
 )
+
+test('a version that is being warmed does not stall the one that serves from the shared process', async () => {
+  const { server } = aServer()
+  await ask(server, 'file:///m/1')
+  expect(server.versions.warm('file:///other/1', 'other')).toBeNull()
+  expect(await server.versions.warm('file:///m/2', 'm')).toBeNull()
+  expect(server.versions.stateOf('file:///m/2')).toBe('loaded')
+  void server.versions.warm('file:///m/endless', 'm')
+  await expect.poll(() => server.counts()?.busy).toBe(1)
+  for (const uri of ['file:///m/1', 'file:///m/2'])
+    expect((await ask(server, uri)).predictions).toHaveLength(1)
+  expect(server.versions.stateOf('file:///m/endless')).toBe('loading')
+})

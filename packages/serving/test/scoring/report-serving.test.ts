@@ -90,3 +90,18 @@ test.each([{ model_uri: 'file:///gone/0' }, { model_uri: 7 }, {}])(
 test('other results stay as they are', async () => {
   expect(await run(null)).toEqual({ deployment: undefined, log: [] })
 })
+
+test('a version that Python serves is loaded before it is reported, unless it is held', async () => {
+  const warmed: unknown[] = []
+  const deploy = (more: JsonObject) =>
+    reportServing(deploying({ name: 'm', model_uri: 'file:///d/0', ...more }), {
+      load: () => Promise.reject(new Error('no scorer')),
+      async warm(uri, options) {
+        warmed.push([uri, options?.ifServing])
+        return { kind: 'failed', text: 'cannot be loaded on w1: no torch' }
+      },
+    }).run(anAttempt(), aListener()).outcome
+  await deploy({ held: { reason: 'serving_mismatch' } })
+  expect(await deploy({})).toMatchObject({ result: { warnings: [{ code: 'version_not_loaded' }] } })
+  expect(warmed).toEqual([['file:///d/0', 'm']])
+})

@@ -262,48 +262,57 @@ test('a deadline of years is none: a call is done with in minutes, or it is late
   expect(asked[0]!.deadlineAt - Date.now()).toBeLessThanOrEqual(600_000)
 })
 
-test('a worker asks what traffic is routed to, and takes calls when it is loaded', async () => {
-  const loads: (() => void)[] = []
-  const told: string[] = []
-  const asked: unknown[] = []
-  const context = await setup()
-  const { client, topology, aWorker } = context
-  const queue = topology.executorQueue('predict')
-  // A scheduler.
-  await client.declarePrivateQueue({
-    name: 'routes',
-    bindings: [{ exchange: topology.modelExchange, routingKey: '' }],
-  })
-  await client.consume({
-    queue: 'routes',
-    prefetch: 0,
-    noAck: true,
-    onDelivery: (delivery) => {
-      const replyTo = wantsModels(delivery)
-      if (replyTo === null) return
-      asked.push(replyTo)
-      const models = ['m', 'n'].map((name) => ({
-        name,
-        revision: 1,
-        load: [{ version: 1, uri: `file:///${name}` }],
-      }))
-      void client.publish([encodeModelsRouted(replyTo, models)])
-    },
-  })
-  const runtime = Object.assign(new FakeExecutor(), {
-    predict: () => Promise.resolve(anAnswer()),
-    route: ({ uris }: { readonly uris: readonly string[] }) => {
-      told.push(...uris)
-      return new Promise<void>((resolve) => loads.push(resolve))
-    },
-  })
-  const worker = aWorker({ executors: new Map(), predict: { queue, runtime, prefetch: 8 } })
-  await worker.start()
-  const consumers = async () => (await client.depths([queue]))[0]?.consumers
-  await expect.poll(() => told).toEqual(['file:///m', 'file:///n'])
-  loads[0]!()
-  expect(await consumers()).toBe(0)
-  loads[1]!()
-  await expect.poll(consumers).toBe(1)
-  expect(asked).toHaveLength(1)
-})
+test.for(['its models are loaded', 'the other worker stops'])(
+  'a new worker takes calls when %s',
+  async (event) => {
+    const loads: (() => void)[] = []
+    const told: string[] = []
+    const asked: unknown[] = []
+    const context = await setup()
+    const { client, topology, aWorker } = context
+    const queue = topology.executorQueue('predict')
+    // A scheduler.
+    await client.declarePrivateQueue({
+      name: 'routes',
+      bindings: [{ exchange: topology.modelExchange, routingKey: '' }],
+    })
+    await client.consume({
+      queue: 'routes',
+      prefetch: 0,
+      noAck: true,
+      onDelivery: (delivery) => {
+        const replyTo = wantsModels(delivery)
+        if (replyTo === null) return
+        asked.push(replyTo)
+        const models = ['m', 'n'].map((name) => ({
+          name,
+          revision: 1,
+          load: [{ version: 1, uri: `file:///${name}` }],
+        }))
+        void client.publish([encodeModelsRouted(replyTo, models)])
+      },
+    })
+    const runtime = Object.assign(new FakeExecutor(), {
+      predict: () => Promise.resolve(anAnswer()),
+      route: ({ uris }: { readonly uris: readonly string[] }) => {
+        told.push(...uris)
+        return new Promise<void>((resolve) => loads.push(resolve))
+      },
+    })
+    const other = await client.consume({ queue, prefetch: 1, onDelivery: () => {} })
+    const heldBack: boolean[] = []
+    const onHeldBack = (is: boolean) => heldBack.push(is)
+    const worker = aWorker({ executors: new Map(), predict: { queue, runtime, prefetch: 8, onHeldBack } })
+    await worker.start()
+    const consumers = async () => (await client.depths([queue]))[0]?.consumers
+    await expect.poll(() => told).toEqual(['file:///m', 'file:///n'])
+    loads[0]!()
+    expect(await consumers()).toBe(1)
+    expect(heldBack).toEqual([true])
+    const isLoaded = event === 'its models are loaded'
+    await (isLoaded ? loads[1]!() : other.cancel())
+    await expect.poll(() => heldBack).toEqual([true, false])
+    expect(await consumers()).toBe(isLoaded ? 2 : 1)
+    expect(asked).toHaveLength(1)
+  },
+)

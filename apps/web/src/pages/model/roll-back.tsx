@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query'
 import { Undo2 } from 'lucide-react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
-import { ActButton } from '../../learn/act-button.tsx'
 import { Fault } from '../../ui/fault.tsx'
+import { SwitchButton } from './switch-button.tsx'
 import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
 /** Applies the server's rule to the model's history. Returns null if there is no previous champion. */
@@ -30,18 +30,18 @@ export function RollBack({ route: { name, revision, primary } }: { readonly rout
   const move = { name, from: primary?.version, to: target.data ?? undefined }
   const isComparing = useIsComparing(move)
   return (
-    <ActButton
+    <SwitchButton
+      name={name}
       label={t('rollback.button')}
       icon={Undo2}
       title={t(move.to === undefined ? 'rollback.title' : 'rollback.titleTo', { name, version: move.to })}
       meaning={t('rollback.meaning')}
       whyNot={target.data === null ? t('rollback.none') : null}
       isIncomplete={target.isLoading || isComparing}
-      act={() => api.rollBackModel(name)}
-      changes="models"
+      act={(options) => api.rollBackModel(name, options)}
     >
       <Fault error={target.error} onRetry={() => void target.refetch()} />
       <VersionDiff {...move} />
-    </ActButton>
+    </SwitchButton>
   )
 }

@@ -3,11 +3,11 @@ import { Split } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
 import { api } from '../../api/client.ts'
-import { ActButton } from '../../learn/act-button.tsx'
 import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card } from '../../ui/page.tsx'
 import styles from './model.module.css'
+import { SwitchButton } from './switch-button.tsx'
 import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
 /** Who answers requests that name no version. */
@@ -92,24 +92,26 @@ function SetTraffic({ route, versions }: TrafficProps) {
     </div>
   )
   return (
-    <ActButton
+    <SwitchButton
+      name={route.name}
       label={t('traffic.set')}
       confirm={common('action.apply')}
       icon={Split}
       title={t('traffic.setTitle', { name: route.name })}
       meaning={t('traffic.meaning')}
-      changes="models"
       isIncomplete={!isShare(canary) || !isShare(shadow) || isComparing}
       onOpen={() => {
         setCanary(shareOf(route.canary))
         setShadow(shareOf(route.shadow))
       }}
-      act={() => api.setModelTraffic(route.name, { canary: wantedOf(canary), shadow: wantedOf(shadow) })}
+      act={(options) =>
+        api.setModelTraffic(route.name, { canary: wantedOf(canary), shadow: wantedOf(shadow) }, options)
+      }
     >
       {fields('canary', canary, setCanary)}
       {fields('shadow', shadow, setShadow)}
       <VersionDiff {...move} />
-    </ActButton>
+    </SwitchButton>
   )
 }
 

@@ -9,6 +9,7 @@ import { ActButton } from '../../learn/act-button.tsx'
 import { DownloadLink } from '../../learn/link-button.tsx'
 import { TextField } from '../../ui/fields.tsx'
 import { ServingFindings } from './serving-findings.tsx'
+import { SwitchButton } from './switch-button.tsx'
 import { useIsComparing, VersionDiff } from './version-diff.tsx'
 
 /** What can be done to a version. What cannot says why, or is answered by the server with the reason. */
@@ -32,24 +33,24 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
   const whenArchived = archived === null ? null : t('isArchived')
   return (
     <>
-      <ActButton
+      <SwitchButton
+        name={name}
         {...textsOf('promote')}
         icon={Crown}
         whyNot={aliases.includes(championAlias) ? t('promote.isChampion') : whenArchived}
         isIncomplete={isComparingPromotion}
-        act={() => api.promoteModel(name, { version })}
-        changes="models"
+        act={(options) => api.promoteModel(name, { version }, options)}
       >
         <ServingFindings model={model} />
         <VersionDiff {...promotion} />
-      </ActButton>
-      <ActButton
+      </SwitchButton>
+      <SwitchButton
+        name={name}
         {...textsOf('alias')}
         icon={TagIcon}
         whyNot={whenArchived}
         isIncomplete={!/\D/.test(alias.trim()) || isComparingAlias}
-        act={() => api.setModelAlias(name, alias.trim(), { version })}
-        changes="models"
+        act={(options) => api.setModelAlias(name, alias.trim(), { version }, options)}
         onOpen={() => setAlias('')}
       >
         <ServingFindings model={model} />
@@ -62,16 +63,16 @@ export function VersionActions({ model }: { readonly model: ModelView }) {
         />
         {holder !== undefined && holder !== version && <p>{t('alias.moves', { version: holder })}</p>}
         <VersionDiff {...aliasMove} />
-      </ActButton>
+      </SwitchButton>
       {aliases.map((each) => (
-        <ActButton
+        <SwitchButton
+          name={name}
           key={each}
           label={t('alias.remove', { alias: each })}
           icon={TagIcon}
           title={t('alias.removeTitle', { ...what, alias: each })}
           meaning={t('alias.removeMeaning')}
-          act={() => api.removeModelAlias(name, each)}
-          changes="models"
+          act={(options) => api.removeModelAlias(name, each, options)}
           isDangerous
         />
       ))}

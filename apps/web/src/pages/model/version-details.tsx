@@ -12,15 +12,16 @@ import { Drift } from './drift.tsx'
 import { Origin } from './origin.tsx'
 import { ServingFindings } from './serving-findings.tsx'
 import { VersionActions } from './version-actions.tsx'
+import { VersionLog } from './version-log.tsx'
 
 export function VersionDetails({ model }: { readonly model: ModelView }) {
   const { t } = useTranslation('models')
-  const [view, setView] = useSearchState<'quality' | 'drift' | 'origin'>('view', 'quality')
+  const [view, setView] = useSearchState<'quality' | 'drift' | 'origin' | 'log'>('view', 'quality')
   return (
     <Card title={t('version', model)}>
       <ServingFindings model={model} />
       <Row>
-        <VersionActions model={model} />
+        <VersionActions key={model.version} model={model} />
       </Row>
       <Tabs
         label={t('version', model)}
@@ -30,6 +31,7 @@ export function VersionDetails({ model }: { readonly model: ModelView }) {
           { id: 'quality', title: t('measures'), content: () => <Quality model={model} /> },
           { id: 'drift', title: t('drift.title'), content: () => <Drift model={model} /> },
           { id: 'origin', title: t('origin.title'), content: () => <Origin model={model} /> },
+          { id: 'log', title: t('versionLog.title'), content: () => <VersionLog model={model} /> },
         ]}
       />
     </Card>

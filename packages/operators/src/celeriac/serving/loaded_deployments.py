@@ -67,7 +67,8 @@ class LoadedDeployments:
         Raises InvalidParams with `details` [{"path", "expected", "got"}] for rows that do not fit the signature.
         """
         deployment = self.get(uri)
-        return {"predictions": deployment.predict(rows, columns, explain=explain), "model": {"name": deployment.name}}
+        answer = {"predictions": deployment.predict(rows, columns, explain=explain), "model": {"name": deployment.name}}
+        return {**answer, "changed": changed} if (changed := getattr(deployment, "changed", None)) else answer
 
 
 def _stored_bytes(model: ModelArtifact) -> int:
