@@ -1,6 +1,12 @@
 import type { Topology } from '@celeriac/broker'
 import type { Executor } from '@celeriac/core'
-import { loadExecutor, reportServing, type ExecutorContext, type LogLimits } from '@celeriac/executors'
+import {
+  loadExecutor,
+  reportServing,
+  type ExecutorContext,
+  type LogLimits,
+  type PredictFleet,
+} from '@celeriac/executors'
 import { configFault } from './config-fault.ts'
 import type { Connections } from './connections/connections-setting.ts'
 import { withMasking } from './connections/with-masking.ts'
@@ -24,9 +30,10 @@ export async function executorsByQueue(
     readonly logs: LogLimits
     /** Their secrets are masked in what `dc` and custom executors report. `local` does that itself. */
     readonly connections?: Connections
+    readonly warm?: PredictFleet['warm']
   },
 ): Promise<ReadonlyMap<string, Executor>> {
-  const { topology, local, dc, modules, context, logs, connections = {} } = parts
+  const { topology, local, dc, modules, context, logs, connections = {}, warm } = parts
   const known = [...builtInQueues, ...(dc === undefined ? [] : ['dc']), ...Object.keys(modules)]
   const unknown = names.filter((name) => !known.includes(name))
   const problems = unknown.map((name) =>
@@ -43,9 +50,9 @@ export async function executorsByQueue(
       })),
     )
   const served = new Map<string, Executor>()
-  if (names.includes('local')) served.set(topology.executorQueue('local'), reportServing(local))
+  if (names.includes('local')) served.set(topology.executorQueue('local'), reportServing(local, { warm }))
   if (dc !== undefined && names.includes('dc'))
-    served.set(topology.executorQueue('dc'), reportServing(withMasking(dc, connections)))
+    served.set(topology.executorQueue('dc'), reportServing(withMasking(dc, connections), { warm }))
   for (const [name, module] of Object.entries(modules))
     if (names.includes(name))
       served.set(

@@ -7,13 +7,14 @@ import {
   previewCommand,
   tableQueryCommand,
 } from '@celeriac/contracts/messages'
-import type { Clock, Executor, JsonObject } from '@celeriac/core'
+import type { Broker, Clock, Executor, JsonObject } from '@celeriac/core'
 import {
   createDcExecutor,
   createLocalExecutor,
   loadDeployment,
   MemoryGuard,
   ModelServer,
+  PredictFleet,
   type LocalExecutor,
   type MemoryBound,
   type PythonCommand,
@@ -23,6 +24,7 @@ import type { TaskWorkerOptions } from '@celeriac/tasks'
 import { checkStoreAccess } from './check-store-access.ts'
 import type { WorkerConfig } from './config.ts'
 import { checkConnections } from './connections/check-connections.ts'
+import { createWorkerMasker } from './connections/redaction.ts'
 import { withConnections } from './connections/with-connections.ts'
 import { logLimitsOf, type LogSettings } from './log-limits.ts'
 import { createMaterializeCommand } from './materialize-command.ts'
@@ -58,6 +60,8 @@ export interface OperatorExecutors {
   readonly pool: LocalExecutor | null
   /** Commands of remote control that need Python. */
   readonly commands?: TaskWorkerOptions['commands']
+  /** Lets deployments reach the predict workers. The executors are prepared before there is a broker. */
+  readonly connect?: (broker: Broker) => void
 }
 
 /**
@@ -123,6 +127,10 @@ export async function operatorExecutors(
     metrics,
     logs,
   })
+  let fleet: PredictFleet | undefined
+  const connect = (broker: Broker): void => {
+    fleet = new PredictFleet({ broker, topology, clock, logger })
+  }
   const byQueue = await executorsByQueue(served, {
     topology,
     local,
@@ -131,12 +139,14 @@ export async function operatorExecutors(
     context: { concurrency, logger, python },
     logs,
     connections,
+    warm: async (uri, options) => fleet?.warm(uri, options) ?? null,
   })
   // Also without predictions, so that every worker exposes the same series.
   const server = new ModelServer({
     load: loadDeployment,
     isLazy: settings.isOnDemand === true,
     python: runner,
+    mask: createWorkerMasker(connections).maskText,
     logger,
     // Deadlines are read on other machines.
     clock: systemClock,
@@ -157,7 +167,7 @@ export async function operatorExecutors(
       [materializeCommand]: createMaterializeCommand(local, clock),
     }),
   }
-  return { byQueue, predict, commands, pool: served.includes('local') ? local : null }
+  return { byQueue, predict, commands, connect, pool: served.includes('local') ? local : null }
 }
 
 /** Adds the start method, and one warning for all pools if operators can see the secrets of the data directory. */

@@ -109,12 +109,15 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
         onOutage: (why) =>
           why === undefined ? pause('store').resumeOperators() : pause('store').pauseOperators(why),
       })
+  operators.connect?.(broker)
+  let isLoadingModels = false
+  const onHeldBack = (isHeldBack: boolean): void => void (isLoadingModels = isHeldBack)
   const worker = createTaskWorker({
     commands: { ...storeGuard?.commands, ...operators.commands },
     broker,
     topology,
     executors: operators.byQueue,
-    ...(operators.predict === null ? {} : { predict: operators.predict }),
+    ...(operators.predict === null ? {} : { predict: { ...operators.predict, onHeldBack } }),
     ...(plain === null ? {} : { plain }),
     ...(placement === null ? {} : { placement: placement.options }),
     ...(parts.onShutdown === undefined ? {} : { onShutdown: parts.onShutdown }),
@@ -165,6 +168,7 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
       ? {}
       : { artifacts: storeGuard.outage }),
     ...(storeGuard?.problem === undefined ? {} : { artifacts: storeGuard.problem }),
+    ...(isLoadingModels && { models: 'loading' }),
     worker: worker.state === 'running' ? 'ok' : worker.state,
   })
   reportReadiness(metrics, checks)
