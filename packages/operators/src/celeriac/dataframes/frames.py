@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import itertools
 import json
 import uuid
@@ -19,6 +20,7 @@ from ..runtime.compat import zip
 from .frame_codec import Unencodable, encode, unwrap_array
 
 NESTED = (dict, list, tuple, set, frozenset, np.ndarray)
+_FEW_ROWS = 256
 _CONVERSION_ERRORS = (ValueError, pa.ArrowNotImplementedError, OverflowError, TypeError)
 
 
@@ -36,6 +38,10 @@ def to_frame(table: pa.Table, *, is_nullable: bool = True) -> pd.DataFrame:
 
     Unless `is_nullable`, only those do that a float would round.
     """
+    if 0 < table.num_rows <= _FEW_ROWS and all(map(pa.types.is_float64, table.schema.types)) and table.num_columns:
+        # For the rows of a request, the general conversion takes several times as long.
+        values = np.array([column.to_numpy() for column in table.columns])
+        return pd.DataFrame(values.T, columns=_build_labels(tuple(table.column_names)).copy(deep=True), copy=False)
     table = table.replace_schema_metadata(None)
     exact = {}
     for index, (field, column) in enumerate(zip(table.schema, table.columns, strict=True)):
@@ -52,6 +58,11 @@ def to_frame(table: pa.Table, *, is_nullable: bool = True) -> pd.DataFrame:
     for name, values in exact.items():
         frame[name] = values
     return frame
+
+
+@functools.lru_cache(maxsize=8)
+def _build_labels(names: tuple[str, ...]) -> pd.Index[Any]:
+    return pd.Index(list(names))
 
 
 def find_nullable_dtype(column: pa.ChunkedArray) -> Any:

@@ -44,6 +44,7 @@ class ImportedModel(ModelArtifact):
     def __init__(self, uri: str, sidecar: dict[str, Any], predictor: Predictor | None = None) -> None:
         super().__init__(uri, sidecar)
         self._estimator = predictor
+        self._fitting_schema = pa.schema([])  # A table with this schema needs no conversion for an object.
 
     @property
     def file(self) -> str:
@@ -81,7 +82,11 @@ class ImportedModel(ModelArtifact):
     def matrix(self, table: pa.Table) -> pd.DataFrame:
         """The rows as pandas would have read them for the training: whatever is missing is NaN."""
         if self.is_object:  # Its frame is built where it runs, by its own version of pandas.
-            return pa.table({each["name"]: _as_kind(table[each["name"]], each) for each in self.sidecar["features"]})
+            if table.schema.equals(self._fitting_schema, check_metadata=True):
+                return table
+            rows = pa.table({each["name"]: _as_kind(table[each["name"]], each) for each in self.sidecar["features"]})
+            self._fitting_schema = rows.schema
+            return rows
         own_names = [column.name for column in self.estimator.columns] or self.features
         zeros_are_missing = self.sidecar["imported"].get("zeros") == "missing"
         columns = {}

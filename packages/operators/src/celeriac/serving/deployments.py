@@ -171,6 +171,8 @@ class Deployment:
         problems: list[dict[str, Any]] = []
         if not isinstance(rows, list):
             raise InvalidParams("rows must be a list", details=[_problem("rows", "a list", _shown(rows))])
+        if columns is None and (plain := self._to_float_table(rows)) is not None:
+            return plain
         records = [self._record(row, columns, f"rows[{i}]", problems) for i, row in enumerate(rows)]
         values = {
             spec["name"]: [self._value(record, spec, i, problems) for i, record in enumerate(records)]
@@ -179,6 +181,30 @@ class Deployment:
         if problems:
             raise _row_problems(problems)
         return pa.table({spec["name"]: self._to_array(spec, values[spec["name"]]) for spec in self.signature})
+
+    @functools.cached_property
+    def _float_schema(self) -> pa.Schema | None:
+        """None unless every input takes any finite number as it is."""
+        is_plain = not self.long_inputs and all(
+            spec["type"] == "number" and not any(map(spec.get, ("integer", "long", "list"))) for spec in self.signature
+        )
+        return pa.schema([(spec["name"], pa.float64()) for spec in self.signature]) if is_plain else None
+
+    def _to_float_table(self, rows: list[Any]) -> pa.Table | None:
+        """Converts complete rows of numbers in one step. Returns None for any others, which are read cell by cell."""
+        schema = self._float_schema
+        if not schema or not rows:
+            return None
+        if not all(type(row) is list and len(row) == len(schema) and {*map(type, row)} <= {int, float} for row in rows):
+            return None
+        try:
+            values = np.array(rows, np.float64).ravel("F")
+        except OverflowError:
+            return None
+        if not np.isfinite(values).all():
+            return None
+        cells, count = pa.array(values), len(rows)
+        return pa.Table.from_arrays([cells.slice(at, count) for at in range(0, len(cells), count)], schema=schema)
 
     def _to_array(self, spec: dict[str, Any], values: list[Any]) -> pa.Array:
         if spec["name"] in self.exact_inputs:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import importlib
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypedDict
@@ -58,15 +59,42 @@ def ask(model: Any, layout: Layout, rows: pa.Table) -> Answers:
 
 def ask_frame(model: Any, form: str, frame: pd.DataFrame) -> Answers:
     """Each method gets its own copy, because it may change its input. The label always comes from `predict`."""
+    model, make_input = _share_transforms(model, lambda: FORMS[form](frame))
     # The `predict` of an XGBoost booster takes only a DMatrix.
     predict = model.inplace_predict if hasattr(type(model), "inplace_predict") else model.predict
-    values = split_rows(predict(FORMS[form](frame)), len(frame))
+    values = split_rows(predict(make_input()), len(frame))
     if not callable(getattr(model, "predict_proba", None)):
         return Answers(values, None)
-    returned = model.predict_proba(FORMS[form](frame))
+    returned = model.predict_proba(make_input())
     if isinstance(values[0], list) and len(values[0]) > 1:
         return Answers(values, None)  # Several targets have no single distribution.
     return Answers(values, read_probabilities(returned, len(frame)))
+
+
+def _share_transforms(model: Any, make_input: Callable[[], Any]) -> tuple[Any, Callable[[], Any]]:
+    """A plain scikit-learn Pipeline would run its transforms once for each method. Returns its last step instead."""
+    is_plain = (type(model).__module__, type(model).__name__) == ("sklearn.pipeline", "Pipeline")
+    if not is_plain or {"predict", "predict_proba"} & vars(model).keys():
+        return model, make_input
+    *transforms, last = (step for _, step in model.steps)
+    if not hasattr(last, "predict_proba"):
+        return model, make_input
+    shared: Any = None
+
+    def transform() -> Any:
+        nonlocal shared
+        if shared is not None:
+            return shared
+        features = make_input()
+        for step in transforms:
+            if step is not None and not isinstance(step, str):  # A step can also be "passthrough".
+                features = step.transform(features)
+        # Other values, such as generators, may not be copyable, so they are computed again.
+        if isinstance(features, (np.ndarray, pd.DataFrame)) or type(features).__module__.startswith("scipy.sparse"):
+            shared = copy.deepcopy(features)
+        return features
+
+    return last, transform
 
 
 def read_probabilities(returned: Any, count: int) -> list[list[float]]:

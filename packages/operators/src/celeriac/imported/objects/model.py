@@ -110,6 +110,8 @@ class StoredObject:
         return FORMS[layout["form"]](build_input(layout, self._restore_types(rows)))
 
     def _restore_types(self, rows: pa.Table) -> pa.Table:
+        if rows.schema.equals(self.rows.schema):
+            return rows
         return pa.table({name: restore_type(rows[name], kind) for name, kind in self._types.items()})
 
     def _score(self, rows: pa.Table) -> Scores:
