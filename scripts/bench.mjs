@@ -143,5 +143,10 @@ function prepareChainPeers() {
 /** FastAPI and Celery with scikit-learn. */
 function preparePeers() {
   const requirements = join(root, 'test', 'bench', 'python', 'predict-requirements.txt')
-  return { BENCH_PEER_PYTHON: ensureSideEnvironment('bench-predict', [requirements]) }
+  return {
+    BENCH_PEER_PYTHON: ensureSideEnvironment('bench-predict', [requirements]),
+    ...(args.some((arg) => arg.includes('costs')) && {
+      BENCH_MINIO: join(ensureCondaPackages('minio'), 'minio'),
+    }),
+  }
 }

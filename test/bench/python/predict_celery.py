@@ -27,10 +27,11 @@ def predict(name, row):
     if name not in models:
         models[name] = joblib.load(Path(os.environ["BENCH_MODELS"]) / f"{name}.joblib")
     features = np.array([[row[column] for column in columns]])
-    if name == "own":
+    if name in ("own", "wrapped"):
         import pandas as pd
 
         features = pd.DataFrame(features, columns=columns)
+        models[name].predict(features)
     return float(models[name].predict_proba(features)[0, 1])
 
 

@@ -36,6 +36,8 @@ def main() -> None:
     rows = pd.read_csv(data)
     joblib.dump(own := predict_own.train(rows), directory / "own.joblib")
     shown["own"] = own.predict_proba(rows.drop(columns="label")[:SHOWN_ROWS])[:, 1].tolist()
+    joblib.dump(predict_own.Wrapped(own), directory / "wrapped.joblib")
+    shown["wrapped"] = shown["own"]
     print(json.dumps(shown))
 
 

@@ -1,4 +1,4 @@
-"""The model `own` of the predict benchmark. Celeriac runs this file as a step, and the peers import it."""
+"""The models `own` and `wrapped` of the predict benchmark. Celeriac runs this file as a step, and the peers import it."""
 
 from sklearn.linear_model import LogisticRegression
 from sklearn.pipeline import make_pipeline
@@ -14,3 +14,21 @@ def train(rows):
         FunctionTransformer(add_ratio), StandardScaler(), LogisticRegression()
     )
     return pipeline.fit(rows.drop(columns="label"), rows["label"])
+
+
+class Wrapped:
+    """A class of the user's, whose two methods can share no work."""
+
+    def __init__(self, pipeline):
+        self.pipeline, self.classes_ = pipeline, pipeline.classes_
+        self.feature_names_in_ = pipeline.feature_names_in_
+
+    def predict(self, rows):
+        return self.pipeline.predict(rows)
+
+    def predict_proba(self, rows):
+        return self.pipeline.predict_proba(rows)
+
+
+def train_wrapped(rows):
+    return Wrapped(train(rows))

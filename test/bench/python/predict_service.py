@@ -13,7 +13,7 @@ from fastapi import FastAPI
 from pydantic import BaseModel
 
 directory = Path(os.environ["BENCH_MODELS"])
-models = {name: joblib.load(directory / f"{name}.joblib") for name in ("lr", "gbdt", "own")}
+models = {name: joblib.load(directory / f"{name}.joblib") for name in ("lr", "gbdt", "own", "wrapped")}
 columns = os.environ["BENCH_COLUMNS"].split(",")
 app = FastAPI()
 
@@ -30,6 +30,8 @@ async def health() -> dict[str, bool]:
 @app.post("/predict/{name}")
 async def predict(name: str, body: Body) -> dict[str, list[float]]:
     features = np.array([[row[column] for column in columns] for row in body.rows])
-    if name == "own":
+    answer = {}
+    if name in ("own", "wrapped"):
         features = pd.DataFrame(features, columns=columns)
-    return {"predictions": models[name].predict_proba(features)[:, 1].tolist()}
+        answer["labels"] = models[name].predict(features).tolist()
+    return answer | {"predictions": models[name].predict_proba(features)[:, 1].tolist()}

@@ -10,7 +10,9 @@
  *   --connections 64    of load; Celery's client has a quarter of them as threads
  *   --only celeriac_amqp,…   subjects, or `latency`: nothing but the sequential calls, of celeriac_amqp and fastapi unless
  *                       subjects are named too. They take short turns, and percentiles are over the calls of all rounds
- *   --models lr,gbdt,own   models; `own` is an object that a Python step returns
+ *   --only costs        nothing but the costs of warnings and of the prediction log, also while the store is frozen
+ *   --baseline DIR      with `costs`: a built checkout without warnings, such as that of 0.4.0
+ *   --models lr,gbdt,own   models; `own` is a Pipeline that a Python step returns, and `wrapped` a class around it
  *   --save              append the lines to results/<day>.jsonl
  *   --cpu-prof DIR      profile our processes
  */
@@ -21,10 +23,11 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { BareHttp } from './predict/bare-http.ts'
 import { Celeriac, probabilitiesOf } from './predict/celeriac.ts'
+import { measureCosts } from './predict/costs.ts'
 import { rabbitPid, withCpuTime, type CpuPids } from './predict/cpu-time.ts'
 import { loadFor, send, timeCalls, type HttpTarget } from './predict/http-load.ts'
 import { measureLoneCalls, type LoneSubject } from './predict/lone-calls.ts'
-import { CeleryPeer, FastApiPeer, fitModels, type PeerModel } from './predict/python-peers.ts'
+import { CeleryPeer, FastApiPeer, fitModels, peerModels, type PeerModel } from './predict/python-peers.ts'
 import { RawRpc } from './predict/raw-rpc.ts'
 import {
   cpuOf,
@@ -50,6 +53,7 @@ const { values } = parseArgs({
     connections: { type: 'string', default: '64' },
     only: { type: 'string', default: subjectNames.join(',') },
     models: { type: 'string', default: 'lr,gbdt,own' },
+    baseline: { type: 'string' },
     save: { type: 'boolean', default: false },
     'cpu-prof': { type: 'string' },
   },
@@ -61,7 +65,7 @@ const [rounds, calls, warmUp, seconds, connections] = [
   Number(values.seconds),
   Number(values.connections),
 ]
-const only = namesIn(values.only, ['latency', ...subjectNames], '--only')
+const only = namesIn(values.only, ['latency', 'costs', ...subjectNames], '--only')
 const isLatencyOnly = only.includes('latency')
 const wanted = isLatencyOnly && only.length === 1 ? ['celeriac_amqp', 'fastapi'] : only
 const amqpUrl = process.env['TEST_AMQP_URL'] ?? 'amqp://guest:guest@127.0.0.1:5672'
@@ -71,7 +75,7 @@ const python = process.env['CELERIAC_PYTHON'] ?? 'python3'
 const peerPython = process.env['BENCH_PEER_PYTHON'] ?? python
 const profileDir = values['cpu-prof']
 const nodeOptions = profileDir === undefined ? [] : ['--cpu-prof', '--cpu-prof-dir', profileDir]
-const modelNames = namesIn(values.models, ['lr', 'gbdt', 'own'] as const, '--models')
+const modelNames = namesIn(values.models, peerModels, '--models')
 const say = (text: string): void => console.error(`${new Date().toISOString().slice(11, 19)} ${text}`)
 
 /** A subject that is up: its turns, and how it is ended. */
@@ -143,7 +147,8 @@ async function startCeleriac(name: 'celeriac_amqp' | 'celeriac_embedded'): Promi
   const mode = name === 'celeriac_amqp' ? 'amqp' : 'embedded'
   const celeriac = await Celeriac.start({ mode, amqpUrl, databaseUrl, dataDir, python, nodeOptions })
   await celeriac.deploy(csv)
-  if (modelNames.includes('own')) await celeriac.deployOwn(row)
+  for (const model of modelNames)
+    if (model === 'own' || model === 'wrapped') await celeriac.deployOwn(row, model)
   for (const model of modelNames)
     await compare(model, celeriac.target(model, rows.slice(0, expected[model].length)), probabilitiesOf)
   const rabbit = mode === 'amqp' ? rabbitPid() : null
@@ -276,6 +281,18 @@ async function runRounds(subjects: readonly Subject[]): Promise<readonly string[
   )
 }
 
+async function runCosts(): Promise<readonly string[]> {
+  const platform = { mode: 'amqp', amqpUrl, databaseUrl, dataDir, python, nodeOptions } as const
+  const figures = await measureCosts(platform, {
+    baseline: values.baseline,
+    rounds,
+    seconds,
+    connections,
+    say,
+  })
+  return figures.map((fields) => lineOf('predict/costs', fields))
+}
+
 const subjects: Subject[] = []
 let lines: readonly string[]
 try {
@@ -284,7 +301,11 @@ try {
       say(`starting ${name}`)
       subjects.push(await start(name))
     }
-  lines = await (isLatencyOnly ? runLatency(subjects) : runRounds(subjects))
+  lines = await (only.includes('costs')
+    ? runCosts()
+    : isLatencyOnly
+      ? runLatency(subjects)
+      : runRounds(subjects))
 } finally {
   for (const subject of subjects) await subject.stop()
   rmSync(dataDir, { recursive: true, force: true })

@@ -12,9 +12,9 @@ import type { HttpTarget } from './http-load.ts'
 import type { Row } from './sample-data.ts'
 
 export type Mode = 'amqp' | 'embedded'
-export type ModelName = 'lr' | 'gbdt' | 'gbdt-python' | 'gp' | 'own' | 'wide'
+export type ModelName = 'lr' | 'gbdt' | 'gbdt-python' | 'gp' | 'own' | 'wrapped' | 'wide'
 
-const cli = join(import.meta.dirname, '..', '..', '..', '..', 'apps', 'cli', 'bin', 'celeriac.mjs')
+const root = join(import.meta.dirname, '..', '..', '..', '..')
 const token = 'bench-token'
 const bearer = { authorization: `Bearer ${token}` }
 
@@ -28,6 +28,9 @@ export interface CeleriacOptions {
   readonly nodeOptions: readonly string[]
   /** With algorithms of the benchmark's own. */
   readonly algorithmsDir?: string
+  /** Another built checkout to run. */
+  readonly checkout?: string
+  readonly settings?: Readonly<Record<string, string>>
 }
 
 /** A scheduler and a worker on RabbitMQ and PostgreSQL, or everything in one process. */
@@ -55,10 +58,14 @@ export class Celeriac {
     python,
     nodeOptions,
     algorithmsDir,
+    checkout = root,
+    settings,
   }: CeleriacOptions): Promise<void> {
+    const cli = join(checkout, 'apps', 'cli', 'bin', 'celeriac.mjs')
     const name = `bench_${randomBytes(4).toString('hex')}`
     mkdirSync(join(dataDir, name))
     const env: Record<string, string> = {
+      ...settings,
       CELERIAC_DATA_DIR: join(dataDir, name),
       CELERIAC_API_TOKEN: token,
       CELERIAC_LOG_LEVEL: 'warn',
@@ -111,18 +118,26 @@ export class Celeriac {
   }
 
   /** Deploys the object that a Python step trains on the data of `deploy`, and waits until it answers. */
-  async deployOwn(row: Row): Promise<void> {
+  async deployOwn(row: Row, model: 'own' | 'wrapped' = 'own'): Promise<void> {
     const code = readFileSync(join(import.meta.dirname, '..', '..', 'python', 'predict_own.py'), 'utf8')
     const outputs = [{ name: 'model', type: 'Model' }]
     const details = {
       read: { algo_name: 'read_file', params: { dataset: 1 } },
-      train: { algo_name: 'python', params: { code, function: 'train', outputs } },
-      deploy: { algo_name: 'deploy', params: { name: 'bench-own', alias: 'champion' } },
+      train: {
+        algo_name: 'python',
+        params: { code, function: model === 'own' ? 'train' : 'train_wrapped', outputs },
+      },
+      deploy: { algo_name: 'deploy', params: { name: `bench-${model}`, alias: 'champion' } },
     }
     const dag = { operator_rels: { read: ['train'], train: ['deploy'] }, operator_details: details }
     await this.run(JSON.stringify({ name: 'own-bench', dag }))
     const body = JSON.stringify({ rows: [row] })
-    await this.#call('/api/v1/models/bench-own/predict?timeout=60', body, 'application/json', z.unknown())
+    await this.#call(
+      `/api/v1/models/bench-${model}/predict?timeout=60`,
+      body,
+      'application/json',
+      z.unknown(),
+    )
   }
 
   /** Runs a DAG to its end; the data is there by then. */

@@ -8,7 +8,8 @@ import { freePort, untilReady } from './celeriac.ts'
 import type { HttpTarget } from './http-load.ts'
 import { columns, type Row } from './sample-data.ts'
 
-export type PeerModel = 'lr' | 'gbdt' | 'own'
+export const peerModels = ['lr', 'gbdt', 'own', 'wrapped'] as const
+export type PeerModel = (typeof peerModels)[number]
 
 const folder = join(import.meta.dirname, '..', '..', 'python')
 
@@ -27,7 +28,7 @@ export function fitModels(python: string, data: string, directory: string): Reco
     encoding: 'utf8',
   })
   if (status !== 0) throw new Error(`predict_models.py ended with ${status}:\n${stderr}`)
-  return z.record(z.enum(['lr', 'gbdt', 'own']), z.array(z.number())).parse(JSON.parse(stdout))
+  return z.record(z.enum(peerModels), z.array(z.number())).parse(JSON.parse(stdout))
 }
 
 const environmentOf = (
