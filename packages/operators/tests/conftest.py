@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import gc
 import gzip
 import os
@@ -153,3 +154,9 @@ def wheels(wheel_folder: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     for name, value in index_variables(wheel_folder).items():
         monkeypatch.setenv(name, value)
     return wheel_folder
+
+
+@pytest.fixture
+def check_in_process(monkeypatch):
+    """The serving check starts no interpreter, which takes a second for each version."""
+    monkeypatch.setattr("celeriac.algorithms.algo_local_model_deploy.start_interpreter", contextlib.nullcontext)

@@ -64,3 +64,7 @@ def train(workspace, expression, table=None, **params):
 
 def list_warnings(result):
     return [each["code"] for each in result.raw.get("warnings", [])]
+
+
+def deploy(workspace, trained, **params):
+    return workspace.run("algo_local_model_deploy", {"sample_rows": 5, **params}, trained.out())

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -27,6 +28,8 @@ from ..serving.check.report import announce
 from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
 from ..serving.kept_tokens import find_kept_tokens
 from ..serving.model_preparation import read_raw_table, reading_steps
+from ..steps.outside_files import watch_files
+from ..steps.probing import list_differences
 from ..storage.strict_json import dumps
 from ..tabular.columns import label_text
 from ..transforms import Transform
@@ -47,6 +50,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     chain = [read_transform(uri) for uri in chain_uris]
     # It starts before any of the user's code runs here, because that code may change the environment variables.
     interpreter = ctx.hold(lambda _: start_interpreter()) if runs_user_code(model, chain) else None
+    hash_files = ctx.hold(lambda _: watch_files()) if runs_user_code(model, chain) else None
     name = ctx.params["name"] or model.sidecar["algorithm"].removeprefix("algo_local_").removeprefix("algo_dc_")
     metrics = dict(model.sidecar.get("metrics") or {})
     if ctx.has_input(1):
@@ -56,7 +60,11 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
     accepted, raw = signature(model, chain), read_raw_table(model)
     sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
-    stepped = [each.state["versions"] for each in chain if isinstance(each, PythonStep)]
+    stepped = [
+        each.state.get("seal", {}).get("libraries", {}) | each.state["versions"]
+        for each in chain
+        if isinstance(each, PythonStep)
+    ]
     versions = {
         name.replace("-", "_"): version for each in stepped for name, version in each.items()
     } | library_versions(model)
@@ -86,7 +94,9 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         max(TOLERANCE, ctx.params["tolerance"]) if "imported" in model.sidecar else ANSWER_TOLERANCE,
     )
     written: list[tuple[Deployment, list[pa.Table]]] = []
-    uri = ctx.write_deployment(0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample)))
+    uri = ctx.write_deployment(
+        0, lambda place: written.append(write(ctx, place, model, chain, raw, lineage, sample, hash_files))
+    )
     report = check_serving(*written[0], interpreter, model, chain, ctx.params["tolerance"])
     checked: dict[str, Any] = {"serving_check": report}
     if announce(ctx, report):
@@ -132,6 +142,7 @@ def write(
     raw: TableArtifact,
     lineage: dict[str, Any],
     sample: pa.Table,
+    hash_files: Callable[[], dict[str, str]] | None,
 ) -> tuple[Deployment, list[pa.Table]]:
     names = ("run_id", "operator_id", "attempt", "algo_name")
     created_by = {"created_by": {key: getattr(ctx, key) for key in names}}
@@ -154,7 +165,7 @@ def write(
     if rules.columns:
         sidecar["as_trained"] = rules.state
     extremes = partial(choose_extremes, model, chain, raw, sample)
-    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, runtime, extremes)
+    return write_deployment(place, model, [*first, *chain_uris], sidecar, sample, runtime, extremes, hash_files)
 
 
 def sample_rows(
@@ -176,11 +187,16 @@ def verify(model: ModelArtifact, chain: list[Transform], sample: pa.Table, toler
     """Raises OperatorError unless rows of the sample give the same answer alone as together."""
     if sample.num_rows == 0:
         return
-    together = model.score(model.matrix(apply_chain(chain, sample, serving=True)))
+    # A model can magnify the rounding of a Python operator, so that operator's own output is compared instead.
+    split = max((place + 1 for place, each in enumerate(chain) if isinstance(each, PythonStep)), default=0)
+    stepped = apply_chain(chain[:split], sample, serving=True)
+    together = model.score(model.matrix(apply_chain(chain[split:], stepped, serving=True)))
     # A row costs as much as the whole sample, so fewer rows of a wide table are tried.
     for index in range(0, sample.num_rows, max(1, sample.num_rows * sample.num_columns // VERIFIED_CELLS)):
-        row = apply_chain(chain, sample.slice(index, 1), serving=True)
-        alone = model.score(model.matrix(row))
+        row = apply_chain(chain[:split], sample.slice(index, 1), serving=True)
+        if split and not list_differences(row, stepped.slice(index, 1), stepped.column_names):
+            row = stepped.slice(index, 1)
+        alone = model.score(model.matrix(apply_chain(chain[split:], row, serving=True)))
         same = alone.labels[0] == together.labels[index]
         if model.is_custom:
             same = are_close(alone.labels[0], together.labels[index], tolerance)

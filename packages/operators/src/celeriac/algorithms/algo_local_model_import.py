@@ -27,12 +27,14 @@ from ..imported.mlflow_directory import PYFUNC_HINT
 from ..imported.model import ImportedModel
 from ..imported.predictor import Predictor
 from ..imported.pyfunc.answers import TOLERANCE
+from ..serving.check.report import describe_outside_files
 from ..serving.deployments import SAMPLE_CELLS, write_deployment
 from ..serving.importing import registration
 from ..serving.importing.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
 from ..serving.importing.integer_inputs import find_integer_inputs
 from ..serving.importing.sample_check import nullable_inputs, require_expected, sample_scores
 from ..serving.importing.sparse_training import require_dense_training
+from ..steps.outside_files import watch_files
 from ..storage import storage, uris
 from ..tabular.columns import label_text
 from .algo_local_model_deploy import description, library_versions, store_threshold, verify
@@ -44,6 +46,7 @@ LEAST_HISTOGRAM_ROWS = 100
 def run(ctx: Context) -> None:
     upload = uris.join(ctx.artifact_root or "", "runs", ctx.run_id, ctx.operator_id, "upload")
     may_run_code = read_grant(upload)
+    hash_files = ctx.hold(lambda _: watch_files())
     ctx.progress(0, 3, "loading")
     predictor, ending = read_model(uris.join(upload, "model"), may_run_code=may_run_code, flavor=ctx.params["flavor"])
     require_version(ctx, predictor, is_native_flavor=ending in ("tar", "zip") and predictor.pyfunc is None)
@@ -58,6 +61,11 @@ def run(ctx: Context) -> None:
     if predictor.stored is not None:
         imported |= predictor.stored.start(may_substitute=ctx.params["allow_other_version"])
         predictor.stored.require_own_answers()
+        if changes := "; ".join(predictor.stored.changed):
+            ctx.warn(
+                "libraries_changed",
+                f"the version keeps the worker's libraries, where {changes}; put yours on its index",
+            )
 
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
@@ -80,7 +88,7 @@ def run(ctx: Context) -> None:
     if pyfunc is None:
         verify(model, [], stored, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
     else:
-        registration.require_row_wise(model, stored, ctx.params["tolerance"])
+        registration.try_batches(model, stored, ctx.params["tolerance"])
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
     if pyfunc is not None:
         facts |= registration.serving_facts(model, pyfunc)
@@ -92,7 +100,10 @@ def run(ctx: Context) -> None:
         with storage.open_read(source) as original, storage.open_write(target) as copy:
             shutil.copyfileobj(original, copy)
         scorer = {"file": None, "reason": f"an imported model is run by {predictor.library}"}
-        write_deployment(place, ImportedModel(place, model.sidecar), [], facts | {"scorer": scorer}, stored, "python")
+        copied, hashing = ImportedModel(place, model.sidecar), hash_files if may_run_code else None
+        written, _ = write_deployment(place, copied, [], facts | {"scorer": scorer}, stored, "python", None, hashing)
+        for finding in describe_outside_files(written):
+            ctx.warn("outside_files", finding["message"])
 
     ctx.progress(2, 3, "packing", at_once=True)
     ctx.deployment(description(ctx, ctx.write_deployment(0, write), facts))
@@ -236,7 +247,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
         **({"predict_fn": predictor.predict_fn} if predictor.predict_fn else {}),
         "metrics": {},
         "algorithm": predictor.algorithm,
-        "params": {"sha256": ctx.params["sha256"]},
+        "params": model.read_params() | {"sha256": ctx.params["sha256"]},
         "data_hash": None,
         "library_versions": {
             "python": platform.python_version(),

@@ -17,9 +17,11 @@ from ..python_operator.ports import WRITERS, RunningStep, read_input
 from ..python_operator.served import apply_wired, fit_and_apply, is_transform_wired
 from ..python_operator.tracked import track
 from ..runtime.compat import zip
+from ..steps.libraries import describe_change, drop_build, list_installed
 from ..steps.reports import Report, choose_values
 from ..steps.source import Source, read_bundle
 from ..storage import storage
+from ..storage.commit import find_earlier_libraries
 from ..storage.folders import Unstorable
 
 
@@ -46,6 +48,26 @@ def run(ctx: Context) -> None:
             raise ctx.invalid("row_wise", "a step with a Transform port must be row-wise, or have fit and transform")
         else:
             run_once(ctx, program, source, connections, versions)
+        ctx.outputs.libraries = list_installed() | versions
+        warn_of_changed_libraries(ctx, program)
+
+
+def warn_of_changed_libraries(ctx: Context, program: AnyProgram) -> None:
+    earlier = find_earlier_libraries(ctx.outputs.prefix, ctx.attempt)
+    if not earlier or earlier == ctx.outputs.libraries:
+        return
+    seal = program.call("take_seal")
+    changes = [
+        describe_change(name, earlier[name], version)
+        for name, version in (seal["libraries"] | seal["dependencies"]).items()
+        if drop_build(earlier.get(name, version)) != version
+    ]
+    if changes:
+        ctx.warn(
+            "libraries_changed",
+            f"the result may differ from that of the earlier attempt, because {'; '.join(changes[:10])}. "
+            "To repeat it, write the earlier versions in requirements",
+        )
 
 
 def read_source(ctx: Context) -> Source:

@@ -39,6 +39,13 @@ def _has_seen_labels(step: Step, label: str | None) -> bool:
 def find_in_evaluation(rows: Rows, steps: Sequence[Step], label: str | None = None) -> Iterator[Finding]:
     """Leaks into the evaluation of `rows`, from the `steps` that went into the table and the model."""
     trained = [step for step in steps if step["kind"] == "model" and overlap(step["rows"], rows)]
+    if trained and all(step.get("is_own_code") for step in trained):
+        yield (
+            "evaluated_on_training_rows",
+            f"{_listed(trained)} trained on rows that are evaluated here, since they were in its input. Unless its "
+            "code held them out, the metrics are too optimistic. Split the data first to be sure.",
+        )
+        return
     if trained:
         # Whatever prepared these rows has seen them too, and has the same remedy.
         yield (
@@ -108,6 +115,6 @@ def find_in_folds(rows: Rows, steps: Sequence[Step], label: str | None) -> Itera
 def _listed(steps: Sequence[Step]) -> str:
     names = list(dict.fromkeys(f'"{step["operator"]}"' for step in steps))
     shown = ", ".join(names[:5]) + (", …" if len(names) > 5 else "")
-    if any("columns" in step for step in steps):  # Reading the code gives no proof.
+    if any("columns" in step or step.get("is_own_code") for step in steps):  # Reading the code gives no proof.
         return f"Operator{'s' if len(names) > 1 else ''} {shown} may have been"
     return f"Operator {shown} was" if len(names) == 1 else f"Operators {shown} were"

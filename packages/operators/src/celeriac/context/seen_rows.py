@@ -35,10 +35,12 @@ def find_seen_rows(scored: TableArtifact, model_uri: str, run_id: str) -> Iterat
     except ArtifactNotFound:
         return  # Retention has deleted the training rows.
     if count:
+        was, are = ("may have been", "may be") if "imported" in model.sidecar else ("was", "are")
         yield (
             "evaluated_on_training_rows",
-            f"{count} of the {scored.rows} rows that are evaluated here equal rows that the model was trained on in an "
-            "earlier run, so its metrics are too optimistic. Split by time, so that only newer rows are held out.",
+            f"{count} of the {scored.rows} rows that are evaluated here equal rows that the model {was} trained on in "
+            f"an earlier run, so its metrics {are} too optimistic. Split by time, so that only newer rows "
+            "are held out.",
         )
 
 

@@ -15,6 +15,7 @@ from typing import IO, Any
 
 from ..errors import OperatorError
 from ..runtime import __version__
+from ..steps.outside_files import extend_watch
 from . import build, folders
 from .remote import Remote
 from .requirements import normalize_name, parse_requirements
@@ -34,7 +35,7 @@ class Environment:
 
     def start(self, factory: str, *arguments: Any) -> Remote:
         """Calls `factory`, written as `module:name`, in a new process of this environment. Raises what it raises."""
-        return Remote(f"{self._build}:{self.folder}", factory, arguments, keeps_alive=self)
+        return Remote(f"{self._build}:{self.folder}", *extend_watch(factory, arguments), keeps_alive=self)
 
 
 def prepare(requirements: Iterable[str], versions: Mapping[str, str] | None = None) -> Environment:

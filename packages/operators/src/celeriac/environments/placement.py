@@ -9,6 +9,8 @@ import sys
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple, Union
 
+from ..errors import OperatorError
+from ..steps.libraries import Seal, describe_change, drop_build, find_any_build
 from ..steps.source import Source
 from . import Environment, Remote, UnusableRequirements, prepare
 from .requirements import ALWAYS, find_versions, list_unpinned, parse_requirements
@@ -54,6 +56,30 @@ def prepare_step(requirements: list[str], versions: Mapping[str, str] | None = N
             "install the packages on the cluster and remove requirements"
         )
     return prepare(requirements, versions)
+
+
+def restore_libraries(
+    environment: Environment | OwnEnvironment | None, requirements: list[str], seal: Seal
+) -> tuple[Environment | OwnEnvironment | None, list[str]]:
+    """Adds the sealed versions to the environment of `requirements`. Also describes those that it could not install."""
+    recorded, versions = seal["dependencies"] | seal["libraries"], environment.versions if environment else {}
+
+    def compare(own: dict[str, str]) -> dict[str, str | None]:
+        found = {name: drop_build(own[name]) if name in own else find_any_build(name) for name in sorted(recorded)}
+        return {n: v for n, v in found.items() if v != recorded[n] and (v or n in seal["libraries"])}
+
+    differing = compare(versions)
+    # A private package that only the training imports must not keep the others from being installed.
+    for names in filter(None, dict.fromkeys([tuple(differing), tuple(filter(differing.get, differing))])):
+        pins = [f"{name}=={recorded[name]}" for name in names]
+        try:
+            environment = prepare_step([*requirements, *pins], versions | recorded)
+        except OperatorError as error:
+            print(f"warning: {', '.join(pins)} cannot be installed: {error.message}")
+        else:
+            differing = compare(environment.versions)
+            break
+    return environment, [describe_change(name, recorded[name], found) for name, found in differing.items()]
 
 
 def report_versions(

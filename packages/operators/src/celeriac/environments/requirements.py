@@ -7,6 +7,7 @@ from collections.abc import Iterable
 
 from ..errors import OperatorError
 from ..masking import hide_logins
+from ..steps.libraries import normalize_name as normalize_name
 
 # Celeriac's code in an environment needs the first three, and users expect the last. They are resolved together with
 # the requirements, so that they still fit if a requirement asks for another numpy.
@@ -17,10 +18,6 @@ class UnusableRequirements(OperatorError):
     """The requirements are malformed, cannot be resolved or do not work together."""
 
     retryable = False
-
-
-def normalize_name(name: str) -> str:
-    return re.sub(r"[-_.]+", "-", name).lower()
 
 
 def parse_requirements(written: Iterable[str]) -> list[str]:

@@ -19,6 +19,7 @@ from ..runtime.compat import zip
 from ..storage import uris
 from ..tabular.columns import decoded, logical_type
 from .formats import read_model
+from .objects.recorded import read_params
 from .predictor import Predictor
 from .pyfunc.answers import answer_columns
 from .reasons import reason_of
@@ -64,7 +65,7 @@ class ImportedModel(ModelArtifact):
                 if predictor.pyfunc is not None:
                     predictor.pyfunc.start(imported["requirements"], imported["versions"])
                 if predictor.stored is not None:
-                    predictor.stored.start(imported.get("versions"), may_substitute=True)
+                    predictor.stored.start(imported.get("versions"), imported.get("seal"), may_substitute=True)
                     predictor = replace(predictor, fitted=predictor.stored.fitted)
                 self._estimator = predictor.with_types([feature["dtype"] for feature in self.sidecar["features"]])
             except FileNotFoundError as problem:
@@ -115,6 +116,10 @@ class ImportedModel(ModelArtifact):
     @property
     def has_probabilities(self) -> bool:
         return self.estimator.has_probabilities
+
+    def read_params(self) -> dict[str, Any]:
+        stored = self.estimator.stored
+        return stored.description.get("params", {}) if stored else read_params(self.estimator.fitted)
 
     def _decide(self, scores: Scores, threshold: float | None) -> Scores:
         """A threshold replaces the rule that the model came with."""

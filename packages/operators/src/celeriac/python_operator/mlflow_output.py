@@ -1,7 +1,8 @@
-"""Imports the folder of an MLflow model that a step has returned, with the checks of an uploaded one."""
+"""Imports the model file or MLflow folder that a step has returned, with the checks of an uploaded one."""
 
 from __future__ import annotations
 
+import tarfile
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -17,7 +18,6 @@ from ..imported.model import ImportedModel
 from ..imported.objects.description import KEPT_ROWS
 from ..imported.objects.features import Offer, spell
 from ..imported.predictor import Predictor
-from ..imported.pyfunc.answers import TOLERANCE
 from ..serving.check.sample import keep_accepted
 from ..serving.importing import registration
 from ..serving.importing.inputs import find_inputs, trial_row, typed_rows
@@ -31,7 +31,7 @@ from ..storage import uris
 def import_folder(
     ctx: Context, archive: Path, offers: list[Offer], given: DescribedModel
 ) -> tuple[ImportedModel, pa.Table, Offer]:
-    """The model in the tar file `archive`, rows that it answers, and the table that it counts as trained on."""
+    """The model in the file `archive`, rows that it answers, and the table that it counts as trained on."""
     predictor, imported = _load(ctx, uris.from_path(archive), given)
     offer = _choose_offer(predictor, offers, given)
     inputs = find_inputs(predictor, [Column(name) for name in given.features or []], offer.rows if offer else None)
@@ -65,12 +65,21 @@ def import_folder(
         )
     if predictor.pyfunc is not None:
         registration.settle_answers(model, predictor.pyfunc, scores)
-        registration.require_row_wise(model, rows.slice(0, KEPT_ROWS), TOLERANCE)
+        registration.try_batches(model, rows.slice(0, KEPT_ROWS))
     return model, rows, offer
 
 
 def _load(ctx: Context, uri: str, given: DescribedModel) -> tuple[Predictor, dict[str, Any]]:
     """The worker's own library runs the model if it is sure to answer as MLflow does. Otherwise MLflow runs it."""
+    if not tarfile.is_tarfile(uris.to_path(uri)):
+        predictor, ending = read_model(uri, may_run_code=True)
+        if predictor.other_version:
+            raise InvalidInput(
+                f"the file was saved with {predictor.library} {predictor.other_version}, and the worker has "
+                f"{predictor.version}; return the object, or save it with pickle in a script"
+            )
+        if ending != "zip":
+            return predictor, {"file": f"imported.{ending}", **(predictor.stored.start() if predictor.stored else {})}
     try:
         predictor, _ = read_model(uri, may_run_code=True)
         reason = ", ".join(f"it sets {each}" for each in predictor.ignored_settings)

@@ -151,10 +151,17 @@ def _store(ctx: Context, port: int, file: Path, model: ImportedModel, offer: Off
         table = ctx.table(offer.port)
         uri, sidecar, transforms = table.uri, table.sidecar, table.transforms
         learning = {"kind": "rows" if model.is_clustering else "model", "rows": lineage.rows_of(sidecar)}
+        learning["is_own_code"] = True
     facts |= {"fitted_on": uri, "data_hash": sidecar.get("data_hash"), "rows": offer.total_rows}
     # Viewers see the parameters of a version, and a text may be a secret.
     params = {name: value for name, value in source["params"].items() if isinstance(value, (int, float))}
-    facts |= {"transforms": transforms, "params": params, "metrics": {}, "compat": [], "summary": {}}
+    facts |= {
+        "transforms": transforms,
+        "params": model.read_params() | params,
+        "metrics": {},
+        "compat": [],
+        "summary": {},
+    }
 
     def write(place: str, origin: dict[str, Any]) -> None:
         with file.open("rb") as original, storage.open_write(uris.join(place, model.file)) as copy:

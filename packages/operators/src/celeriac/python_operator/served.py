@@ -64,6 +64,7 @@ def fit_and_apply(ctx: Context, program: AnyProgram, source: Source, versions: d
             "source": {**source, "frames": frames},
             "requirements": ctx.params["requirements"],
             "versions": versions,
+            "seal": program.call("take_seal"),
             "fitted": fitted,
             "ports": ports,
             "target": target,

@@ -7,6 +7,7 @@ threshold.json   ends the chain if the sidecar has a threshold: workers that wou
 types.json       likewise, if a Python operator relies on types that older workers would not restore
 scorer.json      the same without Python, where the model and its chain convert exactly; see `scorers`
 sample.json      up to 50 raw rows and the extremes, with Python's answers, to check any other scorer against
+outside.json     the hashes of the files that the user's code read from elsewhere, by path
 """
 
 from __future__ import annotations
@@ -35,6 +36,7 @@ from ..artifacts.tables import SIDECAR_FILE, read_sidecar
 from ..artifacts.transforms import TRANSFORM_FILE, apply_chain, parse
 from ..errors import InvalidParams, OperatorError
 from ..runtime.compat import parse_datetime, zip
+from ..steps.outside_files import OutsideFiles
 from ..storage import commit, storage, strict_json, uris
 from ..tabular.columns import label_text, with_columns
 from ..transforms import Transform
@@ -48,6 +50,7 @@ if TYPE_CHECKING:
 SAMPLE_FILE = "sample.json"
 THRESHOLD_FILE = "threshold.json"
 TYPES_FILE = "types.json"
+OUTSIDE_FILE = "outside.json"
 MAX_PROBLEMS = 20
 SAMPLE_CELLS = 100_000  # of the sample, and of the extremes, at most
 FLOAT32_OVERFLOW = 2.0**128 - 2.0**103  # from here on a double is infinite as a float32
@@ -72,11 +75,14 @@ class Deployment:
         self.exact_inputs = {spec["name"] for spec in self.signature if spec.get("long")}.difference(self.long_inputs)
         self._model = model
         self._chain = chain
+        self._outside = OutsideFiles({})
+        self._changed_libraries: list[str] = []
 
     @classmethod
     def load(cls, uri: str, *, committed: bool = True) -> Deployment:
         """Reads a deployment. Raises ArtifactNotFound. `committed=False` reads one that is being written."""
         sidecar = read_sidecar(uri) if committed else json.loads(storage.read_bytes(uris.join(uri, SIDECAR_FILE)))
+        outside = OutsideFiles(read_outside_files(uri, sidecar) if committed else {})
         chain = _load_chain(uri, sidecar["chain"], sidecar.get("as_trained"))
         if "imported" in sidecar:
             from ..imported.model import ImportedModel
@@ -87,7 +93,14 @@ class Deployment:
         for transform in chain:
             transform.load()
         model.estimator  # noqa: B018  loaded now, not at the first request
-        return cls(sidecar, model, chain)
+        loaded = cls(sidecar, model, chain)
+        loaded._outside, loaded._changed_libraries = outside, list_changed_libraries(model, chain)
+        return loaded
+
+    @property
+    def changed(self) -> list[str]:
+        """Describes the libraries and files that differ from the recorded ones. A file can change at any time."""
+        return self._changed_libraries + self._outside.list_changes()
 
     @property
     def model(self) -> ModelArtifact:
@@ -240,6 +253,18 @@ class Deployment:
             return None
 
 
+def read_outside_files(uri: str, sidecar: dict[str, Any]) -> dict[str, str]:
+    if OUTSIDE_FILE not in sidecar.get("files", ()):
+        return sidecar.get("outside_files", {})  # A model that was loaded from a version has them here.
+    return json.loads(storage.read_bytes(uris.join(uri, OUTSIDE_FILE)))
+
+
+def list_changed_libraries(model: ModelArtifact, chain: list[Transform]) -> list[str]:
+    parts = [each for each in chain if isinstance(each, PythonStep)]
+    parts += [model.estimator.stored] if model.is_object else []
+    return sorted({change for part in parts for change in part.changed})
+
+
 def _load_chain(uri: str, files: list[str], as_trained: dict[str, Any] | None) -> list[Transform]:
     """The reading rules are in the sidecar and not in a file of the chain, so older workers can still load it."""
     chain = [
@@ -256,6 +281,7 @@ def write_deployment(
     sample: pa.Table,
     runtime: str = "auto",
     draw_extremes: Callable[[Deployment], pa.Table] | None = None,
+    hash_outside_files: Callable[[], dict[str, str]] | None = None,
 ) -> tuple[Deployment, list[pa.Table]]:
     """Copies model and chain into `place`, and answers the sample with the copy. Returns it, the sample and extremes.
 
@@ -300,6 +326,7 @@ def write_deployment(
         "created_at": commit.utc_now(),
         **sidecar,
     }
+    whole["files"] += [OUTSIDE_FILE] if hash_outside_files else []
     storage.write_bytes(uris.join(place, SIDECAR_FILE), strict_json.dumps(whole))
     deployment = Deployment.load(place, committed=False)
     parts = [sample] if draw_extremes is None else [sample, draw_extremes(deployment)]
@@ -307,6 +334,8 @@ def write_deployment(
     if draw_extremes is not None and scorer["file"]:
         answered["extremes"] = _answer_rows(deployment, parts[1])
     storage.write_bytes(uris.join(place, SAMPLE_FILE), strict_json.dumps(answered))
+    if hash_outside_files:
+        storage.write_bytes(uris.join(place, OUTSIDE_FILE), strict_json.dumps(hash_outside_files()))
     return deployment, parts
 
 

@@ -47,7 +47,7 @@ def read_neighbours(source: str | bytes, folder: Path) -> dict[str, bytes]:
     found: dict[str, bytes] = {}
     sources, seen = [source], set[str]()
     for text in sources:
-        for name in _list_imports(text) - seen:
+        for name in list_imports(text) - seen:
             seen.add(name)
             for file in _list_files(name, folder):
                 sources.append(found.setdefault(file.relative_to(folder).as_posix(), file.read_bytes()))
@@ -63,7 +63,7 @@ def _list_files(name: str, folder: Path) -> list[Path]:
     return [module] if spec is not None and spec.origin == str(module) else []
 
 
-def _list_imports(source: str | bytes) -> set[str]:
+def list_imports(source: str | bytes) -> set[str]:
     try:
         nodes = list(ast.walk(ast.parse(source)))
     except (SyntaxError, ValueError):

@@ -39,6 +39,7 @@ class UserModules:
         user_code.admit()
         self._source = source
         self._modules: dict[str, ModuleType] = {}
+        self._preloaded = len(sys.modules)
         self._directory = tempfile.TemporaryDirectory(
             prefix="celeriac-step-", dir=os.environ.get("CELERIAC_SCRATCH_DIR")
         )
@@ -96,6 +97,10 @@ class UserModules:
     def import_entry(self) -> ModuleType:
         """Runs the step's file or code. It is a member of `PACKAGE`, so its name collides with no library's."""
         return importlib.import_module(load_package(*self._entry))
+
+    def list_loaded(self) -> list[str]:
+        """The modules that this process has loaded since the code was opened."""
+        return list(sys.modules)[self._preloaded :]
 
     def read_sources(self) -> dict[str, bytes]:
         """The Python files by their paths in a single folder from which another process can import them."""

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-import pickle
 import sys
 import types
 from collections.abc import Callable
@@ -15,6 +14,7 @@ from ..dataframes.frames import describe_value
 from ..errors import InvalidInput, OperatorError
 from ..storage.folders import Unstorable, list_entries
 from .class_fingerprint import fingerprint_class
+from .devices import load_pickle
 from .modules import PACKAGE, UserModules
 
 # The module, the qualified name and the fingerprint of a user's class.
@@ -47,7 +47,7 @@ def load_object(pickled: Pickled) -> Any:
                 "use the same version in both places, or pass it as a file in a portable format"
             )
     with pickled.path.open("rb") as file:
-        return pickle.load(file)
+        return load_pickle(file)
 
 
 def dump_object(value: object, file: IO[bytes], modules: UserModules) -> set[str]:

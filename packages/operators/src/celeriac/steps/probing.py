@@ -19,6 +19,7 @@ import pyarrow.compute as pc
 
 from ..errors import OperatorError
 from ..runtime.compat import NotRequired
+from ..tabular.columns import FLOAT32_TOLERANCE, is_list
 from ..tabular.extremes import find_extreme_rows
 
 SAMPLE_ROWS = 32
@@ -94,7 +95,8 @@ class _Probe:
             except OperatorError as error:
                 return f"it fails on a few of the rows ({error})"
             if differing := list_differences(got, self._expected[rows], self._expected.column_names):
-                return f'a row gets another "{differing[0]}" alone or among other rows than in the whole table'
+                values = _quote_difference(got, self._expected[rows], differing[0])
+                return f'a row gets another "{differing[0]}" alone or among other rows than in the whole table{values}'
         return None
 
     def find_read_columns(self, text: str) -> list[str]:
@@ -180,15 +182,17 @@ class _Probe:
         if len(names) <= MOST_COLUMNS_PROBED_ALONE:
             return [self._describe_column(name) for name in names]
         got = self._try(_with_nulls(self._sample, names))
+        dependent = self._list_dependent(names, got)
         return [
-            {"name": name, "takes_nulls": got is not None or self._table[name].null_count > 0, "nulls": []}
+            {"name": name, "takes_nulls": self._takes_nulls(name, got) and name not in dependent, "nulls": []}
             for name in names
         ]
 
     def _describe_column(self, name: str) -> Read:
         blanked = self._try(_with_nulls(self._sample, [name]))
         rolled = self._try(_replace(self._sample, name, self._sample[name].take(np.roll(range(len(self._sample)), 1))))
-        read: Read = {"name": name, "takes_nulls": blanked is not None or self._table[name].null_count > 0, "nulls": []}
+        takes_nulls = self._takes_nulls(name, blanked) and not self._list_dependent([name], blanked)
+        read: Read = {"name": name, "takes_nulls": takes_nulls, "nulls": []}
         if blanked is not None:
             read["nulls"] = [each for each in blanked.column_names if blanked[each].null_count == blanked.num_rows]
         if rolled is not None:
@@ -197,6 +201,27 @@ class _Probe:
             one = self._sample.select([name]).take([0])
             read["blank"] = one if blanked is None else _with_nulls(one, [name])
         return read
+
+    def _takes_nulls(self, name: str, blanked: pa.Table | None) -> bool:
+        return blanked is not None or self._table[name].null_count > 0
+
+    def _list_dependent(self, names: list[str], blanked: pa.Table | None) -> list[str]:
+        """The columns whose nulls give other results beside values. `blanked` is the result without any value."""
+        if blanked is None or (count := len(self._sample)) < 2:
+            return []
+        gaps, others = np.arange(0, count, 2), np.arange(1, count, 2)
+        mixed, places = self._sample, pa.array(np.arange(count), mask=np.arange(count) % 2 == 0)
+        for name in names:
+            mixed = _replace(mixed, name, mixed[name].take(places))
+        got = self._try(mixed)
+        if got is None or not any(
+            list_differences(got.take(rows), expected.take(rows), expected.column_names)
+            for rows, expected in ((gaps, blanked), (others, self._expected))
+        ):
+            return []
+        if len(names) == 1 or len(names) > MOST_TRIALS:
+            return names
+        return [name for name in names if self._list_dependent([name], self._try(_with_nulls(self._sample, [name])))]
 
     def _works_without(self, absent: set[str], rows: pa.Table, expected: pa.Table) -> bool:
         got = self._try(rows.select([name for name in rows.column_names if name not in absent]))
@@ -222,6 +247,22 @@ def list_differences(got: pa.Table, expected: pa.Table, names: list[str]) -> lis
     return [name for name in names if name not in present or not _are_equal(got[name], expected[name])]
 
 
+def _quote_difference(got: pa.Table, expected: pa.Table, name: str) -> str:
+    """Quotes only numbers, since text may be personal."""
+    for row in range(len(got) if name in got.column_names and len(got) == len(expected) else 0):
+        ours, theirs = (table[name].slice(row, 1) for table in (got, expected))
+        values = ours[0].as_py(), theirs[0].as_py()
+        if all(isinstance(value, (int, float)) for value in values) and not _are_equal(ours, theirs):
+            return f" ({values[0]:.12g} instead of {values[1]:.12g})"
+    return ""
+
+
+def _was_float32(values: Any) -> bool:
+    """`tolist()` and `astype` widen the type and keep its rounding. Whole numbers and halves prove nothing."""
+    values = values[np.abs(values) < 1e38]
+    return bool((values.astype(np.float32) == values).all() and (values * 256 % 1).any())
+
+
 def _are_equal(ours: Any, theirs: Any, tolerance: float = TOLERANCE) -> bool:
     """By value, because pandas infers types from the rows at hand, and sums in an order that depends on them."""
     if ours.equals(theirs) or len(ours) == ours.null_count == theirs.null_count:
@@ -229,10 +270,13 @@ def _are_equal(ours: Any, theirs: Any, tolerance: float = TOLERANCE) -> bool:
     ours, theirs = (c.cast(c.type.value_type) if pa.types.is_dictionary(c.type) else c for c in (ours, theirs))
     kinds = (ours.type, theirs.type)
     if any(map(pa.types.is_floating, kinds)) and all(pa.types.is_floating(k) or pa.types.is_integer(k) for k in kinds):
-        if tolerance and pa.float32() in kinds:
-            tolerance = 1e-5
         a, b = (column.cast(pa.float64(), safe=False).to_numpy() for column in (ours, theirs))
+        if tolerance and (pa.float32() in kinds or _was_float32(np.concatenate([a, b]))):
+            return bool(np.allclose(a, b, rtol=FLOAT32_TOLERANCE, atol=FLOAT32_TOLERANCE, equal_nan=True))
         return bool(np.allclose(a, b, rtol=tolerance, atol=tolerance / 1000, equal_nan=True))
+    if all(map(is_list, kinds)):
+        parts = (pc.list_value_length, pc.list_flatten)
+        return all(_are_equal(part(ours), part(theirs), tolerance) for part in parts)
     is_text = [pa.types.is_string(c.type) or pa.types.is_large_string(c.type) for c in (ours, theirs)]
     if pa.types.is_nested(ours.type):
         return bool(ours.to_pylist() == theirs.to_pylist())

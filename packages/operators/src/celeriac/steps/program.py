@@ -23,7 +23,9 @@ from ..runtime.signatures import read_signature
 from ..storage.folders import Unstorable
 from ..tracking.journal import Channel
 from ..values.hinted import follow_hint
+from .devices import load_pickle
 from .failures import with_user_errors
+from .libraries import Seal, find_libraries, list_code_imports, take_seal
 from .missing_entry import create_missing_entry
 from .models import Model as Model
 from .modules import CODE_NAME, UserModules, pickle_as_script
@@ -58,13 +60,16 @@ class Program:
         self._scope = Scope(source, self._modules, self._callable, self._is_pandas)
         if state is not None:
             with self._running():
-                self._state = pickle.loads(state)
+                self._state = load_pickle(state)
 
     def close(self) -> None:
         self._modules.close()
 
     def has_fit(self) -> bool:
         return self._callable is None or inspect.isclass(self._callable)
+
+    def take_seal(self) -> Seal:
+        return take_seal(find_libraries(list_code_imports(self._source, self._modules.list_loaded())))
 
     def run(
         self,

@@ -41,6 +41,7 @@ from . import inventory, outages, references, storage, strict_json, uris
 MARKER = "_committed.json"
 CLOCK_SKEW_S = 2
 MOST_INLINE_BYTES = 512 << 10
+MOST_EARLIER_ATTEMPTS = 20
 _TOKEN = re.compile(r"[0-9a-f]{16}")
 
 
@@ -80,6 +81,14 @@ def stored_result(prefix: str) -> dict[str, Any] | None:
     """The result an earlier delivery committed at `prefix`, or None."""
     marker = _read_marker(prefix)
     return None if marker is None else marker["result"]
+
+
+def find_earlier_libraries(prefix: str, attempt: int) -> dict[str, str]:
+    """The versions that were installed for the latest earlier attempt that committed beside `prefix`."""
+    for number in range(attempt - 1, max(0, attempt - MOST_EARLIER_ATTEMPTS), -1):
+        if marker := _read_marker(uris.join(uris.parent(prefix), str(number))):
+            return dict(marker.get("libraries", {}))
+    return {}
 
 
 def stored_task(uri: str) -> dict[str, Any] | None:
@@ -148,6 +157,7 @@ class Outputs:
         self.has_other_writers = True  # Whether files may have been written without `storage`, as Spark does.
         self.attempt_id: str | None = None
         self.task: dict[str, Any] | None = None  # kept for `stored_task`
+        self.libraries: dict[str, str] = {}  # kept for `find_earlier_libraries`
         self.inputs: list[dict[str, Any]] = []  # kept for `stored_inputs`
 
     @property
@@ -177,6 +187,8 @@ class Outputs:
             marker["attempt_id"] = self.attempt_id
         if self.inputs:
             marker["inputs"] = self.inputs
+        if self.libraries:
+            marker["libraries"] = self.libraries
         if self.task is not None:
             marker["task"] = self.task
         if self._staged is None:

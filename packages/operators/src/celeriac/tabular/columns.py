@@ -18,6 +18,8 @@ from ..errors import InvalidInput, did_you_mean, suggest_names
 from ..runtime.compat import zip
 
 LARGEST_INT64 = 2**63 - 1
+# Networks compute in float32, where the size of a batch changes the last digits. It is relative for values above 1.
+FLOAT32_TOLERANCE = 1e-4
 # A matrix is filled column by column. A stretch of rows that stays in the processor's cache halves the time of that.
 STRETCH_ROWS = 8_192
 
@@ -45,6 +47,18 @@ def is_numeric(kind: pa.DataType) -> bool:
         or pa.types.is_boolean(kind)
         or pa.types.is_decimal(kind)
     )
+
+
+def is_list(kind: pa.DataType) -> bool:
+    """True for lists of numbers, booleans or text."""
+    is_any = pa.types.is_list(kind) or pa.types.is_large_list(kind) or pa.types.is_fixed_size_list(kind)
+    return is_any and (is_numeric(kind.value_type) or is_text(kind.value_type))
+
+
+def is_servable(kind: pa.DataType) -> bool:
+    """True if a request can carry values of this type."""
+    kind = kind.value_type if pa.types.is_dictionary(kind) else kind
+    return is_numeric(kind) or is_list(kind) or logical_type(kind) in ("string", "datetime")
 
 
 def is_text(kind: pa.DataType) -> bool:

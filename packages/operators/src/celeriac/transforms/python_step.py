@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import base64
 import functools
+from collections.abc import Sequence
 from typing import Any
 
 import pyarrow as pa
 
 from ..dataframes.frame_notes import Notes, replace_type
-from ..environments.placement import AnyProgram, open_program, prepare_step
+from ..environments.placement import AnyProgram, open_program, prepare_step, restore_libraries
 from ..errors import InvalidInput, OperatorError
 from ..tabular.columns import is_numeric, logical_type, normalised, require, with_columns
 from .base import Need, Transform, merged
@@ -21,6 +22,7 @@ class PythonStep(Transform):
     """The state holds all that the step needs, so a model does not depend on the DAG or its bundle.
 
     source, requirements, versions   The code, and the environment that it ran in.
+    seal                             The libraries that the code imports. Earlier releases lack it.
     fitted                           The pickled state as base64. Null for a row-wise step.
     ports, target                    The names of the input and the output, and the column that the code never sees.
     given, returned                  Tables without rows, for the columns that went in and came out in training.
@@ -28,6 +30,7 @@ class PythonStep(Transform):
     """
 
     kind = "python"
+    changed: Sequence[str] = ()  # Once the code is loaded, these describe the libraries that differ from the seal.
 
     @property
     def columns(self) -> list[str]:
@@ -120,6 +123,8 @@ class PythonStep(Transform):
     def _program(self) -> AnyProgram:
         state = self.state
         environment = prepare_step(state["requirements"], state["versions"]) if state["requirements"] else None
+        if "seal" in state:
+            environment, self.changed = restore_libraries(environment, state["requirements"], state["seal"])
         return open_program(environment, state["source"], state["fitted"] and base64.b64decode(state["fitted"]))
 
     @functools.cached_property

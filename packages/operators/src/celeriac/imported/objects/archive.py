@@ -7,23 +7,24 @@ rows.arrow            a few rows of its features, whose answers are in the manif
 
 from __future__ import annotations
 
-import contextlib
-import functools
-import importlib.metadata
+import dis
 import io
 import json
 import platform
 import sys
 import types
 import zipfile
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import IO, Any, NamedTuple, TypedDict
 
 import pyarrow as pa
 
 from ...errors import InvalidInput
+from ...runtime.compat import NotRequired
+from ...steps.libraries import COMMON, find_libraries, find_version, list_code_imports
 from ...steps.models import UnusableModel
+from ...steps.modules import PACKAGE
 from ...steps.source import Source
 from ..archives import MOST_BYTES
 from ..reasons import reason_of
@@ -31,8 +32,6 @@ from .description import Description, Examined
 
 MANIFEST_FILE = "celeriac-model.json"
 FORMAT = 1
-# Every worker has these, and pinning them would give nearly every model its own environment.
-_UNPINNED = {"celeriac", "cloudpickle", "dateutil", "joblib", "numpy", "pandas", "pyarrow", "pytz", "scipy"}
 
 
 class Manifest(TypedDict):
@@ -45,6 +44,8 @@ class Manifest(TypedDict):
     libraries: dict[str, str]  # The packages that the object itself is made of.
     saved_with: dict[str, str]  # Unpinned packages, for the message if the pickle cannot be read.
     bytecode: str | None  # The version of Python, if the pickle holds compiled code such as a lambda.
+    imports: NotRequired[dict[str, str]]  # The packages that its code imports.
+    runs_own_code: NotRequired[bool]  # Otherwise only the training used those.
 
 
 class Archive(NamedTuple):
@@ -58,6 +59,7 @@ class Pickled(NamedTuple):
     modules: set[str]
     libraries: dict[str, str]
     bytecode: str | None
+    imports: set[str]  # The modules that its compiled code imports.
 
 
 def pickle_model(model: Any, reduce: Callable[[Any], Any] = lambda _: None) -> Pickled:
@@ -90,12 +92,22 @@ def pickle_model(model: Any, reduce: Callable[[Any], Any] = lambda _: None) -> P
         ) from None
     if file.tell() > MOST_BYTES:
         raise UnusableModel(f"the model takes more than {MOST_BYTES >> 30} GiB; keep the training rows out of it")
-    return Pickled(file.getvalue(), modules, find_libraries(modules), name_python() if compiled else None)
+    libraries = {n: v for n, v in find_libraries(filter(_is_installed, modules)).items() if n not in COMMON}
+    imports = {each.argval for code in compiled for each in dis.get_instructions(code) if each.opname == "IMPORT_NAME"}
+    return Pickled(file.getvalue(), modules, libraries, name_python() if compiled else None, imports)
 
 
 def build_archive(
-    pickled: Pickled, examined: Examined, source: Source, requirements: list[str], versions: dict[str, str]
+    pickled: Pickled,
+    examined: Examined,
+    source: Source,
+    requirements: list[str],
+    versions: dict[str, str],
+    loaded: Collection[str] = (),
 ) -> Archive:
+    """`loaded` are the modules that the training has loaded."""
+    own = {PACKAGE, "__main__", *(part for path in source["files"] for part in path.removesuffix(".py").split("/"))}
+    seen = {name for name in (*pickled.modules, *pickled.imports, *examined.loaded) if name.split(".")[0] not in own}
     manifest = Manifest(
         format=FORMAT,
         description=examined.description,
@@ -106,6 +118,8 @@ def build_archive(
         libraries=pickled.libraries,
         saved_with={name: str(find_version(name)) for name in ("numpy", "pandas")},
         bytecode=pickled.bytecode,
+        imports=find_libraries(seen | list_code_imports(source, loaded)),
+        runs_own_code=bool(pickled.bytecode) or any(name.split(".")[0] in own for name in pickled.modules),
     )
     return Archive(manifest, pickled.content, examined.rows)
 
@@ -136,33 +150,9 @@ def name_python() -> str:
     return ".".join(platform.python_version_tuple()[:2])
 
 
-def find_libraries(modules: set[str]) -> dict[str, str]:
-    """The versions of the installed packages that these loaded modules belong to."""
-    found = {}
-    # This reads the file list of every package, so the usual names are tried first.
-    list_owners = functools.cache(getattr(importlib.metadata, "packages_distributions", dict[str, list[str]]))
-    for top in sorted({name.partition(".")[0] for name in modules} - _UNPINNED):
-        file = Path(getattr(sys.modules.get(top), "__file__", None) or "")
-        if not top.startswith("_") and {"site-packages", "dist-packages"}.intersection(file.parts):
-            usual = "scikit-learn" if top == "sklearn" else top
-            for name in [usual] if find_version(usual) else list_owners().get(top, [])[:1]:
-                found[name.lower().replace("_", "-")] = str(find_version(name))
-    return found
-
-
-def list_missing(libraries: dict[str, str]) -> list[str]:
-    """The pins that this Python does not satisfy. A build for CPUs only counts as the library itself."""
-    return [
-        f"{name}=={version}"
-        for name, version in libraries.items()
-        if version not in map(find_version, (name, f"{name}-cpu", name.removesuffix("-cpu")))
-    ]
-
-
-def find_version(name: str) -> str | None:
-    with contextlib.suppress(importlib.metadata.PackageNotFoundError):
-        return importlib.metadata.version(name).partition("+")[0]  # PyPI has no builds such as +cpu.
-    return None
+def _is_installed(module: str) -> bool:
+    file = Path(getattr(sys.modules.get(module.partition(".")[0]), "__file__", None) or "")
+    return not {"site-packages", "dist-packages"}.isdisjoint(file.parts)
 
 
 def _name_culprit(model: Any, dumps: Callable[[Any], bytes]) -> str:

@@ -17,16 +17,16 @@ import pyarrow as pa
 from ...dataframes.frame_notes import drop_rows
 from ...dataframes.frame_packing import flatten, take_notes
 from ...errors import did_you_mean
-from ...runtime.compat import zip
+from ...runtime.compat import NotRequired, zip
 from ...steps.models import DescribedModel, UnusableModel
 from ...tabular.columns import is_numeric, logical_type
 from ..pyfunc.answers import are_close
 from ..pyfunc.values import plain
 from ..reasons import reason_of
 from . import features, trials
-from .calling import ONE_COLUMN_FORMS, Layout, build_input, list_rows
+from .calling import ONE_COLUMN_FORMS, Layout, ask, build_input, list_rows
 from .features import NAME_THEM, Offer, quote
-from .recorded import Recorded, find_last_step, name_package, read_recorded
+from .recorded import Recorded, find_last_step, name_package, read_params, read_recorded
 from .task import Meaning, find_meaning, unwrap_cells
 
 TRIED_ROWS = 200
@@ -43,6 +43,7 @@ class Description(TypedDict):
     target: str | None
     categories: dict[str, list[Any]]
     expected: list[Any]  # The object's own answers to the kept rows.
+    params: NotRequired[dict[str, Any]]
 
 
 class Examined(NamedTuple):
@@ -50,6 +51,7 @@ class Examined(NamedTuple):
     rows: pa.Table  # A few rows of the features, with their types in training.
     offer: Offer
     warnings: dict[str, str]
+    loaded: set[str]  # The modules that the trials loaded.
 
 
 def require_predict(model: Any) -> None:
@@ -62,7 +64,7 @@ def require_predict(model: Any) -> None:
 
 def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
     """Raises UnusableModel."""
-    model = given.model
+    model, preloaded = given.model, set(sys.modules)
     with _explaining("the model's inputs cannot be read", "fit it first"):
         recorded = read_recorded(model)
     known = [name for each in inputs for name in each.columns]
@@ -84,7 +86,9 @@ def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
         advice = f"if the rows were changed before the fit, {features.MOVE_IT}"
     with _explaining(failure, advice if offer.total_rows else "pass real rows as Model.from_object(model, sample=…)"):
         trial = trials.find_working_layout(model, layouts, rows)
-        trials.require_row_wise(model, trial)
+        trials.require_row_wise(
+            lambda some: list_rows(ask(model, trial.layout, some)), trial.rows, list_rows(trial.answers)
+        )
         layout = trial.layout
         if given.features is None and not recorded.names:
             if not recorded.columns:
@@ -106,7 +110,12 @@ def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
     last = find_last_step(model)
     if hasattr(last, "fit_predict"):
         target = given.target
-    elif len(offers) == 1 and offer.port is not None and not given.features and {*layout["features"]} == {*known}:
+    elif (
+        len(offers) == 1 < len(known)
+        and offer.port is not None
+        and not given.features
+        and {*layout["features"]} == {*known}
+    ):
         notices["no_target"] = (
             f'the model reads every column of "{offer.name}", so the label may be among its features; if it is not, '
             f"confirm them with {NAME_THEM}"
@@ -131,9 +140,12 @@ def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
         target=target,
         categories={name: list(each.categories) for name, each in columns if _are_plain(list(each.categories))},
         expected=list_rows(trial.answers)[:KEPT_ROWS],
+        params=read_params(model),
     )
     kept = trial.rows.select(layout["features"]).take(np.arange(len(description["expected"])))
-    return Examined(description, kept, offer, notices)
+    return Examined(
+        description, kept, offer, notices, {name for name in set(sys.modules) - preloaded if "." not in name}
+    )
 
 
 def spread(count: int, most: int) -> Any:

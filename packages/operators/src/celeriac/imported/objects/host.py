@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import pickle
 import weakref
 from collections.abc import Iterator
 from typing import Any
@@ -11,9 +10,11 @@ from typing import Any
 import pyarrow as pa
 
 from ...errors import InvalidInput, OperatorError
+from ...steps.devices import load_pickle
 from ...steps.failures import with_user_errors
+from ...steps.libraries import Seal, find_version, list_missing, take_seal
 from ...steps.modules import UserModules
-from .archive import Manifest, find_version, list_missing, name_python
+from .archive import Manifest, name_python
 from .calling import Answers, ask
 
 
@@ -32,7 +33,7 @@ class Host:
             with self._running():
                 if manifest["imports_entry"]:
                     self._modules.import_entry()
-                self.model = pickle.loads(content)
+                self.model = load_pickle(content)
         except OperatorError as error:
             advice = "".join(
                 f"; it was saved with {name} {saved} and this is {own}, so add {name}=={saved} to requirements"
@@ -50,6 +51,9 @@ class Host:
                 return ask(self.model, self._description["layout"], rows)
         except OperatorError as error:
             return error.message
+
+    def take_seal(self, names: list[str]) -> Seal:
+        return take_seal(names)
 
     @contextlib.contextmanager
     def _running(self) -> Iterator[None]:

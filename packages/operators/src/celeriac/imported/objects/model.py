@@ -11,11 +11,12 @@ import pyarrow as pa
 
 from ...artifacts.models import Scores
 from ...environments import Environment
-from ...environments.placement import prepare_step
+from ...environments.placement import prepare_step, restore_libraries
 from ...errors import InvalidInput, OperatorError
+from ...steps.libraries import COMMON, Seal, find_version, list_missing
 from ...transforms.python_step import restore_type
 from ..pyfunc.requirements import package_name
-from .archive import Archive, find_version, list_missing
+from .archive import Archive
 from .calling import FORMS, Answers, build_input, describe_difference, list_rows, read_probabilities
 from .host import Host
 from .recorded import is_library_model
@@ -28,12 +29,19 @@ class StoredObject:
         self.description = self.manifest["description"]
         self.meaning = self.description["meaning"]
         self.fitted: Any = None  # For explanations, if it is an estimator in this process.
+        self.changed: list[str] = []  # These describe the libraries that it runs with in another version.
+        self._imports = self.manifest.get("imports", {}) if self.manifest.get("runs_own_code") else {}
         self._types = {field.name: field.type for field in self.rows.schema}
         self._positions = {label: index for index, label in enumerate(self.meaning["labels"])}
         self._classes = np.array(self.meaning["classes"], object)
 
-    def start(self, versions: dict[str, str] | None = None, *, may_substitute: bool = False) -> dict[str, Any]:
-        """Loads the object with the versions that it was trained with. Returns the facts for `imported`."""
+    def start(
+        self, versions: dict[str, str] | None = None, seal: Seal | None = None, *, may_substitute: bool = False
+    ) -> dict[str, Any]:
+        """Loads the object with the versions that it was trained with. Returns the facts for `imported`.
+
+        `versions` and `seal` are among the facts of its first start.
+        """
         manifest = self.manifest
         requirements, versions = manifest["requirements"], manifest["versions"] or versions
         if not manifest["versions"]:
@@ -48,22 +56,33 @@ class StoredObject:
                 raise
             print(f"warning: {', '.join(requirements)} cannot be installed, so the model runs on other versions")
             environment = None
+        is_substituted = bool(requirements) and environment is None
+        installed = {"requirements": requirements, "versions": environment.versions} if environment else {}
+        settled = {*COMMON, *(environment.versions if environment else ())}
+        unsettled = {name: version for name, version in self._imports.items() if name not in settled}
+        environment, self.changed = restore_libraries(
+            environment, requirements if environment else [], seal or Seal(libraries=unsettled, dependencies={})
+        )
         self._predict: Callable[[pa.Table], Answers | str]
         if isinstance(environment, Environment):
             remote = environment.start(f"{Host.__module__}:Host", manifest, self._content)
             self._predict = functools.partial(remote.call, "predict")
+            take_seal: Callable[[list[str]], Seal] = functools.partial(remote.call, "take_seal")
         else:
             host = Host(manifest, self._content)
             self._predict, self.fitted = host.predict, host.model if is_library_model(host.model) else None
+            take_seal = host.take_seal
         del self._content
-        if requirements and environment is None:
+        if is_substituted:
             self.require_own_answers()
+        seal = seal or take_seal([*manifest["libraries"], *self._imports])
         return {
             "is_object": True,
             "answers": self.meaning["answers"],
-            "libraries": manifest["libraries"],
+            "libraries": manifest.get("imports", {}) | manifest["libraries"] | seal["libraries"],
+            "seal": seal,
             "integers": [name for name, kind in self._types.items() if kind in (pa.int64(), pa.uint64())],
-            **({"requirements": requirements, "versions": environment.versions} if environment else {}),
+            **installed,
         }
 
     def require_own_answers(self) -> None:

@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple
 
+import numpy as np
+
 from ..input_columns import Column, numbered
 from ..pipeline_columns import first_step, input_columns, is_vectorizer, steps_of
+from ..pyfunc.values import plain
 
+MOST_PARAMS = 200
 _NAME_ATTRIBUTES = ("feature_names_in_", "feature_names_", "feature_name_")
 
 
@@ -39,6 +43,25 @@ def read_recorded(model: Any) -> Recorded:
     if count := len(names) or getattr(first, "n_features_in_", 0):
         return Recorded("array", tuple(input_columns(model, numbered(count), keep_dropped=True)))
     return Recorded()
+
+
+def read_params(model: Any) -> dict[str, Any]:
+    """The plain values of `get_params()`. Viewers see them, so text is kept only as a word that a library defines."""
+    try:
+        model = getattr(model, "best_estimator_", model)
+        params = {str(name): value for name, value in model.get_params().items()}
+    except Exception:
+        return {}
+
+    def is_shown(name: str, value: Any) -> bool:
+        if isinstance(value, str):
+            owner = params.get(name.rpartition("__")[0], model)
+            return is_library_model(owner) and re.fullmatch(r"[\w:+-]{1,40}", value) is not None
+        items = value if isinstance(value, (list, tuple)) and len(value) <= 20 else [value]
+        return all(item is None or isinstance(item, (int, float, np.integer, np.floating)) for item in items)
+
+    # The last step of a pipeline comes last, and matters most.
+    return dict([(name, plain(value)) for name, value in params.items() if is_shown(name, value)][-MOST_PARAMS:])
 
 
 def is_library_model(model: Any) -> bool:

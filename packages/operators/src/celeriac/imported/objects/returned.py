@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shutil
 import tarfile
 from collections.abc import Iterator
 from dataclasses import replace
@@ -36,7 +37,7 @@ class Request(NamedTuple):
 class Returned(NamedTuple):
     place: str
     given: DescribedModel  # Without the object.
-    offer: Offer | None  # None for the folder of an MLflow model.
+    offer: Offer | None  # None for a saved model.
     warnings: dict[str, str]
 
     @contextlib.contextmanager
@@ -57,7 +58,8 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
     returned = Returned(place, portable, None, {})
     with returned.locating_errors():
         if isinstance(given.model, (str, os.PathLike)):
-            _pack_folder(Path(given.model), request.file)
+            is_file = os.path.isfile(given.model)  # noqa: PTH113  pathlib raises for a long text
+            (shutil.copyfile if is_file else _pack_folder)(Path(given.model), request.file)
             return returned
         if isinstance(given.model, Model):
             raise UnusableModel("a Model input cannot be returned as it is; return model.unwrap()")
@@ -69,7 +71,9 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
         except UnusableModel as error:
             error.user_traceback = format_user_traceback(error.__cause__, modules.name_file) if error.__cause__ else ""
             raise
-    archive = build_archive(pickled, examined, request.source, request.requirements, request.versions)
+    archive = build_archive(
+        pickled, examined, request.source, request.requirements, request.versions, modules.list_loaded()
+    )
     archive.manifest["imports_entry"] = not request.is_script
     with Path(request.file).open("wb") as file:
         write_archive(file, archive)
@@ -80,8 +84,8 @@ def store_returned(value: Any, place: str, modules: UserModules, request: Reques
 def _pack_folder(folder: Path, file: str) -> None:
     if not os.path.isfile(folder / "MLmodel"):  # noqa: PTH113  pathlib raises for a long text
         raise UnusableModel(
-            f'"{str(folder)[:200]}" is not a folder with a file named MLmodel; return an object with predict, or the '
-            "folder of an MLflow model"
+            f'"{str(folder)[:200]}" is not a folder with a file named MLmodel; return an object with predict, a model '
+            "file, or the folder of an MLflow model"
         )
     with tarfile.open(file, "w", dereference=True) as archive:
         for entry in list_entries(folder, Limits(MOST_ENTRIES, MOST_BYTES)):

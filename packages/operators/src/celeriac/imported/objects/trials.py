@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple, NoReturn
 
 import numpy as np
@@ -12,7 +12,7 @@ import pyarrow as pa
 
 from ...runtime.compat import zip
 from ...steps.models import UnusableModel
-from ..pyfunc.answers import are_close
+from ..pyfunc.answers import TOLERANCE, are_close
 from .calling import Answers, Layout, ask, ask_frame, build_input, describe_difference, list_rows
 
 MOST_SINGLE_ROWS = 30
@@ -60,18 +60,24 @@ def _run_trial(model: Any, layout: Layout, rows: pa.Table) -> Trial:
     return Trial(layout, rows, answers) if is_usable.all() else _run_trial(model, layout, rows.filter(is_usable))
 
 
-def require_row_wise(model: Any, trial: Trial) -> None:
+def require_row_wise(
+    answer: Callable[[pa.Table], list[Any]],
+    rows: pa.Table,
+    expected: list[Any],
+    tolerance: float = TOLERANCE,
+    rows_alone: int = ROWS_ALONE,
+) -> None:
     """Rows of different callers share a batch, and any worker may answer."""
-    layout, rows, expected = trial.layout, trial.rows, list_rows(trial.answers)
-    if difference := describe_difference(expected, list_rows(ask(model, layout, rows))):
+    if difference := describe_difference(expected, answer(rows), tolerance):
         raise UnusableModel(
             f"the model answers {difference} when it is asked again; predict must not keep state or draw random "
             "numbers (call eval() on a PyTorch module)"
         )
-    backwards = list_rows(ask(model, layout, rows.take(np.arange(len(rows))[::-1])))[::-1]
-    chosen = range(0, len(rows), max(1, len(rows) // ROWS_ALONE))
-    alone = [list_rows(ask(model, layout, rows.slice(index, 1)))[0] for index in chosen]
-    if difference := describe_difference([*expected, *(expected[index] for index in chosen)], backwards + alone):
+    backwards = answer(rows.take(np.arange(len(rows))[::-1]))[::-1]
+    chosen = range(0, len(rows), max(1, len(rows) // rows_alone))
+    alone = [answer(rows.slice(index, 1))[0] for index in chosen]
+    wanted = [*expected, *(expected[index] for index in chosen)]
+    if difference := describe_difference(wanted, backwards + alone, tolerance):
         raise UnusableModel(
             f"the model answers {difference} when a row comes alone or among other rows; predict must answer each row "
             "by itself and in order, so learn means and categories during training"

@@ -10,9 +10,9 @@ import pyarrow as pa
 
 from ...errors import InvalidInput
 from ...runtime.compat import zip
+from ...tabular.columns import FLOAT32_TOLERANCE
 
-# Networks compute in float32, where the size of a batch changes the last digits.
-TOLERANCE = 1e-4
+TOLERANCE = FLOAT32_TOLERANCE
 MOST_FIELDS = 200
 _KINDS = {bool: "boolean", int: "integer", float: "number", str: "string"}
 _ARROW_TYPES = {"boolean": pa.bool_(), "integer": pa.int64(), "number": pa.float64()}

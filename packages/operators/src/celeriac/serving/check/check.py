@@ -17,7 +17,7 @@ from ...transforms.python_step import PythonStep
 from ..deployments import Deployment, build_requests
 from .interpreter import Interpreter, ModelFailed
 from .replay import find_unstable_operators
-from .report import build_report, describe_trainer
+from .report import build_report, describe_outside_files, describe_trainer
 from .sample import draw_raw_extremes, keep_accepted
 from .scores import largest_difference, read_answers
 from .steps import find_unserved_steps
@@ -69,9 +69,8 @@ def check_serving(
             difference = max(difference, largest_difference(read_answers(answers), _score(model, chain, rows), model))
     except ModelFailed as problem:
         failure = str(problem)
-    return build_report(
-        steps, parts, difference, tolerance, failure, describe_trainer(model.sidecar), is_relative=model.is_regression
-    )
+    known = describe_trainer(model.sidecar) + describe_outside_files(deployment)
+    return build_report(steps, parts, difference, tolerance, failure, known, is_relative=model.is_regression)
 
 
 def _score(model: ModelArtifact, chain: list[Transform], rows: pa.Table) -> Scores:

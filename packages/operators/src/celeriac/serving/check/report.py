@@ -12,6 +12,7 @@ from ...errors import InvalidInput
 from ...manifests.ports import PYTHON_STEP
 from ...tabular.statistics import cell
 from ...transforms.python_step import UNSERVABLE_TYPE
+from ..deployments import Deployment, read_outside_files
 from .steps import UnservedStep
 
 MOST_STEPS = 10
@@ -83,13 +84,27 @@ def describe_trainer(sidecar: dict[str, Any]) -> list[dict[str, Any]]:
     ]
 
 
+def describe_outside_files(deployment: Deployment) -> list[dict[str, Any]]:
+    paths = list(read_outside_files(deployment.model.uri, deployment.model.sidecar))
+    message = (
+        f"the model reads {', '.join(path[-200:] for path in paths[:3])}{' and more' if paths[3:] else ''}, which the "
+        "version does not store. Every worker needs the same content there, or its answers carry version_changed. "
+        "Read it during the training, and keep it in the model's attributes"
+    )
+    finding = dict.fromkeys(_RECORDED) | {"effect": "reads", "columns": [], "is_mismatch": False, "message": message}
+    return [finding] if paths else []
+
+
 def announce(ctx: Context, report: dict[str, Any]) -> bool:
     """Warns of each finding, and returns whether the version is held back. Raises InvalidInput if asked to fail."""
     is_mismatch, action = report["status"] == "mismatch", ctx.params["on_mismatch"]
     if is_mismatch and action == "fail":
         raise InvalidInput(f"the served model would not give the scores of the DAG: {report['findings'][0]['message']}")
     for finding in report["findings"]:
-        ctx.warn("serving_mismatch" if finding["is_mismatch"] else "step_not_served", finding["message"])
+        if finding["effect"] == "reads":
+            ctx.warn("outside_files", finding["message"])
+        else:
+            ctx.warn("serving_mismatch" if finding["is_mismatch"] else "step_not_served", finding["message"])
     if report["status"] == "passed":
         print(f"serving check: {report['rows']} raw rows get the scores of the DAG")
     is_held = is_mismatch and action == "hold"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 import pandas as pd
@@ -14,12 +15,15 @@ from ...context import Context
 from ...errors import InvalidInput
 from ...imported.mlflow_directory import PYFUNC
 from ...imported.model import ImportedModel, RowRefused
+from ...imported.objects.trials import require_row_wise
 from ...imported.predictor import Predictor
-from ...imported.pyfunc.answers import are_close, describe_answers
+from ...imported.pyfunc.answers import TOLERANCE, describe_answers
 from ...imported.pyfunc.model import Pyfunc
 from ...imported.pyfunc.requirements import package_name, resolve
 from ...runtime.compat import zip
+from ...steps.models import UnusableModel
 from .inputs import given_column
+from .sample_check import list_answers
 
 
 def install_and_load(ctx: Context, predictor: Predictor, pyfunc: Pyfunc) -> tuple[Predictor, dict[str, Any]]:
@@ -73,12 +77,9 @@ def settle_answers(model: ImportedModel, pyfunc: Pyfunc, scores: Scores) -> Scor
     return Scores(scores.labels.astype(float), None)
 
 
-def require_row_wise(model: ImportedModel, rows: pa.Table, tolerance: float) -> None:
-    """Rows of different callers share a batch, so no answer may depend on the other rows."""
-
-    def answer(table: pa.Table) -> list[Any]:
-        return list(model.score(model.matrix(table)).labels.tolist())
-
+def try_batches(model: ImportedModel, rows: pa.Table, tolerance: float = TOLERANCE) -> None:
+    """Raises InvalidInput unless the model is row-wise. A single row gets a made-up neighbour."""
+    answer = partial(list_answers, model)
     if rows.num_rows == 1:
         other = pa.table(
             {f.name: pc.add(rows[f.name], 1.0) if f.type == pa.float64() else rows[f.name] for f in rows.schema}
@@ -89,15 +90,11 @@ def require_row_wise(model: ImportedModel, rows: pa.Table, tolerance: float) -> 
             other = rows
         rows = pa.concat_tables([rows, other])
     try:
-        together, alone = answer(rows), [answer(rows.slice(index, 1))[0] for index in range(rows.num_rows)]
+        require_row_wise(answer, rows, answer(rows), max(tolerance, TOLERANCE), rows_alone=len(rows))
     except RowRefused as refusal:
         raise InvalidInput(f"the model must take any number of rows: {refusal.reason}") from None
-    for number, (one, other) in enumerate(zip(alone, together, strict=True), 1):
-        if not are_close(one, other, tolerance):
-            raise InvalidInput(
-                f"the model answers {str(one)[:100]} for row {number} alone, but {str(other)[:100]} in a batch; "
-                "predict must answer each row by itself, in order, and the same every time"
-            )
+    except UnusableModel as problem:
+        raise InvalidInput(problem.message) from None
 
 
 def serving_facts(model: ImportedModel, pyfunc: Pyfunc) -> dict[str, Any]:

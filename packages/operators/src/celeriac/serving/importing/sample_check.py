@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import numpy as np
 import pyarrow as pa
 
 from ...artifacts.models import Scores
 from ...errors import InvalidInput
 from ...imported.model import ImportedModel, RowRefused
+from ...imported.objects.calling import Answers, list_rows
+from ...imported.pyfunc.answers import are_close
 from ...tabular.columns import label_text
+from ...tabular.extremes import find_extreme_rows
 
 MOST_NULL_TRIALS = 500
+MOST_INPUTS_TRIED_ALONE = 40
 
 
 def sample_scores(model: ImportedModel, rows: pa.Table, *, is_made_up: bool) -> Scores:
@@ -24,22 +30,57 @@ def sample_scores(model: ImportedModel, rows: pa.Table, *, is_made_up: bool) -> 
         raise InvalidInput(f"the model fails on row {refusal.row + 1} of the sample: {refusal.reason}") from None
 
 
+def list_answers(model: ImportedModel, rows: pa.Table) -> list[Any]:
+    """Raises RowRefused."""
+    labels, probabilities = _finite_scores(model, rows)
+    return list_rows(Answers(labels.tolist(), None if probabilities is None else probabilities.tolist()))
+
+
 def nullable_inputs(model: ImportedModel, rows: pa.Table) -> set[str]:
-    """The inputs that the model still answers without. No format records them, so they are left out in turn."""
+    """The inputs that the model answers without, and alike in any batch. No format records them, so they are tried."""
     row, names = rows.slice(0, 1), rows.column_names
+    if _try_rows(model, _blank(row, names)) is None:
+        tried = {name for name in names[:MOST_NULL_TRIALS] if _try_rows(model, _blank(row, [name]))}
+        names = [name for name in names if name in tried or rows[name].null_count]
+    return set(_keep_independent(model, rows, names))
 
-    def answers_without(missing: set[str]) -> bool:
-        values = {name: pa.nulls(1, row[name].type) if name in missing else row[name] for name in names}
-        try:
-            _finite_scores(model, pa.table(values))
-        except RowRefused:
-            return False
-        return True
 
-    if answers_without(set(names)):
-        return set(names)
-    seen = {name for name in names if rows[name].null_count}
-    return seen | {name for name in names[:MOST_NULL_TRIALS] if answers_without({name})}
+def _keep_independent(model: ImportedModel, rows: pa.Table, names: list[str]) -> list[str]:
+    """A model with many inputs is tried without whole groups of them."""
+    if len(names) > MOST_INPUTS_TRIED_ALONE:
+        if _try_rows(model, _blank(rows[:1], names)) and not _depends_on_batch(model, rows, names):
+            return names
+        return [name for half in (names[::2], names[1::2]) for name in _keep_independent(model, rows, half)]
+    dependent = [name for name in names if _depends_on_batch(model, rows, [name])]
+    for name in dependent:
+        print(f'requests must bring a value for "{name}": with a null, answers depend on the other rows of a batch')
+    return [name for name in names if name not in dependent]
+
+
+def _depends_on_batch(model: ImportedModel, rows: pa.Table, names: list[str]) -> bool:
+    """A label hides a small change, so several rows with a gap are put between the column's extremes."""
+    gaps = _blank(rows.take(np.arange(0, len(rows), len(rows) // 8 + 1)), names)
+    if (alone := _try_rows(model, gaps)) is None and (alone := _try_rows(model, gaps := gaps[:1])) is None:
+        return _try_rows(model, pa.concat_tables([rows[:1], gaps])) is not None
+    for index in find_extreme_rows(rows, names[:1])[:2] or [0]:
+        own = _try_rows(model, other := rows.slice(index, 1))
+        together = _try_rows(model, pa.concat_tables([other, gaps, other]))
+        if own and together and not are_close(together, [*own, *alone, *own]):
+            return True
+    return False
+
+
+def _blank(rows: pa.Table, names: list[str]) -> pa.Table:
+    blanked = set(names)
+    columns = [pa.nulls(len(rows), field.type) if field.name in blanked else rows[field.name] for field in rows.schema]
+    return pa.Table.from_arrays(columns, schema=rows.schema)
+
+
+def _try_rows(model: ImportedModel, rows: pa.Table) -> list[Any] | None:
+    try:
+        return list_answers(model, rows)
+    except RowRefused:
+        return None
 
 
 def require_expected(model: ImportedModel, scores: Scores, expected: pa.ChunkedArray, tolerance: float) -> None:

@@ -6,7 +6,9 @@ import contextlib
 import io
 import os
 import pickle
+import re
 import sys
+import tarfile
 from pathlib import Path
 from types import ModuleType
 from typing import Any, TypedDict
@@ -14,6 +16,9 @@ from typing import Any, TypedDict
 from ...errors import InvalidParams, OperatorError
 from ..failures import with_user_errors
 from ..mlflow.uris import read_model_uri
+
+# The files of skops, XGBoost, LightGBM and ONNX begin like this, and no pickle does.
+_OTHER_FORMAT = re.compile(rb"PK\x03\x04|\s*\{|tree\r?\n|\x08")
 
 
 class Job(TypedDict):
@@ -56,9 +61,12 @@ def run_main(job: Job) -> None:
 
 
 def load_model(file: Path) -> Any:
-    """joblib also reads the files of pickle and cloudpickle."""
+    """joblib also reads the files of pickle and cloudpickle. Any other format is left to the importer, as a path."""
     import joblib
 
+    with file.open("rb") as opened:
+        if _OTHER_FORMAT.match(opened.read(64)) or tarfile.is_tarfile(file):
+            return file.absolute()
     try:
         return joblib.load(file)
     except MemoryError:
@@ -66,7 +74,7 @@ def load_model(file: Path) -> Any:
     except Exception as problem:
         raise InvalidParams(
             f"{file} cannot be loaded as a model ({type(problem).__name__}: {problem}); save it with pickle, joblib or "
-            "MLflow, or give the output the type Files"
+            "another format that `celeriac models register` takes, or give the output the type Files"
         ) from None
 
 
