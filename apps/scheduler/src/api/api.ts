@@ -210,6 +210,10 @@ class HandlerInput implements CheckedInput {
   get signal(): AbortSignal {
     return this.#exchange.signal
   }
+
+  get requestId(): string {
+    return this.#exchange.response.locals.requestId ?? ''
+  }
 }
 
 async function answer(match: RouteMatch, exchange: Exchange): Promise<RouteAnswer> {

@@ -50,6 +50,8 @@ export interface RouteInput<P, Q, B> {
   readonly caller: Caller | null
   /** The sender's end of the connection. */
   readonly address: string
+  /** The `x-request-id` of the answer. */
+  readonly requestId: string
 }
 
 /** Of a route that takes changes: what the audit log says when one was made. */
