@@ -18,7 +18,7 @@ import { irisTrainingView } from './iris-training-view.ts'
 import { irisModel, startIrisTraining } from './iris-training.ts'
 import { defineRoute, type Route, type RouteAnswer } from '../http/route.ts'
 import { requireRunId } from '../runs/operator-task.ts'
-import { predictHeaders, timeoutQuery, timeoutSOf, type PredictDeps } from '../predict/requests.ts'
+import { predictHeaders, inferQuery, timeoutSOf, type PredictDeps } from '../predict/requests.ts'
 import type { IrisTable } from './iris-table.ts'
 
 export interface IrisModelDeps extends SubmissionDeps, PredictDeps {
@@ -87,7 +87,7 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
     ownership: 'unowned',
     audit: 'no_change',
     predictionTokens: () => irisModel,
-    query: timeoutQuery,
+    query: inferQuery,
     body: questionBody(irisPredictBodySchema, maxJsonBytes),
     answers: {
       200: { description: 'The cluster', schema: irisPredictionSchema },
@@ -109,10 +109,13 @@ export const irisModelRoutes: readonly Route<IrisModelDeps>[] = [
       predictions.refuse(irisModel, timeoutSOf(headers, timeout) * 1_000),
     errorForm: articlesForm,
     examples: { IrisPrediction: { predicted_cluster: 1 } },
-    async handle({ query: { timeout }, body, headers, signal }, deps) {
+    async handle({ query: { timeout, strict }, body, headers, signal, requestId }, deps) {
       const startedAt = deps.clock.now()
       const deadlineAt = startedAt + timeoutSOf(headers, timeout) * 1_000
-      const answer = await ask({ name: irisModel, rows: [body], columns: null, deadlineAt, signal }, deps)
+      const answer = await ask(
+        { name: irisModel, rows: [body], columns: null, deadlineAt, signal, strict, requestId },
+        deps,
+      )
       const cluster = answer?.predictions[0]?.['cluster']
       return {
         ...answerOf(

@@ -86,13 +86,16 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
       },
       InvocationAnswer: { predictions: ['malignant'] },
     },
-    handle({ query: { model: name, version, alias, timeout }, body, headers, request }, deps) {
+    handle(
+      { query: { model: name, version, alias, timeout, strict }, body, headers, request, requestId },
+      deps,
+    ) {
       const address = name === undefined ? deps.invocationsModel : modelAddress(name, version, alias)
       if (address === null)
         throw invalidInput('the request does not specify a model', [
           fieldProblem('query.model', 'expected a model name, because CELERIAC_INVOCATIONS_MODEL is not set'),
         ])
-      return invoke(address, { body, headers, request, timeoutS: timeout }, deps)
+      return invoke(address, { body, headers, request, requestId, strict, timeoutS: timeout }, deps)
     },
   }),
   defineRoute('POST /api/v1/models/{name}/invocations', {
@@ -105,8 +108,15 @@ export const mlflowRoutes: readonly Route<MlflowDeps>[] = [
     params: modelParams,
     query: predictQuerySchema,
     ...refusalsByModel,
-    handle({ params: { name }, query: { version, alias, timeout }, body, headers, request }, deps) {
-      return invoke(modelAddress(name, version, alias), { body, headers, request, timeoutS: timeout }, deps)
+    handle(
+      { params: { name }, query: { version, alias, timeout, strict }, body, headers, request, requestId },
+      deps,
+    ) {
+      return invoke(
+        modelAddress(name, version, alias),
+        { body, headers, request, requestId, strict, timeoutS: timeout },
+        deps,
+      )
     },
   }),
   ...(['/ping', '/health'] as const).map((path) =>
@@ -131,26 +141,33 @@ interface InvocationCall {
   readonly body: Invocation | LargeBody<Invocation>
   readonly headers: IncomingHttpHeaders
   readonly request: IncomingMessage
+  readonly requestId: string
+  readonly strict: boolean | undefined
   readonly timeoutS?: number | undefined
 }
 
 async function invoke(
   address: ModelAddress,
-  { body, headers, request, timeoutS }: InvocationCall,
+  { body, headers, request, requestId, strict, timeoutS }: InvocationCall,
   deps: MlflowDeps,
 ): Promise<RouteAnswer> {
   const startedAt = deps.clock.now()
   const stickyKey = stickyKeyOf(headers)
   const deadlineAt = startedAt + timeoutSOf(headers, timeoutS) * 1_000
   const service = deps.predictions
-  const readSmall = async (small: Invocation): Promise<AskedRows> =>
-    'csv' in small
-      ? { head: {}, asked: csvRows(small.csv, (await service.describe(address)).signature) }
-      : { head: { params: small.json.params }, asked: invocationRows(small.json) }
+  const readSmall = async (small: Invocation): Promise<AskedRows> => {
+    if ('csv' in small)
+      return { head: {}, asked: csvRows(small.csv, (await service.describe(address)).signature) }
+    const { params, instances, inputs } = small.json
+    const wanted = (instances ?? inputs) && (await service.describe(address)).signature.inputs
+    return { head: { params }, asked: invocationRows(small.json, wanted) }
+  }
   const place = { address, deadlineAt }
   const { head, asked } = await openBody(body, readSmall, place, service)
   const answer = await service.predict({
     deadlineAt,
+    requestId,
+    strict,
     signal: gone(request),
     ...address,
     ...asked,

@@ -1,7 +1,12 @@
-import { defaultPredictTimeoutS, predictTimeoutSchema, textSchema } from '@celeriac/contracts'
+import {
+  defaultPredictTimeoutS,
+  predictQuerySchema,
+  predictTimeoutSchema,
+  textSchema,
+} from '@celeriac/contracts'
 import type { AppError, Clock } from '@celeriac/core'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
-import type { PredictAnswer, PredictService } from '@celeriac/serving'
+import { encodeWarnings, type PredictAnswer, type PredictService } from '@celeriac/serving'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { z } from 'zod'
 import type { HeaderSpec, GivenUrl } from '../http/route.ts'
@@ -31,13 +36,7 @@ export const refusalsByModel = {
 }
 
 /** The query of routes that take nothing else: what they do not know means nothing. */
-export const timeoutQuery = z.object({
-  timeout: predictTimeoutSchema
-    .optional()
-    .describe(
-      'Timeout in seconds, after which the response is 504. If several are given, the shortest applies.',
-    ),
-})
+export const inferQuery = z.object(predictQuerySchema.shape).pick({ timeout: true, strict: true })
 
 /**
  * Seconds that a caller waits: the shortest of the header `X-Request-Timeout` and whatever else says so; the default when
@@ -96,12 +95,13 @@ class SocketSignal {
 
 /** Headers of an answer, the same in every protocol. `totalMs` is the time since the request arrived. */
 export const predictHeaders = (
-  { model, route, timing }: Pick<PredictAnswer, 'model' | 'route' | 'timing'>,
+  { model, route, timing, warnings }: Omit<PredictAnswer, 'predictions'>,
   totalMs: number,
 ): Readonly<Record<string, string>> => ({
   'x-model-version': String(model.version),
   'x-route': route,
   'server-timing': `queue;dur=${ms(timing.queueMs)}, compute;dur=${ms(timing.computeMs)}, total;dur=${ms(totalMs)}`,
+  ...(warnings && { 'x-prediction-warnings': encodeWarnings(warnings) }),
 })
 
 /** The body of an answer; one of many rows is written in pieces. */

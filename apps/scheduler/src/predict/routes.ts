@@ -32,6 +32,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
       'Without a version or an alias the model’s route decides: its champion (else its newest version), or the canary',
       'for its share of the requests. The response says which one it was, also in the headers `x-model-version` and',
       '`x-route`; `Server-Timing` holds the milliseconds spent waiting (`queue`), scoring (`compute`) and in all (`total`).',
+      'The header `x-prediction-warnings` repeats the codes and inputs of `warnings`.',
     ].join('\n'),
     access: 'viewer',
     ownership: 'unowned',
@@ -59,7 +60,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
         predictions: [{ predict_result: 'malignant', predict_probability: 0.996_351 }],
       },
     },
-    async handle({ params: { name }, query, body, headers, request }, deps) {
+    async handle({ params: { name }, query, body, headers, request, requestId }, deps) {
       // The deadline counts from the request's arrival: finding the model is part of the caller's wait.
       const startedAt = deps.clock.now()
       const stickyKey = stickyKeyOf(headers)
@@ -81,6 +82,8 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
         explain,
         signal: gone(request),
         stickyKey,
+        strict: query.strict,
+        requestId,
         ...address,
         ...asked,
       })
@@ -92,6 +95,7 @@ export const predictRoutes: readonly Route<PredictDeps>[] = [
           model: { name: model.name, version: model.version, alias: leadingAlias(model.aliases) },
           route,
           predictions: answer.predictions,
+          ...(answer.warnings && { warnings: answer.warnings }),
         }),
       }
     },

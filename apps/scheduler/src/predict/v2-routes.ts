@@ -6,14 +6,15 @@ import {
   v2ReadySchema,
   v2ServerSchema,
 } from '@celeriac/contracts'
-import type { Store } from '@celeriac/core'
+import { isAppError, type Store } from '@celeriac/core'
+import { within } from '@celeriac/runtime'
 import { infer, inferBody, v2ModelView, type ModelHealth } from '@celeriac/serving'
 import { scoringErrors } from './error-forms.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 import { addressOf, v2Route, withAndWithoutVersion } from './v2-paths.ts'
 import {
   predictHeaderSpec,
-  timeoutQuery,
+  inferQuery,
   timeoutSOf,
   gone,
   answerBody,
@@ -37,6 +38,7 @@ const modelErrors = [
 const extensions = ['binary_tensor_data', 'model_repository', 'parameters', 'statistics']
 /** Most versions that the metadata of a model lists: the newest. */
 const mostVersions = 200
+const listingMs = 1_000
 
 export interface InferenceDeps extends PredictDeps {
   readonly store: Store
@@ -115,7 +117,14 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       },
       async handle({ params: place }, deps) {
         const { model, signature } = await deps.predictions.describe(addressOf(place))
-        const { items } = await deps.store.listModelVersions({ name: model.name, limit: mostVersions })
+        // Clients ask for this before they predict, so it must work while the database is unreachable.
+        const listing = deps.store
+          .listModelVersions({ name: model.name, limit: mostVersions })
+          .catch((error: unknown) => {
+            if (isAppError(error) && error.code === 'STORE_UNAVAILABLE') return undefined
+            throw error
+          })
+        const items = (await within(listingMs, listing, deps.clock))?.items ?? [model]
         const versions = items.filter(({ archivedAt }) => archivedAt === null).map(({ version }) => version)
         return {
           status: 200,
@@ -153,7 +162,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       operationId: `v2Infer${suffix}`,
       summary: 'Scores rows that are sent as tensors, synchronously.',
       description: [
-        'One tensor `[n, f]` in the order of the model’s inputs, or one `[n]` or `[n, 1]` per input. Tensors may be sent and',
+        'One tensor `[n, f]` in the order of the model’s inputs, or one `[n]` or `[n, 1]` per input (`[n, k]` for lists). Tensors may be sent and',
         'requested in binary (`Inference-Header-Content-Length`, `binary_data_size`, `binary_data_output`), and the body may be',
         'compressed with gzip or deflate.',
       ].join('\n'),
@@ -162,7 +171,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
       audit: 'no_change',
       predictionTokens: modelInPath,
       params,
-      query: timeoutQuery,
+      query: inferQuery,
       headers: predictHeaderSpec,
       body: inferBody,
       answers: {
@@ -194,7 +203,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
           outputs: [{ name: 'predict_result', datatype: 'BYTES', shape: [2], data: ['malignant', 'benign'] }],
         },
       },
-      async handle({ params: place, query: { timeout }, body, headers, request }, deps) {
+      async handle({ params: place, query: { timeout, strict }, body, headers, request, requestId }, deps) {
         // The deadline counts from the request's arrival, as in every protocol.
         const startedAt = deps.clock.now()
         const stickyKey = stickyKeyOf(headers)
@@ -202,6 +211,8 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
           startedAt + timeoutSOf(headers, timeout, bodyS) * 1_000
         const circumstances = {
           deadlineFor,
+          strict,
+          requestId,
           signal: gone(request),
           ...(stickyKey === undefined ? {} : { stickyKey }),
         }

@@ -17,6 +17,7 @@ export function oneModelGateway(
       computeMs: 0,
       messageRows: rows.length,
     }),
+  others: Partial<PredictGatewayDeps> = {},
 ): PredictGateway {
   const primary = aModelVersion({ deployment: { signature: JSON.parse(JSON.stringify(signature)) } })
   const route: ModelRoute = { name: 'model', revision: 1, primary, canary: null, shadow: null }
@@ -32,5 +33,6 @@ export function oneModelGateway(
     metrics: createGatewayMetrics(createMetrics({ processMetrics: false })),
     clock: systemClock,
     random: () => 0.5,
+    ...others,
   })
 }

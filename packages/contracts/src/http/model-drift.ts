@@ -21,6 +21,16 @@ const inputDriftSchema = z.object({
     .describe(
       'Rows with a category that the training data lacks. Null if the input has no complete list of categories.',
     ),
+  categories: z
+    .array(z.union([z.string(), z.number(), z.boolean()]))
+    .optional()
+    .describe('That list, with the frequent categories first.'),
+  free_text: z
+    .boolean()
+    .optional()
+    .describe(
+      'True if the values rarely repeat. Most changes then go unseen, so the verdict is never `stable`.',
+    ),
 })
 
 export const modelDriftSchema = named(
@@ -42,7 +52,7 @@ export const modelDriftSchema = named(
       .string()
       .nullable()
       .describe(
-        'The prediction field that is monitored: `predict_probability`, `predict_result`, `cluster`.',
+        'The prediction field that is monitored: `predict_probability`, `predict_result`, `cluster`. `predict_label` stands for the share of each label in `predict_result`.',
       ),
     scores: z.number().int().describe('Number of predictions in the window, one per row.'),
     least_scores: z.number().int().describe('Minimum number of scores for a PSI: 50 per bin.'),
@@ -53,6 +63,11 @@ export const modelDriftSchema = named(
         z.object({
           from: z.number().describe('Inclusive. The first bin also contains all lower values.'),
           to: z.number().describe('Exclusive. The last bin also contains all higher values.'),
+          label: z
+            .string()
+            .nullable()
+            .optional()
+            .describe('The predicted label, if the model has no scores. Null stands for all other labels.'),
           expected: shareOfScores.describe('Share of the reference rows.'),
           served: shareOfScores.nullable().describe('Share of the scores; null while there are none.'),
           count: z.number().int().describe('Number of scores in the window.'),

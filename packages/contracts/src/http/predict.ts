@@ -3,7 +3,8 @@ import { z } from 'zod'
 import { countSchema, flagSchema, jsonObjectSchema, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
-const cell = z.union([z.string(), z.number(), z.boolean(), z.null()])
+const scalar = z.union([z.string(), z.number(), z.boolean(), z.null()])
+const cell = z.union([...scalar.options, z.array(scalar)])
 
 export const maxPredictRows = 1_000
 
@@ -23,6 +24,7 @@ export const predictQuerySchema = z
       .describe(
         'Timeout in seconds, after which the response is 504. If several are given, the shortest applies.',
       ),
+    strict: flagSchema.optional().describe('True: answer 422 instead of a prediction with warnings.'),
   })
   .refine((query) => query.version === undefined || query.alias === undefined, {
     message: 'give a version or an alias, not both',
@@ -82,7 +84,9 @@ function hasPlainCells(row: Readonly<Record<string, unknown>>): boolean {
   return true
 }
 
-const isCell = (value: unknown): boolean =>
+const isCell = (value: unknown): boolean => isScalar(value) || (Array.isArray(value) && value.every(isScalar))
+
+const isScalar = (value: unknown): boolean =>
   typeof value === 'number'
     ? Number.isFinite(value)
     : typeof value === 'string' || typeof value === 'boolean' || value === null
@@ -98,6 +102,16 @@ export interface Explanation {
   readonly contributions: Readonly<Record<string, number>>
 }
 
+const warningSchema = z.object({
+  code: z.enum(['unknown_category', 'missing_input', 'time_zone', 'version_changed']),
+  input: z.string().nullable().describe('Null if the warning is about the version.'),
+  rows: z.array(z.number().int()).describe('The rows of the request that have such a value, counted from 0.'),
+  values: z.array(scalar).describe('Up to three of the values, cut to 100 characters.'),
+  message: z.string(),
+})
+/** A reason to doubt an answer. */
+export type PredictionWarning = z.output<typeof warningSchema>
+
 export const predictionSchema = named(
   'Predictions',
   z.object({
@@ -111,6 +125,12 @@ export const predictionSchema = named(
       .array(jsonObjectSchema)
       .describe(
         'One per row, same order: `predict_result`, and for classifiers `predict_probability` and `probabilities`. With `explain`, also `explanation`: `{scale, class, base, output, contributions}`, where `base` plus the contributions of the columns is `output`.',
+      ),
+    warnings: z
+      .array(warningSchema)
+      .optional()
+      .describe(
+        'Reasons to doubt the predictions, one per input and code, and at most 20 about inputs. Absent if there are none.',
       ),
   }),
 )

@@ -1,6 +1,7 @@
 import { show } from '@celeriac/dag'
 import { nearestName } from '@celeriac/dag/names'
 import type { Cell, ModelSignature, SignatureColumn } from './model-signature.ts'
+import { applyZone, isMoment } from './moments.ts'
 
 /** A value that does not fit, in the words of every protocol: where, what is wanted, what came. */
 export interface RowProblem {
@@ -16,7 +17,7 @@ export interface RowProblem {
 export type GivenRow = Readonly<Record<string, unknown>> | readonly unknown[]
 
 /** Rows in the order of the signature's inputs, every cell of the type that is wanted, or null where that is allowed. */
-export type CheckedRow = readonly Cell[]
+export type CheckedRow = readonly (Cell | readonly Cell[])[]
 
 /** More are not told: whoever sends thousands of wrong rows has one fault, not thousands. */
 const mostProblems = 20
@@ -26,28 +27,29 @@ const mostCompared = 200
 
 /**
  * Rows against a model's signature; the same rules as `Deployment._to_table` in Python. Values that no input names are
- * left out. An absent nullable input counts as null, unless the row has an unknown key, which may be its misspelt name.
- * Each absent column is reported once. Pure; costs about one
+ * left out. An absent nullable input counts as null, unless it is required or the row has an unknown key, which may be
+ * its misspelt name. `keyColumn` is never unknown. Each absent column is reported once. Pure; costs about one
  * property access per cell, since it stands in front of every prediction.
  */
 export function checkRows(
   { inputs }: Pick<ModelSignature, 'inputs'>,
   rows: readonly GivenRow[],
   columns: readonly string[] | null,
+  keyColumn: string | null = null,
 ): { readonly rows: readonly CheckedRow[]; readonly problems: readonly RowProblem[] } {
   const width = (columns ?? inputs).length
   const places = columns === null ? null : placesOf(inputs, columns)
   const namesIn = (row: GivenRow): readonly string[] =>
     Array.isArray(row) ? (columns ?? inputs.map(({ name }) => name)) : Object.keys(row)
   const problems: RowProblem[] = []
-  const report = (path: string, expected: string, got: string): void => {
+  const report: Report = (path, expected, got) => {
     if (problems.length < mostProblems) problems.push({ path, expected, got })
   }
   let absent: Set<string> | undefined
   let known: ReadonlySet<string> | undefined
   const hasUnknownKey = (keys: readonly string[]): boolean => {
     const inputNames = (known ??= new Set(inputs.map(({ name }) => name)))
-    return keys.some((key) => !inputNames.has(key))
+    return keys.some((key) => !inputNames.has(key) && key !== keyColumn)
   }
   const reportAbsent = (index: number, { name, type }: SignatureColumn, row: GivenRow): void => {
     absent ??= new Set()
@@ -69,12 +71,16 @@ export function checkRows(
         ? (row as readonly unknown[])[places?.[at] ?? at]
         : (row as Readonly<Record<string, unknown>>)[column.name]
       const value = column.long === true || typeof given === 'bigint' ? spellLong(given, column) : given
-      if (isFitting(value, column)) return value
+      if (isFitting(value, column) && (!column.list || value === null))
+        return column.categories === undefined && column.zone === undefined
+          ? value
+          : applyRules(value, column, `rows[${index}].${column.name}`, report)
       // Names that every object has are not in the row.
       if (value === undefined || (!isList && !Object.hasOwn(row, column.name))) {
         mayBeMisspelt ??= hasUnknownKey(namesIn(row))
-        if (mayBeMisspelt || !column.nullable) reportAbsent(index, column, row)
-      } else if (column.long === true && Number.isInteger(value))
+        if (mayBeMisspelt || !column.nullable || column.required === true) reportAbsent(index, column, row)
+      } else if (column.list) return checkList(value, column, `rows[${index}].${column.name}`, report)
+      else if (column.long === true && Number.isInteger(value))
         report(`rows[${index}].${column.name}`, 'the digits as text', 'a number beyond 2^53')
       else report(`rows[${index}].${column.name}`, column.integer ? 'integer' : column.type, showCell(value))
       return null
@@ -137,23 +143,53 @@ function isFitting(value: unknown, column: SignatureColumn): value is Cell {
   }
 }
 
-const moment =
-  /^(\d{4})-(\d{2})-(\d{2})(?:[T ](\d{2}):(\d{2})(?::(\d{2})(?:\.\d{1,9})?)?(?:Z|[+-](\d{2}):(\d{2}))?)?$/
+type Report = (path: string, expected: string, got: string) => void
 
-/** A date, or a date and a time, in the part of ISO 8601 that Python's `fromisoformat` reads as well. */
-function isMoment(text: string): boolean {
-  const parts = moment.exec(text)
-  if (parts === null) return false
-  const [, year = 0, month = 0, day = 0, hour = 0, minute = 0, second = 0, zoneHour = 0, zoneMinute = 0] =
-    parts.map(Number)
-  // Python's years begin with 1. What was left out is NaN, and not too large.
-  const isDay = year >= 1 && month >= 1 && month <= 12 && day >= 1 && day <= daysOf(year, month)
-  const isTime = !(hour > 23 || minute > 59 || second > 59)
-  return isDay && isTime && !(zoneHour > 23 || zoneMinute > 59)
+const categorySets = new WeakMap<object, ReadonlySet<string>>()
+const shownCategories = 10
+
+/** Checks a fitting value against the declared categories, and applies the declared zone. */
+function applyRules(
+  value: Cell,
+  { type, categories, zone, observed }: SignatureColumn,
+  path: string,
+  report: Report,
+): Cell {
+  if (value === null) return null
+  if (categories !== undefined) {
+    // They compare as text, because a long integer may come as either.
+    if (!categorySets.has(categories)) categorySets.set(categories, new Set(categories.map(String)))
+    if (!categorySets.get(categories)?.has(String(value))) {
+      const more =
+        categories.length > shownCategories ? ` and ${categories.length - shownCategories} more` : ''
+      report(path, `one of ${categories.slice(0, shownCategories).map(show).join(', ')}${more}`, show(value))
+    }
+  }
+  return zone !== undefined && type === 'datetime' ? applyZone(String(value), zone, observed) : value
 }
 
-function daysOf(year: number, month: number): number {
-  if (month !== 2) return [4, 6, 9, 11].includes(month) ? 30 : 31
-  const isLeap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)
-  return isLeap ? 29 : 28
+function checkList(given: unknown, column: SignatureColumn, path: string, report: Report): Cell[] | null {
+  const { list, type, integer } = column
+  const items = typeof given === 'string' ? parseList(given, type) : given
+  const kind = integer ? 'integer' : type
+  if (!Array.isArray(items) || (list !== true && items.length !== list)) {
+    const got = Array.isArray(items) ? `a list of ${items.length}` : showCell(given)
+    report(path, `a list of ${list === true ? '' : `${list} `}${kind}s`, got)
+    return null
+  }
+  return items.map((each: unknown, at) => {
+    const item = typeof each === 'bigint' ? spellLong(each, column) : each
+    if (isFitting(item, column)) return applyRules(item, column, path, report)
+    report(path, `${kind} at index ${at}`, typeof item === 'object' && item ? 'a nested value' : show(item))
+    return null
+  })
+}
+
+/** CSV, BYTES tensors and forms carry a list as JSON text. Python writes a missing number as NaN. */
+function parseList(text: string, type: SignatureColumn['type']): unknown {
+  try {
+    return JSON.parse(type === 'number' ? text.replaceAll('NaN', 'null') : text)
+  } catch {
+    return text
+  }
 }

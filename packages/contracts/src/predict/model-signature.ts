@@ -1,6 +1,7 @@
 import type { JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
+const categoriesSchema = z.array(z.union([z.string(), z.number(), z.boolean()])).optional()
 /** Each value is a list of the column's type. A number gives the length of every list. */
 const listSchema = z.union([z.boolean(), z.number().int().positive()]).optional()
 
@@ -17,7 +18,7 @@ export const signatureColumnSchema = z.looseObject({
   /** A row must name the input. `nullable` says whether its value may be null. */
   required: z.boolean().optional(),
   /** Other values are refused. */
-  categories: z.array(z.union([z.string(), z.number(), z.boolean()])).optional(),
+  categories: categoriesSchema,
   /** An IANA name. Times with an offset are converted to this zone, and bare times are read in it. */
   zone: z.string().optional(),
   list: listSchema,
@@ -28,6 +29,9 @@ export const signatureColumnSchema = z.looseObject({
       missing: z.boolean().optional(),
       /** The zone of the times, or null if they had none. Dates leave it out. */
       zone: z.string().nullable().optional(),
+      /** The known categories of an input that has no drift histogram, and whether its text was trimmed. */
+      categories: categoriesSchema,
+      trim: z.boolean().optional(),
     })
     .optional(),
 })

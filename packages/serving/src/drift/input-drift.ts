@@ -1,10 +1,10 @@
-import { countersOf, type InputHistogram } from './input-histograms.ts'
-import { leastScoresPerBin, psi } from './psi.ts'
+import { countersOf, isFreeText, type InputHistogram } from './input-histograms.ts'
+import { leastScoresPerBin, psi, verdictOf } from './psi.ts'
 
 export interface InputDrift {
   readonly histogram: InputHistogram
   readonly rows: number
-  /** Null while there are too few rows. */
+  /** Null while there are too few rows, and for free text that shows no change. */
   readonly psi: number | null
   readonly nulls: number
   /** Null if the input has no complete list of categories. */
@@ -26,17 +26,19 @@ export function measureInputDrift(
     served[shares.length - 2] = (served.at(-2) ?? 0) + unknown
     const rows = served.reduce((sum, count) => sum + count, 0)
     const isEnough = rows >= leastScoresPerBin * Math.max(2, shares.filter((share) => share > 0).length)
+    const index = psi(
+      shares,
+      served.map((count) => count / rows),
+    )
+    const isText = isFreeText(histogram)
+    // Nearly all free text falls into one bin, so a low PSI proves nothing.
+    const isBlind = isText && verdictOf(index) === 'stable'
     return {
       histogram,
       rows,
-      psi: isEnough
-        ? psi(
-            shares,
-            served.map((count) => count / rows),
-          )
-        : null,
+      psi: isEnough && !isBlind ? index : null,
       nulls: served.at(-1) ?? 0,
-      unknown: rare === undefined ? null : unknown,
+      unknown: rare === undefined || isText ? null : unknown,
     }
   })
   return drifts.toSorted((one, other) => (other.psi ?? -1) - (one.psi ?? -1))

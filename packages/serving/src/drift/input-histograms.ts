@@ -17,11 +17,28 @@ const histogramSchema = z
     rare: categoriesSchema,
     null_tokens: z.array(z.string()).optional(),
     trim: z.boolean().optional(),
+    encoded: z.boolean().optional(),
   })
   .refine(
     ({ shares, cuts, categories = [] }) => shares.length === (cuts ? cuts.length + 1 : categories.length) + 2,
   )
 export type InputHistogram = z.output<typeof histogramSchema>
+
+/** Whether new values are normal, as for sentences and ids. `is_free_text` in Python has the same rule. */
+export function isFreeText({ categories, rare, encoded, shares, rows }: InputHistogram): boolean {
+  if (categories === undefined || encoded === true) return false
+  const half = (1 - (shares.at(-1) ?? 0)) / 2
+  if (rare === undefined) return (shares.at(-2) ?? 0) > half
+  const texts = [...categories, ...rare].filter((value) => typeof value === 'string')
+  const sentences = texts.filter((text) => text.split(' ', 4).length === 4)
+  return texts.length > 20 && (texts.length > half * rows || sentences.length > texts.length / 2)
+}
+
+/** Returns every category that training had, or undefined if there is no such list. */
+export const listCategories = (histogram: InputHistogram): InputHistogram['categories'] =>
+  histogram.rare === undefined || isFreeText(histogram)
+    ? undefined
+    : [...(histogram.categories ?? []), ...histogram.rare]
 
 /** The histograms are those of the first inputs, in the same order. */
 export interface WatchedSignature extends ModelSignature {
@@ -95,9 +112,11 @@ export class InputCounter {
         const place =
           cell === null
             ? nullPlace
-            : edges === null
-              ? (places.get(trim ? String(cell).trim() : cell) ?? places.get(Number(cell)) ?? restPlace)
-              : binOf(edges, Number(cell))
+            : typeof cell === 'object'
+              ? restPlace
+              : edges === null
+                ? (places.get(trim ? String(cell).trim() : cell) ?? places.get(Number(cell)) ?? restPlace)
+                : binOf(edges, Number(cell))
         const at = offset + start + place
         counts[at] = (counts[at] ?? 0) + 1
       }

@@ -1,4 +1,4 @@
-import { driftReferences } from '@celeriac/contracts'
+import { driftReferences, type Prediction } from '@celeriac/contracts'
 import type { JsonObject } from '@celeriac/core'
 import { z } from 'zod'
 
@@ -6,6 +6,8 @@ import { z } from 'zod'
 export interface ScoreReference {
   /** Key of the answer that is counted: `predict_probability`, `predict_result`, `cluster`. */
   readonly score: string
+  /** If present, each of these labels has a bin, and all others share the last. */
+  readonly labels?: readonly string[] | undefined
   /** Ascending, one more than there are bins. */
   readonly edges: readonly number[]
   /** Of each bin, 0 … 1. */
@@ -21,6 +23,10 @@ const mostBins = 20
 const histogramSchema = z
   .object({
     score: z.string(),
+    labels: z
+      .array(z.string())
+      .max(mostBins - 1)
+      .optional(),
     edges: z.array(z.number()).min(3),
     shares: z.array(z.number().min(0).max(1)),
     rows: z.number().int().positive(),
@@ -49,6 +55,20 @@ export function scoreReferenceOf({ score_histogram: given, imported }: JsonObjec
     edges: [...edges.filter((_, at) => at % step === 0 && at < shares.length), ...edges.slice(-1)],
     shares: starts.map((from) => shares.slice(from, from + step).reduce((sum, share) => sum + share, 0)),
   }
+}
+
+/** Returns null if the prediction has no score. */
+export function findScoreBin(
+  { score, edges, labels }: ScoreReference,
+  prediction: Prediction,
+): number | null {
+  if (labels !== undefined) {
+    const label = prediction['predict_result']
+    const bin = typeof label === 'object' ? -1 : labels.indexOf(String(label))
+    return bin === -1 ? labels.length : bin
+  }
+  const value = prediction[score]
+  return typeof value === 'number' ? binOf(edges, value) : null
 }
 
 /** Bin i holds edges[i] ≤ score < edges[i + 1]; the first also what is below, the last what is from its edge on. */

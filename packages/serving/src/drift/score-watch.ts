@@ -11,7 +11,7 @@ import { rememberKeys } from '../version-keys.ts'
 import { measureInputDrift, type InputDrift } from './input-drift.ts'
 import { InputCounter, type InputHistogram } from './input-histograms.ts'
 import { leastScoresPerBin, psi, verdictOf, type DriftVerdict } from './psi.ts'
-import { binOf, scoreReferenceOf, type ScoreReference } from './score-reference.ts'
+import { findScoreBin, scoreReferenceOf, type ScoreReference } from './score-reference.ts'
 import { ScoreWindow, sumCounts, windowMs } from './score-window.ts'
 
 export interface Drift {
@@ -88,9 +88,8 @@ export class ScoreWatch {
     const counts = watched.window.countersAt(now)
     if (reference !== null)
       for (const prediction of predictions) {
-        const score = prediction[reference.score]
-        if (typeof score !== 'number') continue
-        const bin = binOf(reference.edges, score)
+        const bin = findScoreBin(reference, prediction)
+        if (bin === null) continue
         totals[bin] = (totals[bin] ?? 0) + 1
         counts[bin] = (counts[bin] ?? 0) + 1
       }

@@ -1,6 +1,7 @@
 import type { ModelDriftView } from '@celeriac/contracts'
 import type { Instant, ModelVersionRecord } from '@celeriac/core'
 import { isoOf } from '@celeriac/runtime'
+import { isFreeText, listCategories } from './input-histograms.ts'
 import { verdictOf } from './psi.ts'
 import type { Drift } from './score-watch.ts'
 import { windowMs } from './score-window.ts'
@@ -28,6 +29,7 @@ export function modelDriftView(
     bins: counts.map((count, bin) => ({
       from: edges[bin] ?? 0,
       to: edges[bin + 1] ?? 0,
+      ...(reference?.labels && { label: reference.labels[bin] ?? null }),
       // Sums of rounded shares may exceed 1 by a hair.
       expected: Math.min(1, reference?.shares[bin] ?? 0),
       served: scores === 0 ? null : count / scores,
@@ -40,6 +42,8 @@ export function modelDriftView(
       verdict: judge(input.psi),
       ...input,
       expected_null_share: histogram.shares.at(-1) ?? 0,
+      categories: listCategories(histogram),
+      ...(isFreeText(histogram) && { free_text: true }),
     })),
     at: isoOf(now),
   }

@@ -8,6 +8,12 @@ export const gatewayMetricTable = {
     help: 'Prediction requests, by model, version and outcome: `ok`, or the code of the error. Beyond 200 models and versions: `other`.',
     labels: { model: 'open', version: 'open', code: 'open' },
   },
+  warnings: {
+    type: 'counter',
+    name: 'gateway_prediction_warnings_total',
+    help: 'Prediction requests with a warning, by model, version and code. Strict requests that it refused count too.',
+    labels: { model: 'open', version: 'open', code: 'open' },
+  },
   duration: {
     type: 'histogram',
     name: 'gateway_prediction_duration_seconds',
@@ -51,19 +57,37 @@ const mostSeries = 200
 
 export interface GatewayMetrics extends Omit<
   MetricsOf<typeof gatewayMetricTable>,
-  'requests' | 'duration' | 'underWay'
+  'requests' | 'warnings' | 'duration' | 'underWay'
 > {
   readonly underWay: { inc(): void; dec(): void }
   /** By the side that answered. */
   readonly durations: Readonly<Record<'primary' | 'canary' | 'pinned', { observe(seconds: number): void }>>
   /** Counts a request; `version` 0 where none was found. */
   count(model: string, version: number, code: string): void
+  countWarning(model: string, version: number, code: string): void
 }
 
 export function createGatewayMetrics(registry: MetricsRegistry): GatewayMetrics {
-  const { requests, duration, underWay, ...metrics } = registry.register(gatewayMetricTable)
-  const children = new Map<string, ReturnType<typeof requests.labels>>()
+  const { requests, warnings, duration, underWay, ...metrics } = registry.register(gatewayMetricTable)
   const told = new Set<string>()
+  const countByVersion = (counter: typeof requests): GatewayMetrics['count'] => {
+    const children = new Map<string, ReturnType<typeof counter.labels>>()
+    return (model, version, code) => {
+      const key = `${model}\n${version}\n${code}`
+      let child = children.get(key)
+      if (child === undefined) {
+        // A name that does not exist is whatever a client made up.
+        const series = `${model}\n${version}`
+        const isTold = version > 0 && (told.has(series) || told.size < mostSeries)
+        if (isTold) told.add(series)
+        child = isTold
+          ? counter.labels({ model, version: String(version), code })
+          : counter.labels({ model: 'other', version: 'other', code })
+        if (isTold) children.set(key, child)
+      }
+      child.inc()
+    }
+  }
   // A gauge hashes its labels on every change, so it is set only for a scrape.
   let inFlight = 0
   registry.onExpose(() => underWay.set(inFlight))
@@ -75,20 +99,7 @@ export function createGatewayMetrics(registry: MetricsRegistry): GatewayMetrics 
       canary: duration.labels({ route: 'canary' }),
       pinned: duration.labels({ route: 'pinned' }),
     },
-    count(model, version, code) {
-      const key = `${model}\n${version}\n${code}`
-      let child = children.get(key)
-      if (child === undefined) {
-        // A name that does not exist is whatever a client made up.
-        const series = `${model}\n${version}`
-        const isTold = version > 0 && (told.has(series) || told.size < mostSeries)
-        if (isTold) told.add(series)
-        child = isTold
-          ? requests.labels({ model, version: String(version), code })
-          : requests.labels({ model: 'other', version: 'other', code })
-        if (isTold) children.set(key, child)
-      }
-      child.inc()
-    },
+    count: countByVersion(requests),
+    countWarning: countByVersion(warnings),
   }
 }

@@ -69,6 +69,7 @@ export interface CallAnswer {
   readonly computeMs: number
   /** Rows of that message, those of other callers too. */
   readonly messageRows: number
+  readonly changed?: readonly string[] | undefined
 }
 
 /** More rows of one message would hold up the worker's other callers; large requests are split, and shared out. */

@@ -5,18 +5,20 @@
  *
  * What will not be answered is refused where the least was spent on it; nothing of a refused query is kept.
  */
-import type { CheckedRow, ModelSignature } from '@celeriac/contracts'
+import type { PredictionWarning } from '@celeriac/contracts'
 import { AppError, isAppError, type Clock, type ModelRoute, type ModelVersionRecord } from '@celeriac/core'
 import { AdaptiveLimit, type Refusal, type Scored } from './adaptive-limit.ts'
-import { checkedRows, type RowTexts } from '../rows/checked-rows.ts'
+import { hasInputHistograms, type WatchedSignature } from '../drift/input-histograms.ts'
+import { inspectRows, type RowTexts } from '../rows/checked-rows.ts'
 import { chooseSide } from './choose-side.ts'
 import type { GatewayMetrics } from './metrics.ts'
 import type { ModelRoutes } from './model-routes.ts'
 import type { CallRequest, PredictClient } from './predict-client.ts'
-import type { PredictAnswer, PredictQuery, PredictService } from './predict-service.ts'
+import type { PredictAnswer, PredictionLogPort, PredictQuery, PredictService } from './predict-service.ts'
 import type { ScoreWatch } from '../drift/score-watch.ts'
 import type { Shadow } from './shadow.ts'
 import type { Signatures } from './signatures.ts'
+import { buildStrictError, describeChanges } from './warnings.ts'
 
 export interface PredictGatewayDeps {
   readonly routes: Pick<ModelRoutes, 'known' | 'routeOf' | 'versionOf'>
@@ -27,6 +29,7 @@ export interface PredictGatewayDeps {
   readonly rowReader?: PredictService['rowReader']
   /** Is told what callers got. */
   readonly scores?: Pick<ScoreWatch, 'observe'>
+  readonly log?: PredictionLogPort | undefined
   readonly clock: Clock
   /** From 0 to below 1. */
   readonly random: () => number
@@ -86,16 +89,16 @@ export class PredictGateway implements PredictService {
 
   async describe(
     query: Pick<PredictQuery, 'name' | 'version' | 'alias'>,
-  ): Promise<{ readonly model: ModelVersionRecord; readonly signature: ModelSignature }> {
-    const { routes, signatures } = this.#deps
+  ): ReturnType<PredictService['describe']> {
+    const { routes, signatures, log } = this.#deps
     const model = isPinned(query)
       ? await routes.versionOf(query.name, versionNameOf(query))
       : (await routes.routeOf(query.name)).primary
-    return { model, signature: await signatures.of(model) }
+    return { model, signature: await signatures.of(model), key: log?.keyOf(query.name) ?? null }
   }
 
   async predict(query: PredictQuery): Promise<PredictAnswer> {
-    const { metrics, clock } = this.#deps
+    const { metrics, clock, log } = this.#deps
     const startedAt = clock.now()
     let version = 0
     try {
@@ -104,14 +107,23 @@ export class PredictGateway implements PredictService {
       version = chosen.model.version
       const found = this.#deps.signatures.of(chosen.model)
       const signature = found instanceof Promise ? await found : found
-      const rows = checkedRows(signature, query.rows, query.columns)
+      const key = log?.keyOf(query.name) ?? null
       const given: GivenRows =
         query.rowsFor === undefined
-          ? { rows, cells: cellsOf(rows) }
-          : { rows, ...(await query.rowsFor(signature)) }
+          ? inspectRows(signature, query.rows, query.columns, key)
+          : { rows: [], ...(await query.rowsFor(signature)) }
+      const isStrict = query.strict === true || signature.strict === true
+      if (isStrict) {
+        requireHistograms(chosen.model, signature)
+        this.#warn(chosen.model, given.warnings, isStrict)
+      }
       const answer = await this.#ask(query, chosen, given, startedAt)
+      const { model, predictions } = answer
+      this.#warn(model, answer.warnings, isStrict)
       metrics.count(query.name, version, 'ok')
-      this.#deps.scores?.observe(answer.model, answer.predictions, signature.histograms, given)
+      this.#deps.scores?.observe(model, predictions, signature.histograms, given)
+      const { rows, texts, keys = null } = given
+      log?.append({ model, signature, predictions, rows, texts, keys, requestId: query.requestId ?? '' })
       return answer
     } catch (error) {
       const code = isAppError(error) ? error.code : 'INTERNAL_ERROR'
@@ -119,6 +131,17 @@ export class PredictGateway implements PredictService {
       if (isAppError(error) && code === 'PREDICT_SHED') this.#countShed(error)
       throw error
     }
+  }
+
+  #warn(
+    { name, version }: ModelVersionRecord,
+    warnings: readonly PredictionWarning[] | undefined,
+    isStrict: boolean,
+  ): void {
+    if (warnings === undefined) return
+    for (const code of new Set(warnings.map((each) => each.code)))
+      this.#deps.metrics.countWarning(name, version, code)
+    if (isStrict) throw buildStrictError(warnings)
   }
 
   async #choose(query: PredictQuery): Promise<Chosen> {
@@ -139,7 +162,7 @@ export class PredictGateway implements PredictService {
   async #ask(
     query: PredictQuery,
     { model, route, shadow }: Chosen,
-    { rows, texts, cells }: GivenRows,
+    { rows, texts, cells, warnings }: GivenRows,
     startedAt: number,
   ): Promise<PredictAnswer> {
     const { client, clock, metrics } = this.#deps
@@ -155,7 +178,7 @@ export class PredictGateway implements PredictService {
     let scored: Scored | null = null
     try {
       const { uri } = model
-      const { predictions, computeMs, messageRows } = await client.call({
+      const { predictions, computeMs, messageRows, changed } = await client.call({
         uri,
         rows,
         texts,
@@ -168,10 +191,16 @@ export class PredictGateway implements PredictService {
       metrics.durations[route].observe(tookMs / 1_000)
       if (shadow !== null && !explain && shadow.version !== model.version)
         this.#deps.shadow.ask(
-          { shadow, answeredBy: model, query, predictions },
+          { shadow, answeredBy: model, query, predictions, key: this.#deps.log?.keyOf(query.name) ?? null },
           limit.underWay < shadowShare * limit.limit,
         )
-      return { model, route, predictions, timing: { queueMs: Math.max(0, tookMs - computeMs), computeMs } }
+      return {
+        model,
+        route,
+        predictions,
+        timing: { queueMs: Math.max(0, tookMs - computeMs), computeMs },
+        warnings: changed?.length ? [describeChanges(changed), ...(warnings ?? [])] : warnings,
+      }
     } finally {
       this.#cells -= cells
       metrics.underWay.dec()
@@ -224,4 +253,11 @@ const versionNameOf = ({ version, alias }: Pick<PredictQuery, 'version' | 'alias
   ...(alias === undefined ? {} : { alias }),
 })
 
-const cellsOf = (rows: readonly CheckedRow[]): number => rows.length * (1 + (rows[0]?.length ?? 0))
+/** Without the known categories, a strict request would pass unchecked. */
+function requireHistograms(model: ModelVersionRecord, { histograms }: WatchedSignature): void {
+  if (histograms === undefined && hasInputHistograms(model))
+    throw new AppError(
+      'STORE_UNAVAILABLE',
+      "a strict prediction needs the version's categories, which could not be read from the artifact store",
+    )
+}

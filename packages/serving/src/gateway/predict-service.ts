@@ -1,4 +1,4 @@
-import type { GivenRow, ModelSignature, Prediction } from '@celeriac/contracts'
+import type { CheckedRow, GivenRow, ModelSignature, Prediction, PredictionWarning } from '@celeriac/contracts'
 import type { AppError, Instant, ModelVersionRecord } from '@celeriac/core'
 import type { RowTexts } from '../rows/checked-rows.ts'
 import type { RowReader } from '../rows/row-reader.ts'
@@ -18,6 +18,9 @@ export interface PredictQuery {
   readonly rowsFor?: (signature: ModelSignature) => Promise<RowTexts>
   /** Adds an `explanation` to each prediction. Throws VALIDATION_NOT_EXPLAINABLE, PREDICT_WORKER_OUTDATED. */
   readonly explain?: boolean
+  /** Throws VALIDATION_ROW_INVALID instead of answering with warnings. */
+  readonly strict?: boolean | undefined
+  readonly requestId?: string | undefined
   /** When the caller stops waiting. */
   readonly deadlineAt: Instant
   /** Nobody reads the answer any more: it is not asked for. Looked at when the request is about to be sent. */
@@ -35,6 +38,27 @@ export interface PredictAnswer {
   readonly predictions: readonly Prediction[]
   /** Waiting anywhere on the way, and scoring, in milliseconds. */
   readonly timing: { readonly queueMs: number; readonly computeMs: number }
+  /** Undefined if there are none. */
+  readonly warnings?: readonly PredictionWarning[] | undefined
+}
+
+/** A request that was answered. A large one has `texts`, and no `rows`. */
+export interface ServedPrediction {
+  readonly model: ModelVersionRecord
+  readonly signature: ModelSignature
+  readonly predictions: readonly Prediction[]
+  readonly rows: readonly CheckedRow[]
+  readonly texts?: readonly string[] | undefined
+  /** The cell of the key column in each row, or null where it is absent. Integers beyond 2^53 are text. */
+  readonly keys: readonly unknown[] | null
+  readonly requestId: string
+}
+
+export interface PredictionLogPort {
+  /** Names the column that identifies a row of this model. */
+  keyOf(name: string): string | null
+  /** Runs just before each answer is sent, so it must defer its work and never throw. */
+  append(served: ServedPrediction): void
 }
 
 /**
@@ -59,5 +83,7 @@ export interface PredictService {
   describe(query: ModelAddress): Promise<{
     readonly model: ModelVersionRecord
     readonly signature: ModelSignature
+    /** The key column of the prediction log. */
+    readonly key?: string | null
   }>
 }

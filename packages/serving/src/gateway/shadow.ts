@@ -33,6 +33,8 @@ export interface ShadowRequest {
   readonly answeredBy: ModelVersionRecord
   readonly query: Pick<PredictQuery, 'rows' | 'columns' | 'rowsFor'>
   readonly predictions: readonly Prediction[]
+  /** The key column of the prediction log. */
+  readonly key?: string | null
 }
 
 /** Numbers that are as near as this count as equal. */
@@ -68,14 +70,14 @@ export class Shadow {
     })
   }
 
-  async #compare({ shadow, answeredBy, query, predictions }: ShadowRequest): Promise<ShadowOutcome> {
+  async #compare({ shadow, answeredBy, query, predictions, key }: ShadowRequest): Promise<ShadowOutcome> {
     const { client, signatures, clock } = this.#deps
     const fields = { model: shadow.name, shadow_version: shadow.version, version: answeredBy.version }
     try {
       const signature = await signatures.of(shadow)
       const answer = await client.call({
         uri: shadow.uri,
-        rows: checkedRows(signature, query.rows, query.columns),
+        rows: checkedRows(signature, query.rows, query.columns, key),
         ...(query.rowsFor && {
           texts: (await query.rowsFor({ inputs: signature.inputs, outputs: signature.outputs })).texts,
         }),

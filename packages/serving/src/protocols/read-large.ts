@@ -1,5 +1,5 @@
-import type { ModelSignature } from '@celeriac/contracts'
 import type { Instant } from '@celeriac/core'
+import { isDeepStrictEqual } from 'node:util'
 import type { WatchedSignature } from '../drift/input-histograms.ts'
 import type { PredictQuery, PredictService } from '../gateway/predict-service.ts'
 import { LargeBody } from './large-body.ts'
@@ -41,31 +41,19 @@ async function readLarge(
   predictions: Pick<PredictService, 'describe'>,
   rowReader: Pick<RowReader, 'read'>,
 ): Promise<AskedRows> {
+  const { signature, key = null } = await predictions.describe(address)
   const read = ({ inputs, histograms }: WatchedSignature): Promise<ReadBody> =>
     rowReader.read(
-      { format, bytes, jsonBytes, signature: { inputs, ...(histograms && { histograms }) } },
+      { format, bytes, jsonBytes, key, signature: { inputs, ...(histograms && { histograms }) } },
       deadlineAt,
     )
-  const { signature } = await predictions.describe(address)
   const first = await read(signature)
   const rowsFor: PredictQuery['rowsFor'] = async (wanted) =>
-    haveSameInputs(wanted, signature) && canShareCounts(wanted, signature) ? first : read(wanted)
+    canShareRows(wanted, signature, first) ? first : read(wanted)
   return { head: first.head, asked: { rows: [], columns: null, rowsFor } }
 }
 
-const canShareCounts = ({ histograms }: WatchedSignature, read: WatchedSignature): boolean =>
-  histograms === undefined || histograms === read.histograms
-
-const haveSameInputs = (one: ModelSignature, other: ModelSignature): boolean =>
-  one === other ||
-  (one.inputs.length === other.inputs.length &&
-    one.inputs.every(({ name, type, nullable, integer, long }, index) => {
-      const same = other.inputs[index]
-      return (
-        name === same?.name &&
-        type === same.type &&
-        nullable === same.nullable &&
-        integer === same.integer &&
-        long === same.long
-      )
-    }))
+/** Warnings depend on the histograms. A version without any must not inherit those of another. */
+const canShareRows = (wanted: WatchedSignature, read: WatchedSignature, { warnings }: ReadBody): boolean =>
+  ((wanted.histograms === undefined && warnings === undefined) || wanted.histograms === read.histograms) &&
+  isDeepStrictEqual(wanted.inputs, read.inputs)

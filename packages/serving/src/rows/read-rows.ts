@@ -15,7 +15,7 @@ import {
 } from '@celeriac/contracts'
 import { checkInput, decodeUtf8 } from '@celeriac/runtime/http'
 import { InputCounter, type WatchedSignature } from '../drift/input-histograms.ts'
-import { checkedRows, type RowTexts } from './checked-rows.ts'
+import { inspectRows, type RowTexts } from './checked-rows.ts'
 import { parseLenientJson, parseRowsJson } from './lenient-json.ts'
 import { csvRows } from './csv-rows.ts'
 import { invocationRows } from './invocation-rows.ts'
@@ -31,6 +31,8 @@ export interface RowsJob {
   /** Of the JSON at the start; what follows are tensors in binary. */
   readonly jsonBytes: number
   readonly signature: Pick<WatchedSignature, 'inputs' | 'histograms'>
+  /** The key column of the prediction log. */
+  readonly key?: string | null
 }
 
 /** What a body says beside its rows. */
@@ -45,11 +47,11 @@ export interface ReadBody extends RowTexts {
 /** Throws VALIDATION_BODY_INVALID, VALIDATION_ROW_INVALID. */
 export function readRows(job: RowsJob): ReadBody {
   const { head, rows, columns } = openBody(job)
-  const checked = checkedRows(job.signature, rows, columns)
+  const { rows: checked, ...facts } = inspectRows(job.signature, rows, columns, job.key)
   return {
     head,
     texts: checked.map((row) => JSON.stringify(row)),
-    cells: checked.length * (1 + job.signature.inputs.length),
+    ...facts,
     ...(job.signature.histograms && {
       inputCounts: new InputCounter(job.signature.histograms).count(checked),
     }),
@@ -62,7 +64,7 @@ interface OpenedBody {
   readonly columns: readonly string[] | null
 }
 
-function openBody({ format, bytes, jsonBytes, signature }: RowsJob): OpenedBody {
+function openBody({ format, bytes, jsonBytes, signature, key }: RowsJob): OpenedBody {
   switch (format) {
     case 'rows': {
       const { rows, columns = null, ...head } = predictBodyOf(bytes)
@@ -70,7 +72,7 @@ function openBody({ format, bytes, jsonBytes, signature }: RowsJob): OpenedBody 
     }
     case 'invocation': {
       const body = invocationOf(bytes)
-      return { head: { params: body.params }, ...invocationRows(body) }
+      return { head: { params: body.params }, ...invocationRows(body, signature.inputs) }
     }
     case 'csv':
       return { head: {}, ...csvRows(decodeUtf8(bytes), signature) }
@@ -83,7 +85,7 @@ function openBody({ format, bytes, jsonBytes, signature }: RowsJob): OpenedBody 
         problems,
       )
       problems.throwIfAny('the tensors cannot be read')
-      const found = rowsOfTensors(tensors, signature, problems)
+      const found = rowsOfTensors(tensors, signature, problems, key)
       problems.throwIfAny('the tensors do not match the model')
       return { head, ...found }
     }

@@ -41,7 +41,8 @@ export async function loadDeployment(
   const rows = [...stored.rows, ...stored.extremes]
   const { name, signature, tolerance, isolated: isIsolated } = sidecar
   const checked = checkRows(
-    signature,
+    // Declared rules bind callers. The sample holds training rows, which need not follow them.
+    { inputs: signature.inputs.map((input) => ({ ...input, categories: undefined, zone: undefined })) },
     rows.map(({ input }) => input),
     null,
   )

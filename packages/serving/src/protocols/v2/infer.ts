@@ -22,7 +22,10 @@ import { rowsOfTensors } from '../../rows/rows-of-tensors.ts'
 import { readTensors } from '../../rows/tensors.ts'
 
 /** The rest of what the gateway wants to know. `deadlineFor` takes the seconds that the body allows, if it does. */
-export interface InferCircumstances extends Pick<PredictQuery, 'stickyKey' | 'signal'> {
+export interface InferCircumstances extends Pick<
+  PredictQuery,
+  'stickyKey' | 'signal' | 'strict' | 'requestId'
+> {
   readonly deadlineFor: (timeoutS: number | undefined) => number
 }
 
@@ -41,7 +44,8 @@ export async function infer(
     checkHead(head, problems)
     const tensors = readTensors(inputs, binary, problems)
     problems.throwIfAny('the tensors cannot be read')
-    const asked = rowsOfTensors(tensors, (await predictions.describe(address)).signature, problems)
+    const { signature, key } = await predictions.describe(address)
+    const asked = rowsOfTensors(tensors, signature, problems, key)
     problems.throwIfAny('the tensors do not match the model')
     return { head, asked }
   }
@@ -58,7 +62,11 @@ export async function infer(
     model_name: name,
     model_version: String(version),
     ...(request.id === undefined || request.id === null ? {} : { id: request.id }),
-    parameters: { route: answer.route },
+    // Parameters hold no lists.
+    parameters: {
+      route: answer.route,
+      ...(answer.warnings && { warnings: JSON.stringify(answer.warnings) }),
+    },
   }
   return { answer, encoded: encodeAnswer(said, outputs, request) }
 }

@@ -1,7 +1,7 @@
 import type { ModelSignature, V2Model, V2Statistics } from '@celeriac/contracts'
 import type { ModelVersionRecord } from '@celeriac/core'
 import type { PredictionCount } from './prediction-counts.ts'
-import { datatypeOf } from '../../rows/datatypes.ts'
+import { datatypeOf, shapeOf } from '../../rows/datatypes.ts'
 import { platformOf } from './model-classes.ts'
 import { outputTypesOf } from './output-tensors.ts'
 
@@ -14,10 +14,10 @@ export const v2ModelView = (
   name: model.name,
   versions: versions.map(String),
   platform: platformOf(model),
-  inputs: signature.inputs.map(({ name, type, integer }) => ({
+  inputs: signature.inputs.map(({ name, type, integer, list }) => ({
     name,
     datatype: integer === true ? 'INT64' : datatypeOf(type),
-    shape: [-1],
+    shape: shapeOf(list),
   })),
   outputs: outputTypesOf(signature, model.deployment).map((output) => ({ ...output })),
 })

@@ -1,7 +1,7 @@
 import type { ModelSignature, Prediction, V2Datatype, V2InferBody } from '@celeriac/contracts'
 import { AppError, type JsonObject } from '@celeriac/core'
 import { fieldProblem, invalidInput } from '@celeriac/runtime/http'
-import { datatypeOf } from '../../rows/datatypes.ts'
+import { datatypeOf, shapeOf } from '../../rows/datatypes.ts'
 import { classNamesOf, probabilitiesOf } from './model-classes.ts'
 
 /** One output, before it is written. */
@@ -19,10 +19,10 @@ export function outputTypesOf(
   { outputs }: Pick<ModelSignature, 'outputs'>,
   deployment: JsonObject,
 ): readonly { readonly name: string; readonly datatype: V2Datatype; readonly shape: number[] }[] {
-  const types = outputs.map(({ name, type }) => ({
+  const types = outputs.map(({ name, type, list }) => ({
     name,
     datatype: name === 'cluster' ? ('INT64' as const) : outputDatatypeOf(type),
-    shape: [-1],
+    shape: shapeOf(list),
   }))
   if (!outputs.some(({ name }) => name === 'predict_probability')) return types
   const { length } = classNamesOf(deployment, undefined)
@@ -45,6 +45,8 @@ export function outputTensors(
     if (name === 'probabilities') return probabilityTensor(predictions, classNamesOf(deployment, first))
     const values = predictions.map((prediction) => prediction[name] ?? null)
     const datatype = name === 'cluster' ? 'INT64' : outputDatatypeOf(types.get(name) ?? typeof values[0])
+    if (signature.outputs.some((each) => each.name === name && each.list))
+      return listTensor(name, datatype, values)
     return {
       name,
       datatype,
@@ -67,6 +69,20 @@ export function outputTensors(
   if (problems.length > 0) throw invalidInput('the request does not match the model', problems)
   // Tensors of an answer are told apart by their names: what is asked for twice is answered once.
   return (names.length === 0 ? known : [...new Set(names)]).map(tensorOf)
+}
+
+/** Lists of different lengths have no shape, so each becomes JSON text. */
+function listTensor(name: string, datatype: V2Datatype, lists: readonly unknown[]): OutputTensor {
+  const width = Array.isArray(lists[0]) ? lists[0].length : -1
+  if (!lists.every((list) => Array.isArray(list) && list.length === width))
+    return { name, datatype: 'BYTES', shape: [lists.length], values: lists.map(asText) }
+  const items = lists.flat()
+  return {
+    name,
+    datatype,
+    shape: [lists.length, width],
+    values: datatype === 'BYTES' ? items.map(asText) : items,
+  }
 }
 
 function probabilityTensor(predictions: readonly Prediction[], classes: readonly string[]): OutputTensor {
