@@ -122,6 +122,10 @@ export const warningCodes = {
     preparation_differs: 'The rows were not prepared like the training rows. Check the operators upstream.',
     rows_dropped: 'The preparation drops rows with missing values, so they have no score. Fill them first.',
     unknown_categories: 'The model does not know some categories. Check their spelling, or train again.',
+    missing_input:
+      'Some rows lack an input that training always had. Fill it in, or train on rows with such gaps.',
+    time_zone:
+      "Some times have an offset where training had none, or the reverse. Declare the input's `zone`.",
     category_read_as_missing:
       'A known category such as `NA` may have been read as missing. Remove it from `null_tokens`, or upload the column as `string`.',
     text_read_as_value:
