@@ -12,6 +12,7 @@ import { defineClientCommand, type CliCommand } from '../define-command.ts'
 import type { Io } from '../io.ts'
 import { cellText } from '../output/cell-text.ts'
 import { explanationTables } from '../output/explanation-tables.ts'
+import { oneLine } from '../output/legible.ts'
 import { modelTable } from '../output/model-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
@@ -25,6 +26,7 @@ import { formatOption } from './table-options.ts'
 interface PredictFlags extends Partial<PredictFileFlags> {
   readonly row?: readonly string[]
   readonly timeout?: string
+  readonly strict?: boolean
 }
 
 export const modelCommands: AddCommands = (program, cli) => {
@@ -74,6 +76,7 @@ export const modelCommands: AddCommands = (program, cli) => {
       new Option('--file <file>', 'table to score, such as a CSV, xlsx or Parquet file').conflicts([
         'row',
         'timeout',
+        'strict',
       ]),
     )
     .addOption(new Option('-o, --output <file>', 'write the scored table to this file').conflicts('row'))
@@ -82,6 +85,7 @@ export const modelCommands: AddCommands = (program, cli) => {
     .option('--version <number>', 'version of the model (default: the one that serves)', wholeNumber)
     .option('--alias <alias>', 'alias of the version, such as champion')
     .option('--explain', 'show how much each column contributed to each prediction')
+    .option('--strict', 'with --row, fail on a warning, such as an unknown category')
     .option('--timeout <seconds>', 'give up after this time')
     .action(async (name: string, flags: PredictFlags) => {
       const { file, output } = flags
@@ -98,16 +102,24 @@ export const modelCommands: AddCommands = (program, cli) => {
       }
       if (flags.row === undefined) throw usageFault('give the rows to score with --file or --row')
       const rows = await rowsOf(flags.row)
-      const { version, alias, explain } = flags
+      const { version, alias, explain, strict } = flags
       const body = { rows, explain } as BodyOf<'predict'>
       const answer = await withModels((client, isOnDemand) => {
         // A platform that has just started must load the model first.
         const timeout = flags.timeout ?? (isOnDemand ? '60' : undefined)
         const headers = timeout === undefined ? {} : { 'x-request-timeout': timeout }
         const options = { headers, timeoutMs: 70_000, stringify: stringifyDecoded }
-        return client.predict(name, body, { version, alias }, options)
+        return client.predict(name, body, { version, alias, strict }, options)
       })
-      const { predictions } = answer
+      const { predictions, warnings = [] } = answer
+      for (const {
+        message,
+        rows: [first, ...others],
+      } of flags.json === true ? [] : warnings) {
+        const more = others.length === 0 ? '' : ` and ${others.length} more`
+        const place = first === undefined || rows.length === 1 ? '' : `in rows[${first}]${more}, `
+        io.err(`warning: ${place}${oneLine(message)}`)
+      }
       printResult(io, flags, answer, () =>
         [predictionTable(predictions, io), ...explanationTables(predictions, io)].join('\n\n'),
       )

@@ -7,7 +7,8 @@ type Input = NonNullable<ModelDriftView['inputs']>[number]
 
 const barWidth = 40
 const reasons = {
-  no_reference: 'the version was deployed without a histogram of its scores; deploy it again',
+  no_reference:
+    'the version has no reference scores; those need held-out rows, and answers that are numbers or labels',
   too_few_scores: 'too few scores',
   not_watched: 'more than 100 versions are served; this one is not monitored',
 } as const
@@ -35,7 +36,10 @@ export function driftLines(drift: ModelDriftView, io: TableRoom): readonly strin
         ? ''
         : `${drift.expected_rows} ${references[drift.reference ?? 'training']}`,
     ],
-    ['note', drift.reference === 'training' && score !== 'cluster' ? inSampleNote : ''],
+    [
+      'note',
+      drift.reference === 'training' && score !== 'cluster' && score !== 'predict_label' ? inSampleNote : '',
+    ],
     ['inputs', inputs.length === 0 ? '' : (drift.inputs_verdict ?? '')],
   ]
   const lines = facts
@@ -50,7 +54,10 @@ function inputTable(inputs: readonly Input[], io: TableRoom): string {
   return renderTable<Input>(
     [
       { title: 'input', value: ({ name }) => name, shrinksTo: 12 },
-      { title: 'verdict', value: ({ verdict }) => verdict },
+      {
+        title: 'verdict',
+        value: ({ verdict, free_text: isText }) => (isText ? `${verdict} (free text)` : verdict),
+      },
       { title: 'PSI', align: 'right', value: ({ psi }) => psi?.toFixed(4) ?? '–' },
       { title: 'nulls', align: 'right', value: ({ nulls, rows }) => countText(nulls, rows) },
       { title: 'in training', align: 'right', value: (input) => percentText(input.expected_null_share) },
@@ -75,8 +82,13 @@ function histogramTable(bins: readonly Bin[], io: TableRoom): string {
   const most = Math.max(...bins.map(({ expected, served }) => Math.max(expected, served ?? 0)))
   return renderTable<Bin>(
     [
-      { title: 'from', align: 'right', value: ({ from }) => numberText(from) },
-      { title: 'to', align: 'right', value: ({ to }) => numberText(to) },
+      ...(bins[0]?.label === undefined
+        ? (['from', 'to'] as const).map((title) => ({
+            title,
+            align: 'right' as const,
+            value: (bin: Bin) => numberText(bin[title]),
+          }))
+        : [{ title: 'label', value: ({ label }: Bin) => label ?? '(others)', shrinksTo: 12 }]),
       { title: 'expected', align: 'right', value: ({ expected }) => percentText(expected) },
       {
         title: 'served',

@@ -99,7 +99,12 @@ export const driftOption = (
   tooltip: { renderMode: 'richText', confine: true, trigger: 'axis', axisPointer: { type: 'shadow' } },
   legend: { top: 0 },
   grid: { left: 8, right: 14, top: 34, bottom: 8, containLabel: true },
-  xAxis: { type: 'category', data: bins.map(({ from, to }) => `${number(from, 3)} – ${number(to, 3)}`) },
+  xAxis: {
+    type: 'category',
+    data: bins.map(({ from, to, label }) =>
+      label === null ? '…' : (label ?? `${number(from, 3)} – ${number(to, 3)}`),
+    ),
+  },
   yAxis: { type: 'value', name: '%' },
   series: [
     { type: 'bar', name: names.expected, data: bins.map(({ expected }) => percent(expected)) },

@@ -8,6 +8,9 @@ export interface Input {
   readonly nullable: boolean
   /** Integers beyond 2^53 are sent as text. */
   readonly long?: boolean
+  readonly list?: boolean | number
+  readonly categories?: readonly Cell[]
+  readonly observed?: { readonly categories?: readonly Cell[] }
 }
 export type Cell = string | number | boolean | null
 export type CellRow = Readonly<Record<string, Cell>>
@@ -28,10 +31,12 @@ const truths = new Map<string, boolean>([
 const nothing = new Set(['', 'null', 'na', 'n/a', 'nan'])
 
 /** What was typed, or pasted, as a value of the column's type. */
-export function readCell(text: string, { type, nullable, long }: Input): ReadCell {
+export function readCell(text: string, { type, nullable, long, list }: Input): ReadCell {
   const trimmed = text.trim()
   const isNothing = type === 'string' ? trimmed === '' : nothing.has(trimmed.toLowerCase())
   if (isNothing) return nullable ? { cell: null } : { fault: 'missing' }
+  // The server reads the JSON text of a list, and says what is wrong with it.
+  if (list) return { cell: trimmed }
   if (long === true && /^-?\d{16,}$/.test(trimmed)) return { cell: trimmed }
   if (type === 'number') {
     const value = numberOf(trimmed)

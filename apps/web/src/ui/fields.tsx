@@ -1,5 +1,5 @@
 import { ChevronDown } from 'lucide-react'
-import type { ReactNode } from 'react'
+import { useId, type ReactNode } from 'react'
 import {
   Button,
   Checkbox as AriaCheckbox,
@@ -38,12 +38,15 @@ export interface TextFieldProps extends FieldProps {
   readonly placeholder?: string
   readonly lines?: number
   readonly isMono?: boolean
+  /** Values to offer. Others can still be typed. */
+  readonly suggestions?: readonly string[] | undefined
   readonly autoComplete?: string
   readonly autoFocus?: boolean
 }
 
 export function TextField(props: TextFieldProps) {
-  const { label, hint, fault, lines, isMono, placeholder, value, onChange, ...rest } = props
+  const { label, hint, fault, lines, isMono, placeholder, suggestions, value, onChange, ...rest } = props
+  const listId = useId()
   const input = { className: styles['input'] ?? '', placeholder, 'data-mono': isMono || undefined }
   return (
     <AriaTextField
@@ -55,7 +58,20 @@ export function TextField(props: TextFieldProps) {
       className={styles['field'] ?? ''}
     >
       <Label className={styles['label'] ?? ''}>{label}</Label>
-      {lines === undefined ? <Input {...input} /> : <TextArea {...input} rows={lines} />}
+      {lines === undefined ? (
+        <Input {...input} list={suggestions && listId} />
+      ) : (
+        <TextArea {...input} rows={lines} />
+      )}
+      {suggestions && (
+        <datalist id={listId}>
+          {suggestions.map((each) => (
+            <option key={each} value={each}>
+              {each}
+            </option>
+          ))}
+        </datalist>
+      )}
       {hint !== undefined && (
         <Text slot="description" className="hint">
           {hint}

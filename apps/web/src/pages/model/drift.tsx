@@ -32,7 +32,9 @@ function DriftView({ drift }: { readonly drift: ModelDriftView }) {
           ? t(`drift.${drift.verdict}Meaning`)
           : t(`drift.${drift.reason}`, { scores: drift.scores, least: drift.least_scores })}
       </p>
-      {drift.reference === 'training' && drift.score !== 'cluster' && <p>{t('drift.inSample')}</p>}
+      {drift.reference === 'training' && drift.score !== 'cluster' && drift.score !== 'predict_label' && (
+        <p>{t('drift.inSample')}</p>
+      )}
       <Facts
         facts={[
           ['PSI', drift.psi === null ? '–' : number(drift.psi)],
@@ -61,7 +63,10 @@ function InputTable({ inputs }: { readonly inputs: NonNullable<ModelDriftView['i
       rows={inputs}
       keyOf={({ name }) => name}
       columns={[
-        { title: t('drift.input'), cell: ({ name }) => name },
+        {
+          title: t('drift.input'),
+          cell: ({ name, free_text: isText }) => (isText ? t('drift.freeText', { name }) : name),
+        },
         {
           title: t('drift.verdict'),
           cell: ({ verdict }) => <Tag tone={tones[verdict]}>{t(`drift.${verdict}`)}</Tag>,

@@ -2,7 +2,8 @@ import type { ModelView } from '@celeriac/contracts/http'
 import { Dices, Lightbulb, Sparkles } from 'lucide-react'
 import { useState, type FormEvent } from 'react'
 import { useTranslation } from 'react-i18next'
-import { useChange } from '../../api/queries.ts'
+import { requests } from '../../api/client.ts'
+import { useChange, useRead } from '../../api/queries.ts'
 import { askModel } from '../../learn/ask-model.ts'
 import { rowFaults } from '../../learn/row-faults.ts'
 import { inputsOf, readCell, textOf, type Cell } from '../../learn/signature.ts'
@@ -12,6 +13,7 @@ import { Fault } from '../../ui/fault.tsx'
 import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { AnswerView } from './answer-view.tsx'
+import { AnswerWarnings } from './answer-warnings.tsx'
 import { CodeCard } from './code-card.tsx'
 import styles from './predict.module.css'
 
@@ -25,6 +27,8 @@ export function OneRow({ model, version }: WayProps) {
   const { t } = useTranslation('models')
   const inputs = inputsOf(model)
   const { data: samples = [] } = useSampleRows(model)
+  const { data: drift } = useRead(requests.getModelDrift(model.name, model.version))
+  const trained = new Map(drift?.inputs?.map(({ name, categories }) => [name, categories]))
   const [place, setPlace] = useState(0)
   const [texts, setTexts] = useState<Readonly<Record<string, string>>>({})
   const [isTried, setTried] = useState(false)
@@ -69,12 +73,15 @@ export function OneRow({ model, version }: WayProps) {
         >
           {inputs.length === 0 && <p className={styles['hint']}>{t('origin.tooLong')}</p>}
           <div className={styles['fields']}>
-            {inputs.map(({ name, nullable }) => (
+            {inputs.map(({ name, nullable, list, categories, observed }) => (
               <TextField
                 key={name}
                 label={name}
                 value={textAt(name)}
                 fault={faultAt(name)}
+                suggestions={
+                  list ? undefined : (categories ?? observed?.categories ?? trained.get(name))?.map(textOf)
+                }
                 {...(nullable && { placeholder: t('predict.missing') })}
                 onChange={(text) => {
                   setTexts({ ...texts, [name]: text })
@@ -102,7 +109,10 @@ export function OneRow({ model, version }: WayProps) {
           {ask.data === undefined ? (
             <p className={styles['hint']}>{t(ask.isPending ? 'predict.asking' : 'predict.nothing')}</p>
           ) : (
-            <AnswerView answer={ask.data} />
+            <Stack>
+              <AnswerWarnings answer={ask.data} />
+              <AnswerView answer={ask.data} />
+            </Stack>
           )}
           {ask.data !== undefined && ask.variables.explain !== true && (
             <Row>

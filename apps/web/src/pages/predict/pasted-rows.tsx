@@ -13,6 +13,7 @@ import { Checkbox, TextField } from '../../ui/fields.tsx'
 import { useFormats } from '../../ui/format.tsx'
 import { Card, Row, Stack } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
+import { AnswerWarnings } from './answer-warnings.tsx'
 import { explanationOf, ExplanationView, MainReasons } from './explanation-view.tsx'
 import type { WayProps } from './one-row.tsx'
 import styles from './predict.module.css'
@@ -76,6 +77,7 @@ export function PastedRows({ model, version }: WayProps) {
       </Card>
       {ask.data !== undefined && (
         <Card title={`${t('predict.answers')}${ask.data.ms === null ? '' : ` · ${duration(ask.data.ms)}`}`}>
+          <AnswerWarnings answer={ask.data} />
           <Answers answer={ask.data} rows={read.rows} inputs={inputs} />
         </Card>
       )}

@@ -62,18 +62,21 @@ class Model(Displayed):
         rows: pd.DataFrame | Mapping[str, Any] | Sequence[Mapping[str, Any]],
         *,
         explain: bool = False,
+        strict: bool = False,
         timeout: float = 60,
     ) -> pd.DataFrame:
         """Scores a DataFrame of any size, one row as a dict, or a list of dicts. The result has the rows' index.
 
         One version scores all rows, and `result.attrs["version"]` names it. `timeout` applies to each request.
-        `explain` adds a column `contribution_…` for each input.
+        `explain` adds a column `contribution_…` for each input. Warnings are printed, and listed in
+        `result.attrs["warnings"]` with the index labels of their rows. `strict` raises ApiError instead.
         """
         import pandas as pd
 
         frame = _to_frame(rows)
         flat = _spell_nested(frames.flatten(frame))
-        query = {**self._choice, "timeout": timeout, "explain": explain or None}
+        query = {**self._choice, "timeout": timeout, "explain": explain or None, "strict": strict or None}
+        warnings: dict[tuple[str, str | None], Json] = {}
         parts = []
         for start, cells in _split_rows(flat):
             body = {"columns": list(flat.columns), "rows": cells}
@@ -84,12 +87,21 @@ class Model(Displayed):
                 _name_rows(error, frame.index[start : start + len(cells)].tolist())
                 raise
             query |= {"version": answer["model"]["version"], "alias": None}
+            for warning in answer.get("warnings", []):
+                merged = warnings.setdefault((warning["code"], warning["input"]), warning | {"rows": []})
+                merged["rows"] += frame.index[[start + row for row in warning["rows"]]].tolist()
             parts.append(pd.DataFrame(map(_flatten_answer, answer["predictions"])))
         if not parts:
             outputs = (self.info["signature"] or {}).get("outputs", [])
             parts = [pd.DataFrame(columns=[each["name"] for each in outputs if each["name"] != "probabilities"])]
         result = pd.concat(parts).set_axis(frame.index)
         result.attrs = {"model": self.name, "version": query["version"] or self.version}
+        for warning in warnings.values():
+            count = f"in {len(warning['rows'])} of {len(frame)} rows, " if warning["rows"] and len(frame) > 1 else ""
+            notify(f"warning: {count}{warning['message']}")
+            # pandas deep-copies attrs in every operation, so they must stay small.
+            listed = {"rows": warning["rows"][:MAX_ROWS], "count": len(warning["rows"])}
+            result.attrs.setdefault("warnings", []).append(warning | listed)
         return result
 
     def unwrap(self) -> Any:
@@ -144,12 +156,18 @@ def _to_frame(rows: object) -> pd.DataFrame:
         raise CeleriacError(f"predict takes a DataFrame, a dict or a list of dicts, not this {type(rows).__name__}")
     # A dict of columns is a likely mistake. A nested value beside plain ones, or in a list of rows, is a JSON cell.
     if isinstance(rows, Mapping) and rows and all(map(pd.api.types.is_list_like, rows.values())):
-        raise CeleriacError("a dict is one row, with one value per column; pass several rows as a DataFrame")
+        raise CeleriacError(
+            "a dict is one row, with one value per column; pass several rows as a DataFrame, "
+            "and one row of lists as [row]"
+        )
     return pd.DataFrame(records, dtype=object)
 
 
 def _spell_nested(frame: pd.DataFrame) -> pd.DataFrame:
-    """Dicts and lists become JSON text, which is how a table holds a database's JSON column."""
+    """Dicts and lists become JSON text, which is how a table holds a database's JSON column.
+
+    The server reads such a text as a list where the input is one.
+    """
     import numpy as np
     import pandas as pd
 
