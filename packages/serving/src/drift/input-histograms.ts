@@ -24,7 +24,7 @@ const histogramSchema = z
   )
 export type InputHistogram = z.output<typeof histogramSchema>
 
-/** Whether new values are normal, as for sentences and ids. `is_free_text` in Python has the same rule. */
+/** Whether new values are normal, as for sentences and ids. `list_categories` in Python has the same rule. */
 export function isFreeText({ categories, rare, encoded, shares, rows }: InputHistogram): boolean {
   if (categories === undefined || encoded === true) return false
   const half = (1 - (shares.at(-1) ?? 0)) / 2

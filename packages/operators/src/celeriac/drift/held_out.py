@@ -37,6 +37,8 @@ def score_held_out(ctx: Context, model: ModelArtifact, training: TableArtifact, 
 
 def _hash_rows(model: ModelArtifact, rows: pa.Table) -> np.ndarray:
     features = rows.select(model.features).to_pandas() if model.is_object else pd.DataFrame(model.matrix(rows))
+    for name in features.columns[features.dtypes == "object"]:  # pandas cannot hash a list.
+        features[name] = features[name].map(lambda cell: str(list(cell)) if isinstance(cell, np.ndarray) else cell)
     return pd.util.hash_pandas_object(features, index=False).to_numpy()
 
 

@@ -3,7 +3,7 @@
 A histogram is {"name", "rows", "shares"} plus "cuts" for numbers or "categories" for categories. `shares` has one entry
 per bin, then one for all other values, then one for nulls. `rare` lists the known categories that have no bin. It is
 absent if they cannot all be listed, and unknown categories are then not counted. `null_tokens` and `trim` say how
-text was read in training.
+text was read in training. `encoded` marks an input that the model treats as categories, and so is not free text.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ MAX_CATEGORIES = 2_000
 MAX_CATEGORY_LENGTH = 100
 MIN_CATEGORY_ROWS = 10
 RARE_BYTES = 128 * 1024  # Of all inputs together, because the histograms are part of a sidecar.
+SIGNATURE_BYTES = 8 * 1024  # Categories may add this much to a signature, which travels in a message.
 
 # Input name -> every value that the model was trained on, or None if that is not known.
 KnownValues = Callable[[str], Optional[Sequence[Any]]]
@@ -40,8 +41,9 @@ def build_input_histograms(
     histograms, room = [], RARE_BYTES
     for spec in inputs[:MAX_INPUTS]:
         name, kind = spec["name"], spec["type"]
-        values = comparable_values(rows.column(name), kind)
-        if kind == "datetime":  # Dates move on by nature, so only their nulls are watched.
+        values = rows.column(name).drop_null() if spec.get("list") else comparable_values(rows.column(name), kind)
+        # Dates move on by nature, and lists have no bins, so only their nulls are watched.
+        if kind == "datetime" or spec.get("list"):
             histogram, counts = {}, []
         elif kind == "number" and name not in categorical:
             cuts = choose_cuts(values.to_numpy())
@@ -49,6 +51,8 @@ def build_input_histograms(
         else:
             frequent = _count_frequent(values)
             histogram, counts = {"categories": list(frequent)}, list(frequent.values())
+            if name in categorical:
+                histogram["encoded"] = True
             known = [False, True] if kind == "boolean" else known_values(name)
             if known is not None and len(known) <= MAX_CATEGORIES:
                 rare = sorted({*known, *pc.unique(values).to_pylist()} - frequent.keys())
@@ -61,6 +65,20 @@ def build_input_histograms(
         shares = [round(count / rows.num_rows, 6) for count in counts]
         histograms.append({"name": name, "rows": rows.num_rows, "shares": shares, **histogram})
     return histograms
+
+
+def note_categories(
+    inputs: list[dict[str, Any]], categorical: Collection[str], known_values: KnownValues, trimmed: Collection[str] = ()
+) -> None:
+    """Writes the categories of inputs without a histogram into the signature, so that unknown ones still get a warning."""
+    room = SIGNATURE_BYTES
+    for spec in inputs:
+        name = spec["name"]
+        if name in categorical and spec["type"] != "datetime" and not spec.get("list"):
+            known = list(known_values(name) or [])
+            if known and (size := len(json.dumps(known))) <= room:
+                spec.setdefault("observed", {}).update(categories=known, trim=name in trimmed)
+                room -= size
 
 
 def comparable_values(column: pa.ChunkedArray, kind: str) -> pa.ChunkedArray:

@@ -16,9 +16,9 @@ from ..errors import ArtifactNotFound, InvalidInput, InvalidParams
 from ..transforms import Transform
 from ..validation.upstream import preparing_steps
 from .held_out import score_held_out
-from .input_histograms import MAX_CATEGORIES, MAX_INPUTS, build_input_histograms, comparable_values
+from .input_histograms import MAX_CATEGORIES, MAX_INPUTS, build_input_histograms, comparable_values, note_categories
 from .out_of_fold import build_out_of_fold_histogram, can_refit
-from .score_histogram import ROWS, Sampler, build_score_histogram, score_rows
+from .score_histogram import ROWS, Sampler, answers_labels, build_score_histogram, score_rows
 
 MIN_ROWS = 30
 ENOUGH_HELD_OUT_ROWS = 100
@@ -26,8 +26,8 @@ ENOUGH_HELD_OUT_ROWS = 100
 
 def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) -> dict[str, Any] | None:
     """The histogram of held-out scores, else of out-of-fold scores. Prints the reason if there is neither."""
-    if model.is_custom or (model.classes and not model.has_probabilities):
-        print("drift: scores will not be watched, because the model gives neither probabilities nor values")
+    if model.is_custom and not answers_labels(model):
+        print("drift: scores will not be watched, because the model gives neither numbers nor labels")
         return None
     try:
         training = TableArtifact(model.sidecar["fitted_on"])
@@ -38,8 +38,9 @@ def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) 
     problem = "the model cannot be trained again here"
     if held_rows < ENOUGH_HELD_OUT_ROWS:
         try:
-            if model.is_clustering:
+            if model.is_clustering or answers_labels(model):
                 # Cluster numbers differ from fit to fit, and there is no label that the model could have memorized.
+                # A model that has memorized its labels still gives each about its usual share.
                 scores = score_rows(model, sampler(training, model.features, [], ROWS))
                 return build_score_histogram(model, scores, "training")
             if training.rows < (least := max(MIN_ROWS, len(model.features))):
@@ -58,17 +59,20 @@ def build_score_reference(ctx: Context, model: ModelArtifact, sampler: Sampler) 
 def build_input_reference(
     model: ModelArtifact, chain: list[Transform], raw: TableArtifact, inputs: list[dict[str, Any]], sampler: Sampler
 ) -> list[dict[str, Any]]:
-    """The histograms of the inputs in the raw training table, from before any resampling."""
-    types = {spec["name"]: spec["type"] for spec in inputs[:MAX_INPUTS]}
+    """The histograms of the inputs in the raw training table, from before any resampling.
+
+    An input that gets no histogram has its categories added to its entry in `inputs`.
+    """
+    types = {spec["name"]: spec["type"] for spec in inputs}
     for step in reversed(preparing_steps(raw)):
         if step.role != "resampling":
             break
         raw = step.source
-    if raw.rows < MIN_ROWS:
-        return []
+    watched = 0 if raw.rows < MIN_ROWS else MAX_INPUTS
+    reading = raw.sidecar.get("reading")
 
     def known_values(name: str) -> Sequence[Any] | None:
-        is_complete = rows.num_rows == raw.rows
+        is_complete = rows.num_rows == raw.rows and name in rows.column_names
         if not is_complete and raw.content is None:
             return None  # A table of Spark may be too large to read here.
         known: dict[Any, None] = {}
@@ -82,8 +86,9 @@ def build_input_reference(
 
     categorical = {*feature_categories(model), *(name for step in chain for name in encoded_categories(step))}
     try:
-        rows = sampler(raw, list(types), [], ROWS)
-        return build_input_histograms(rows, inputs, categorical, known_values, raw.sidecar.get("reading"))
+        rows = sampler(raw, list(types)[:MAX_INPUTS], [], ROWS)
+        note_categories(inputs[watched:], categorical, known_values, (reading or {}).get("trimmed", []))
+        return build_input_histograms(rows, inputs, categorical, known_values, reading) if watched else []
     except (InvalidInput, pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
         print(f"drift: inputs will not be watched, because the raw table does not fit the signature ({error})")
         return []

@@ -10,13 +10,15 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.models import ModelArtifact, feature_categories
-from ..artifacts.tables import TableArtifact
-from ..artifacts.transforms import encoded_categories
+from ..artifacts.tables import TableArtifact, read_sidecar
+from ..artifacts.transforms import encoded_categories, read_transform
 from ..context import Context
-from ..transforms import FillMissing, Transform
+from ..errors import ArtifactNotFound
+from ..transforms import FillMissing, OneHot, Transform
 from ..transforms.label_encode import indexes_in
 
 SHOWN = 3
+MAX_RARE = 100_000
 
 
 def warn_of_lost_categories(ctx: Context, table: TableArtifact, model: ModelArtifact, steps: list[Transform]) -> None:
@@ -44,6 +46,9 @@ class UnknownCategories:
     """Give it each batch of rows on its way through the chain, and call `report` at the end."""
 
     def __init__(self, model: ModelArtifact) -> None:
+        self._model = model
+        self._inputs: set[str] = set()
+        self._rare: dict[str, list[Any]] = {}
         self._features = feature_categories(model)
         self._counts: dict[str, Counter[int]] = {}  # By column, and then by the position of the step that encodes it.
         self._examples: dict[str, dict[Any, None]] = {}
@@ -54,28 +59,67 @@ class UnknownCategories:
     def count_features(self, table: pa.Table) -> None:
         self._count(-1, self._features, table)
 
-    def _count(self, position: int, categories: dict[str, list[Any]], table: pa.Table) -> None:
-        present = set(table.column_names) if categories else set()
-        for name in categories.keys() & present:
-            cells = table.column(name).drop_null()
-            if len(unknown := cells.filter(pc.is_null(indexes_in(cells, categories[name])))):
-                self._counts.setdefault(name, Counter())[position] += len(unknown)
-                examples = self._examples.setdefault(name, {})
-                if len(examples) < SHOWN:
-                    examples.update(dict.fromkeys(unknown.unique()[:SHOWN].to_pylist()))
+    def count_input(self, name: str, cells: pa.ChunkedArray, known: list[Any]) -> None:
+        """Compares an input with all that training had, as for a request. Its encoders are then not asked."""
+        self._inputs.add(name)
+        self._note(-1, name, _drop_known(cells, known))
 
-    def report(self, ctx: Context, rows: int) -> None:
+    def _count(self, position: int, categories: dict[str, list[Any]], table: pa.Table) -> None:
+        present = set(table.column_names) - self._inputs if categories else set()
+        for name in categories.keys() & present:
+            if len(unknown := _drop_known(table.column(name).drop_null(), categories[name])):
+                if name not in self._rare:
+                    self._rare[name] = _read_rare_categories(self._model, name, categories[name])
+                self._note(position, name, _drop_known(unknown, self._rare[name]))
+
+    def _note(self, position: int, name: str, unknown: pa.ChunkedArray) -> None:
+        if len(unknown):
+            self._counts.setdefault(name, Counter())[position] += len(unknown)
+            examples = self._examples.setdefault(name, {})
+            if len(examples) < SHOWN:
+                examples.update(dict.fromkeys(unknown.unique()[:SHOWN].to_pylist()))
+
+    def report(self, ctx: Context, rows: int) -> list[str]:
+        """Returns the messages of the warnings that it gave."""
         totals = sorted((-max(counts.values()), name) for name, counts in self._counts.items())
         if not totals:
-            return
+            return []
         ctx.metric("unknown_categories", -sum(count for count, _ in totals))
         columns = [f'"{name}" in {-count} of {rows} rows ({_quote(self._examples[name])})' for count, name in totals]
         more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""
-        ctx.warn(
-            "unknown_categories",
+        message = (
             f"categories that the model does not know were scored as unknown: {'; '.join(columns[:SHOWN])}{more}. "
-            "Check their spelling, case and padding, or train on newer data",
+            "Check their spelling, case and padding, or train on newer data"
         )
+        ctx.warn("unknown_categories", message)
+        return [message]
+
+
+def _drop_known(cells: pa.ChunkedArray, known: list[Any]) -> pa.ChunkedArray:
+    return cells.filter(pc.is_null(indexes_in(cells, known))) if known else cells
+
+
+def _read_rare_categories(model: ModelArtifact, name: str, kept: list[Any]) -> list[Any]:
+    """One-hot encoding and boosted trees keep only the frequent categories. The others are in their training table."""
+    try:
+        fitted = [] if "imported" in model.sidecar or name not in feature_categories(model) else [model.sidecar]
+        for uri in model.sidecar.get("transforms") or []:
+            if (sidecar := read_sidecar(uri))["kind"] == OneHot.kind and name in encoded_categories(
+                read_transform(uri)
+            ):
+                fitted.append(sidecar)
+        table = TableArtifact(fitted[0]["fitted_on"]) if fitted and "fitted_on" in fitted[0] else None
+        # A table of Spark has no content hash, and may be too large to read here.
+        if table is None or table.content is None or name not in table.schema.names:
+            return []
+        rare: set[Any] = set()
+        for batch in table.batches([name]):
+            rare.update(_drop_known(batch.column(name).drop_null(), kept).unique().to_pylist())
+            if len(rare) > MAX_RARE:
+                break
+        return list(rare)
+    except ArtifactNotFound:
+        return []
 
 
 def _quote(values: Iterable[Any]) -> str:

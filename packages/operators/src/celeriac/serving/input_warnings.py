@@ -1,0 +1,102 @@
+"""Finds cells that a version takes but was not trained on. `input-warnings.ts` has the same rules for requests."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import reduce
+from typing import Any
+
+import pyarrow as pa
+import pyarrow.compute as pc
+
+from ..context import Context
+from ..errors import InvalidInput
+from ..tabular.columns import is_text
+from .deployments import Deployment
+from .unknown_categories import SHOWN, UnknownCategories
+
+FEWEST_TEXTS = 20
+SENTENCE_SPACES = 3
+_MESSAGES = {
+    "missing_input": "inputs that the model relies on are missing: {}. Fill them in, or train on rows with such gaps",
+    "time_zone": "times differ from the training's in having an offset, and are read in UTC: {}. "
+    "Write them as in training, or declare the input's zone",
+}
+
+
+class InputWarnings:
+    """Give it each batch of a version's inputs, and call `report` at the end."""
+
+    def __init__(self, deployment: Deployment) -> None:
+        self.unknown = UnknownCategories(deployment.model)
+        self._deployment = deployment
+        self._histograms = {each["name"]: each for each in deployment.model.sidecar.get("input_histograms") or []}
+        self._counts: dict[str, Counter[str]] = {code: Counter() for code in _MESSAGES}
+
+    def count(self, written: pa.Table, typed: pa.Table) -> None:
+        """`written` has the cells of the file, and `typed` the same in the types of the signature."""
+        empty = 0
+        if typed.num_columns > 1 and all(column.null_count for column in typed.columns):
+            empty = _count_true(reduce(pc.and_, map(pc.is_null, typed.columns)))
+        for spec in self._deployment.signature:
+            name, observed = spec["name"], spec.get("observed", {})
+            histogram, cells = self._histograms.get(name, {}), typed[name].drop_null()
+            known = observed.get("categories") or list_categories(histogram)
+            if is_text(cells.type):
+                if histogram.get("trim") or observed.get("trim"):
+                    cells = pc.utf8_trim_whitespace(cells)
+                if tokens := set(histogram.get("null_tokens", [])).difference(known or []):
+                    cells = cells.filter(pc.invert(pc.is_in(cells, pa.array(tokens))))
+            elif pa.types.is_floating(cells.type):
+                cells = cells.filter(pc.invert(pc.is_nan(cells)))
+            elif pa.types.is_integer(cells.type):  # The categories of long integers are doubles.
+                cells = cells.cast(pa.float64(), safe=False)
+            if known is not None:
+                self.unknown.count_input(name, cells, known)
+            had_missing = observed.get("missing", not histogram or histogram["shares"][-1] > 0)
+            is_optional = had_missing or spec.get("required") is False
+            self._counts["missing_input"][name] += empty if is_optional else typed.num_rows - len(cells)
+            if "zone" in observed and "zone" not in spec:
+                times = written[name].filter(typed[name].is_valid())
+                self._counts["time_zone"][name] += _count_other_offsets(times, observed["zone"])
+
+    def report(self, ctx: Context, rows: int) -> None:
+        """Raises InvalidInput if there is a finding and the version is strict."""
+        messages = self.unknown.report(ctx, rows)
+        for code, counts in self._counts.items():
+            if columns := [f'"{name}" in {count} of {rows} rows' for name, count in counts.most_common() if count]:
+                more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""
+                messages.append(_MESSAGES[code].format("; ".join(columns[:SHOWN]) + more))
+                ctx.warn(code, messages[-1])
+        if messages and self._deployment.model.sidecar["signature"].get("strict"):
+            raise InvalidInput(f"a strict model allows no warnings, but {messages[0]}")
+
+
+def list_categories(histogram: dict[str, Any]) -> list[Any] | None:
+    """Every category that training had. None if there is no such list, or if the values are sentences or ids."""
+    if "rare" not in histogram:
+        return None
+    known = [*histogram["categories"], *histogram["rare"]]
+    texts = [value for value in known if isinstance(value, str)]
+    sentences = sum(text.count(" ") >= SENTENCE_SPACES for text in texts)
+    present = (1 - histogram["shares"][-1]) * histogram["rows"]
+    is_free_text = len(texts) > FEWEST_TEXTS and (len(texts) > present / 2 or sentences > len(texts) / 2)
+    return None if is_free_text and not histogram.get("encoded") else known
+
+
+def _count_other_offsets(times: pa.ChunkedArray, trained_zone: str | None) -> int:
+    if is_text(times.type):
+        offset = r":\d\d(\.\d+)?\s*(Z|[+-]\d\d(:?\d\d)?)\s*$"
+        zoned = times.cast(pa.string())
+        zoned = zoned.filter(pc.match_substring_regex(zoned, offset))
+        if trained_zone is not None:
+            return len(times) - len(zoned)
+        return len(zoned) - _count_true(pc.match_substring_regex(zoned, r"(Z|[+-]00(:?00)?)\s*$"))
+    if getattr(times.type, "tz", None) is None:
+        return 0 if trained_zone is None else len(times)
+    local = pc.local_timestamp(times)
+    return _count_true(pc.not_equal(local, times.cast(local.type))) if trained_zone is None else 0
+
+
+def _count_true(flags: pa.ChunkedArray) -> int:
+    return int(pc.sum(flags, min_count=0).as_py())
