@@ -68,7 +68,7 @@ class LoadedDeployments:
         """
         deployment = self.get(uri)
         answer = {"predictions": deployment.predict(rows, columns, explain=explain), "model": {"name": deployment.name}}
-        return {**answer, "changed": changed} if (changed := getattr(deployment, "changed", None)) else answer
+        return {**answer, "changed": changed} if (changed := deployment.changed) else answer
 
 
 def _stored_bytes(model: ModelArtifact) -> int:
