@@ -28,7 +28,9 @@ export interface Call {
 export type CallOutcome =
   | {
       readonly predictions: readonly Prediction[]
+      /** Scoring in the worker, in milliseconds; of a message of many rows the whole of it. */
       readonly computeMs: number
+      /** Rows of that message, those of other callers too. */
       readonly messageRows: number
       readonly changed?: readonly string[] | undefined
     }

@@ -20,7 +20,7 @@
  * over a reconnect, so late answers of workers still arrive.
  */
 import type { Topology } from '@celeriac/broker'
-import { encodePredictCall, predictCallOverhead, type CheckedRow, type Prediction } from '@celeriac/contracts'
+import { encodePredictCall, predictCallOverhead, type CheckedRow } from '@celeriac/contracts'
 import {
   type AppError,
   isAppError,
@@ -63,14 +63,7 @@ export interface CallRequest {
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
 }
 
-export interface CallAnswer {
-  readonly predictions: readonly Prediction[]
-  /** Scoring in the worker, in milliseconds; of a message of many rows the whole of it. */
-  readonly computeMs: number
-  /** Rows of that message, those of other callers too. */
-  readonly messageRows: number
-  readonly changed?: readonly string[] | undefined
-}
+export type CallAnswer = Exclude<CallOutcome, { readonly error: AppError }>
 
 /** More rows of one message would hold up the worker's other callers; large requests are split, and shared out. */
 const mostRows = 256
