@@ -105,7 +105,8 @@ export async function promoteSlowModel(platform: Platform, hold = () => Promise.
 export async function restartWithSlowModel(platform: Platform) {
   const gate = join(platform.scratchDir, 'gate')
   await platform.api.json('POST', '/api/v1/models/gated/promote?now=true')
-  for (const { process } of [...platform.workers, ...platform.schedulers]) await process.stop()
+  for (const worker of platform.workers) await worker.stop()
+  for (const { process } of platform.schedulers) await process.stop()
   await rm(`${gate}.reached`, { recursive: true })
   await writeFile(gate, '')
   await platform.start({ workers: 1 })
