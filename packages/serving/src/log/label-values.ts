@@ -1,0 +1,61 @@
+import { modelSignatureSchema } from '@celeriac/contracts'
+import type { ModelVersionRecord } from '@celeriac/core'
+
+type Label = string | number | boolean
+
+export interface LabelReader {
+  /** Completes the words "is not". */
+  readonly expected: string
+  /** Returns null for a missing label, and undefined for a wrong one. */
+  read(cell: unknown): Label | null | undefined
+}
+
+const missing = /^(?:|na|n\/a|#n\/a|nan|null|none)$/i
+const decimal = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
+const isLabel = (cell: unknown): cell is Label => ['string', 'number', 'boolean'].includes(typeof cell)
+
+/**
+ * Reads labels as the values that these versions predict. The first version decides between classes and numbers.
+ * `respell` gives the plain form of a number as the file writes it, such as 1,5.
+ */
+export function createLabelReader(
+  versions: readonly Pick<ModelVersionRecord, 'deployment'>[],
+  respell: (text: string) => string | null = () => null,
+): LabelReader {
+  const readNumber = (cell: Label): number | undefined => {
+    const text = typeof cell === 'string' ? (respell(cell.trim()) ?? cell.trim()) : String(cell)
+    return decimal.test(text) && Number.isFinite(Number(text)) ? Number(text) : undefined
+  }
+  const withMissing = (expected: string, read: (cell: Label) => Label | undefined): LabelReader => ({
+    expected,
+    read(cell) {
+      if (!isLabel(cell)) return cell === null || cell === undefined ? null : undefined
+      return read(cell) ?? (missing.test(String(cell).trim()) ? null : undefined)
+    },
+  })
+  const lists = versions.map(({ deployment: { classes } }) =>
+    Array.isArray(classes) ? classes.filter(isLabel) : [],
+  )
+  const type = modelSignatureSchema.safeParse(versions[0]?.deployment['signature']).data?.outputs[0]?.type
+  const classes = lists[0]?.length ? [...new Set(lists.flat())] : type === 'boolean' ? [false, true] : []
+  if (classes.length === 0)
+    return type === 'number'
+      ? withMissing('a number', readNumber)
+      : withMissing('a text of up to 1,000 characters', (cell) =>
+          cell === '' || String(cell).length > 1_000 ? undefined : String(cell),
+        )
+
+  // Spreadsheets and pandas turn 1 into 1.0, and true into TRUE.
+  const fold = (cell: Label): Label => {
+    const text = String(cell).trim().toLowerCase()
+    return text === 'true' || text === 'false' ? Number(text === 'true') : (readNumber(cell) ?? text)
+  }
+  const exact = new Map(classes.toReversed().map((each) => [String(each), each]))
+  const folded = new Map<Label, Label | undefined>()
+  for (const each of exact.values()) folded.set(fold(each), folded.has(fold(each)) ? undefined : each)
+  const shown = JSON.stringify(classes.slice(0, 10)).slice(1, -1) + (classes.length > 10 ? ',…' : '')
+  return withMissing(
+    `one of the classes ${shown}`,
+    (cell) => exact.get(String(cell)) ?? folded.get(fold(cell)),
+  )
+}
