@@ -14,6 +14,7 @@ import { Page, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { RegisterDialog } from '../models/register-dialog.tsx'
 import { Changes } from './changes.tsx'
+import { LiveError } from './live-error.tsx'
 import { RollBack } from './roll-back.tsx'
 import { Traffic } from './traffic.tsx'
 import { VersionDetails } from './version-details.tsx'
@@ -26,7 +27,7 @@ export function ModelPage() {
   const route = useRead(requests.getModelRoute(name), { everyMs: 10_000 })
   const versions = usePages(requests.listModels({ name, limit: 50 }))
   const [version, setVersion] = useSearchState<string>('version', '')
-  const [tab, setTab] = useSearchState<'versions' | 'changes'>('tab', 'versions')
+  const [tab, setTab] = useSearchState<'versions' | 'error' | 'changes'>('tab', 'versions')
   const whyNot = useWhyNot('editor')
   const [isUploading, setUploading] = useState(false)
   const serving = route.data?.primary?.version
@@ -81,6 +82,7 @@ export function ModelPage() {
                 </Loaded>
               ),
             },
+            { id: 'error', title: t('live.title'), content: () => <LiveError name={name} /> },
             { id: 'changes', title: t('changes'), content: () => <Changes name={name} /> },
           ]}
         />
