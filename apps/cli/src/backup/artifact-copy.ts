@@ -3,6 +3,7 @@ import {
   commitMarker,
   ensureStoreId,
   exportsFolder,
+  predictionsFolder,
   fileUrlOf,
   incomingPrefix,
   isColumnarCopy,
@@ -30,7 +31,11 @@ export async function copyArtifacts(
 ): Promise<void> {
   if (isObjectStore(root)) {
     await mkdir(target, { recursive: true })
-    return mirror(root, fileUrlOf(target), { onFile, committedBy: await timeOfBucket(root) })
+    return mirror(root, fileUrlOf(target), {
+      onFile,
+      omittedFolder: predictionsFolder,
+      committedBy: await timeOfBucket(root),
+    })
   }
   const source = pathOf(root)
   const beganAt = await timeOfStorage(source)
@@ -39,7 +44,8 @@ export async function copyArtifacts(
     const kind = parseAttemptEntry(name)?.kind
     if (kind === 'staging' || path === 'lost+found' || path.startsWith(`datasets/${incomingPrefix}`))
       return false
-    if (kind !== 'outputs') return path !== exportsFolder && !isColumnarCopy(path)
+    if (kind !== 'outputs')
+      return path !== exportsFolder && path !== predictionsFolder && !isColumnarCopy(path)
     const marker = await unlessGone(stat(join(source, path, commitMarker)))
     return marker === null || marker.mtimeMs <= beganAt
   }

@@ -19,6 +19,7 @@ export interface MirrorOptions {
   readonly committedBy?: number
   /** Compares the content of every object that the target has already. */
   readonly checksum?: boolean
+  readonly omittedFolder?: string
   readonly onFile: (bytes: number) => void
   readonly onUnchanged?: (bytes: number) => void
 }
@@ -47,7 +48,7 @@ export class StoreMirror {
     const folders = new Set(['datasets', 'runs'])
     const files: ObjectHead[] = []
     for await (const { name, isFolder } of root.from.list('')) {
-      if (isPrivate(name) || name === exportsFolder) continue
+      if (isPrivate(name) || name === exportsFolder || name === this.#options.omittedFolder) continue
       const file = isFolder ? null : await root.from.head(name)
       if (file === null) folders.add(name)
       else files.push(file)

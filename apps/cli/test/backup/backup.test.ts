@@ -66,10 +66,11 @@ test('the copy has what is finished, continued and removed while the database is
   expect((await stat(at('copy'))).mode & 0o777).toBe(0o700)
 })
 
-test('unfinished files, columnar copies and attempts that commit after the dump are left out', async () => {
+test('unfinished files, columnar copies, prediction logs and attempts that commit after the dump are left out', async () => {
   const { at, write, filesIn, backUp } = await setup()
   await write('files/datasets/.incoming-1/data')
   await write('files/datasets/a/columnar/0f.parquet')
+  await write('files/predictions/m/2027-01-01/1.jsonl.gz')
   await write('files/runs/r/1.staging-is-its-name/1/0/.3f2b8c1e-5a4d-4e6f-9b7a-0c1d2e3f4a5b')
   await write('files/runs/r/a/1.staging-ff/0/data')
   await write('files/runs/r/1.staging-is-its-name/1/_committed.json')

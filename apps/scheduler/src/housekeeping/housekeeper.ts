@@ -7,12 +7,13 @@ import {
 } from '@celeriac/artifacts'
 import { isInFlightTaskState, type Clock, type Store } from '@celeriac/core'
 import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
+import { findExpiredLogDays } from '@celeriac/serving'
 import { removeDeadCachePointers } from './cache-pointers.ts'
 import { findExports, findLeftovers, type Leftover } from './leftovers.ts'
 import type { RetentionPolicy } from './retention-policy.ts'
 
 export interface HousekeeperDeps extends PassDeps {
-  readonly store: Pick<Store, 'findOperatorTask'>
+  readonly store: Pick<Store, 'findOperatorTask' | 'findPredictionLog'>
   readonly artifacts: ArtifactLayout
   readonly clock: Clock
   /** Without it, a cache pointer of any age may be dead. */
@@ -41,7 +42,8 @@ const exportAgeMs = 2 * hourMs
  * A staging directory goes when it is a day old and the database says that its attempt is over. What belongs to a run
  * that this database does not know stays: the store may be shared.
  *
- * In an object store every request costs money. There only the cache and exports are swept, once a day, and retention finds leftovers.
+ * In an object store every request costs money. There only the cache, exports and prediction logs are swept, once a day,
+ * and retention finds leftovers.
  */
 export class Housekeeper implements Service {
   readonly name = 'housekeeper'
@@ -87,6 +89,14 @@ export class Housekeeper implements Service {
       else failed += 1
     }
     removed += reportChanges(this.#deps, 'exports_removed', oldExports)
+    let oldDays = 0
+    const files = openStore(artifacts.root)
+    for await (const key of findExpiredLogDays(files, this.#deps.store, clock.now())) {
+      signal.throwIfAborted()
+      if (await this.#remove({ files, key, attempt: null })) oldDays += 1
+      else failed += 1
+    }
+    removed += reportChanges(this.#deps, 'log_days_removed', oldDays)
     // Retention has not touched the attempt of a younger pointer.
     const keptMs = Math.min(
       policy.runsMs ?? Number.POSITIVE_INFINITY,
@@ -131,7 +141,7 @@ export class Housekeeper implements Service {
     return attempt < task.attempt || (attempt === task.attempt && !isInFlightTaskState(task.state))
   }
 
-  async #remove({ files, key, attempt }: Leftover): Promise<boolean> {
+  async #remove({ files, key, attempt }: Omit<Leftover, 'touchedAt'>): Promise<boolean> {
     try {
       await files.delete(key)
       return true

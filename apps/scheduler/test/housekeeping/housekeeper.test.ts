@@ -31,6 +31,7 @@ const newHousekeeper = (): Housekeeper =>
     clock,
     logger: silentLogger(),
     store: {
+      findPredictionLog: async () => ({ keepDays: 30 }),
       findOperatorTask: async (asked): Promise<OperatorTaskRecord | null> => {
         const [operator] = chainPlan(1).operators
         const isOurs = asked.runId === runId && asked.operatorId === operatorId
@@ -171,4 +172,11 @@ test('exports are deleted after two hours, also those that a killed worker left 
   await put(join(root, 'exports/new/table.csv'), hourMs)
   expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 2, failed: 0 })
   expect(await namesOf(join(root, 'exports'))).toEqual(['new'])
+})
+
+test('expired days of a prediction log are deleted with their labels', async () => {
+  for (const file of ['2000-01-01/1', '2000-01-01/labels-2', '2999-01-01/3'])
+    await put(join(root, 'predictions/m', file), 0)
+  expect(await newHousekeeper().sweepOnce()).toEqual({ removed: 1, failed: 0 })
+  expect(await namesOf(join(root, 'predictions/m'))).toEqual(['2999-01-01'])
 })
