@@ -73,6 +73,10 @@ const wordings: Record<
     `pool ${subject} is paused, with ${counted(count, 'operator')} waiting`,
     `pools set ${quoted(subject)} --max-running none`,
   ],
+  worse_model: ({ subject, version }) => [
+    `version ${version} of model ${subject} has become worse`,
+    `models errors ${quoted(subject)} --version ${version}`,
+  ],
   drifted_model: ({ subject, version }) => [
     `version ${version} of model ${subject} drifts`,
     `models drift ${quoted(subject)} --version ${version}`,

@@ -18,6 +18,7 @@ const kinds = {
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
   paused_pool: 'the pool `subject` is paused, and holds back `count` operators',
+  worse_model: 'the serving version of the model `subject` is worse than on held-out rows',
   drifted_model: 'a version of the model `subject` drifts',
   pending_approvals: '`count` runs of the DAG `subject` wait for a decision',
 }

@@ -31,6 +31,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   held_schedule: 'schedule',
   missing_intervals: 'schedule',
   paused_pool: 'pool',
+  worse_model: 'model',
   drifted_model: 'model',
 }
 

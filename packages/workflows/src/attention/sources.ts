@@ -203,15 +203,26 @@ const pools: Source = async (deps) => {
   return { items }
 }
 
-const models: Source = async (deps) => ({
-  items: (await requireStore(deps).listDriftingVersions()).map(({ name, version, beganAt }) => ({
-    kind: 'drifted_model',
-    subject: name,
-    count: 1,
-    since: isoOf(beganAt),
-    version,
-  })),
-})
+const maxMeasuredVersions = 500
+
+const models: Source = async (deps) => {
+  const [drifting, measured] = await Promise.all([
+    requireStore(deps).listDriftingVersions(),
+    deps.store.listLatestModelDays(maxMeasuredVersions),
+  ])
+  const items = measured
+    .filter(({ isServing, isWorse }) => isServing && isWorse)
+    .map(({ name, version }): FoundItem => ({
+      kind: 'worse_model',
+      subject: name,
+      count: 1,
+      since: null,
+      version,
+    }))
+  for (const { name, version, beganAt } of drifting)
+    items.push({ kind: 'drifted_model', subject: name, count: 1, since: isoOf(beganAt), version })
+  return { items }
+}
 
 const approvals: Source = async ({ store }) => {
   const page = await store.listOpenApprovals({ limit: maxApprovals })

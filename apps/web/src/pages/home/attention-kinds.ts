@@ -90,6 +90,15 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     next: ({ code }) => ({ to: '/notifications', search: { state: code } }),
   },
   paused_pool: { icon: PauseCircle, tone: 'warn', next: () => ({ to: '/pools' }) },
+  worse_model: {
+    icon: Activity,
+    tone: 'warn',
+    next: ({ subject }) => ({
+      to: '/models/$model',
+      params: { model: subject ?? '' },
+      search: { tab: 'error' },
+    }),
+  },
   drifted_model: {
     icon: Activity,
     tone: 'warn',
