@@ -115,6 +115,21 @@ export const listCases = (
   ['models archive', () => ['models', 'archive', model, '2']],
   ['models delete', () => ['models', 'delete', model, '2']],
   ['models changes', () => ['models', 'changes', model]],
+  ['models log', () => ['models', 'log', model, '--on']],
+  [
+    'models labels',
+    () => [
+      'models',
+      'labels',
+      model,
+      join(platform().dataDir, 'iris.csv'),
+      '--key',
+      'category',
+      '--label',
+      'category',
+    ],
+  ],
+  ['models errors', () => ['models', 'errors', model]],
   ['models drift', () => ['models', 'drift', model]],
   [
     'models download',

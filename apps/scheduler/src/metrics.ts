@@ -9,7 +9,14 @@ import {
   serviceMetricTable,
   type MetricDefinition,
 } from '@celeriac/runtime'
-import { limitMetricTable, waitingMetricTable, gatewayMetricTable, scoreMetricTable } from '@celeriac/serving'
+import {
+  limitMetricTable,
+  waitingMetricTable,
+  gatewayMetricTable,
+  scoreMetricTable,
+  logMetricTable,
+  liveErrorMetricTable,
+} from '@celeriac/serving'
 import { storeMetricTable } from '@celeriac/store'
 import { historyMetricTable } from '@celeriac/task-history'
 import { beatMetricTable, poolMetricTable } from '@celeriac/workflows'
@@ -37,6 +44,8 @@ export const schedulerMetrics: readonly MetricDefinition[] = [
   limitMetricTable,
   waitingMetricTable,
   scoreMetricTable,
+  logMetricTable,
+  liveErrorMetricTable,
   storeMetricTable,
   brokerMetricTable,
   serviceMetricTable,

@@ -26,7 +26,7 @@ import {
   systemClock,
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
-import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
+import { createPredictions, ModelMemory, PredictionCounts, reportLiveErrors } from '@celeriac/serving'
 import { Fleet, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
@@ -201,6 +201,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     metrics: metrics.register(historyMetricTable),
   })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
+  reportLiveErrors(metrics, store, clock)
   reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
@@ -277,6 +278,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...coding,
         intake,
         maxModelBytes,
+        labels: predictions.labels,
         scores: predictions.scores,
         modelChanged: (model) => predictions.changed(model),
       },

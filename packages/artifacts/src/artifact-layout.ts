@@ -33,6 +33,8 @@ export const sidecarFile = 'sidecar.json'
 export const incomingPrefix = '.incoming-'
 /** Holds the files that workers write for downloads and table queries. They expire, and are written again on demand. */
 export const exportsFolder = 'exports'
+/** Holds the prediction logs. Backups leave them out, so that no row outlives the retention of its log. */
+export const predictionsFolder = 'predictions'
 
 /** Whether a key below the root is in the columnar copies of a data set. A read step makes them again when they are gone. */
 export const isColumnarCopy = (key: string): boolean => /^datasets\/[^/]+\/columnar(?:\/|$)/.test(key)

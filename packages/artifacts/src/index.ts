@@ -14,6 +14,7 @@ export {
   commitMarker,
   incomingPrefix,
   exportsFolder,
+  predictionsFolder,
   isColumnarCopy,
   isTemporaryFile,
   parseAttemptEntry,

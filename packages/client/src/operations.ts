@@ -166,6 +166,11 @@ export const operations = {
   archiveModelVersion: ['POST /models/{name}/versions/{version}/archive', 'model'],
   restoreModelVersion: ['POST /models/{name}/versions/{version}/restore', 'model'],
   deleteModelVersion: ['DELETE /models/{name}/versions/{version}', 'model'],
+  getPredictionLog: ['GET /models/{name}/log', 'predictionLog'],
+  startPredictionLog: ['PUT /models/{name}/log', 'predictionLog', { body: 'predictionLogBody' }],
+  stopPredictionLog: ['DELETE /models/{name}/log', 'predictionLog'],
+  addLabels: ['POST /models/{name}/labels', 'labelReceipt', { body: 'file', query: 'labelsQuery' }],
+  listModelDays: ['GET /models/{name}/days', 'modelDays', { query: 'modelDaysQuery' }],
   getModelDrift: ['GET /models/{name}/versions/{version}/drift', 'modelDrift'],
   predict: ['POST /models/{name}/predict', 'prediction', { body: 'predictBody', query: 'explainQuery' }],
   invokeModel: [

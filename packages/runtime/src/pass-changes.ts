@@ -12,6 +12,7 @@ const messages = {
   tokens_deleted: 'tokens that ended long ago were deleted',
   leftovers_removed: 'leftovers of killed processes were removed',
   exports_removed: 'old exports were removed',
+  log_days_removed: 'old days of prediction logs were removed',
   cache_pointers_removed: 'cache pointers to deleted outputs were removed',
 }
 

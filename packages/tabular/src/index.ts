@@ -1,5 +1,6 @@
 export { decoders, isDecoderLimit } from './decoding/decoder.ts'
 export { Staging } from './formats/staging.ts'
+export { readCells, type TableCells } from './read-cells.ts'
 export { readTable, type TableOptions } from './read-table.ts'
 export { checkOptions } from './reading-options.ts'
 export { parseRename } from './columns/rename.ts'

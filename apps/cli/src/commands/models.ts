@@ -15,6 +15,7 @@ import { explanationTables } from '../output/explanation-tables.ts'
 import { modelTable } from '../output/model-tables.ts'
 import { renderTable } from '../output/table.ts'
 import { collect } from '../setting-options.ts'
+import { addMonitoringCommands } from './model-monitoring.ts'
 import { addRegisterCommand } from './model-register.ts'
 import { addRegistryCommands } from './model-registry.ts'
 import { jsonOption, readInput } from './read-input.ts'
@@ -57,6 +58,7 @@ export const modelCommands: AddCommands = (program, cli) => {
     .examples('celeriac models list --name breast-cancer-gbdt')
   addRegisterCommand(models, cli)
   addRegistryCommands(models, cli)
+  addMonitoringCommands(models, cli)
 
   const predict = defineClientCommand(program, 'predict', { group: 'Data and models', json: 'prediction' })
     .description('score a file or single rows with a deployed model')

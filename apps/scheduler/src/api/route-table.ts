@@ -27,6 +27,7 @@ import { mlflowRoutes } from '../predict/mlflow-routes.ts'
 import { modelChangeRoutes } from '../models/change-routes.ts'
 import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
+import { modelMonitoringRoutes } from '../models/monitoring-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
 import { notificationRoutes } from '../notifications/routes.ts'
 import { operatorRoutes } from '../runs/operator-routes.ts'
@@ -84,6 +85,7 @@ const features = {
     ...modelImportRoutes,
     ...modelChangeRoutes,
     ...modelDriftRoutes,
+    ...modelMonitoringRoutes,
   ]),
   predict: withTag('models', predictRoutes),
   // The repository comes first: `/v2/models/stats` is no model.

@@ -217,6 +217,22 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   downloadModelVersion: { good: () => ({ path: '/api/v1/models/model/versions/1/download', status: 200 }) },
   getModelRoute: { good: () => ({ path: '/api/v1/models/model/route', status: 200 }) },
   listModelChanges: { good: () => ({ path: '/api/v1/models/model/changes', status: 200 }) },
+  getPredictionLog: { good: () => ({ path: '/api/v1/models/model/log', status: 200 }) },
+  startPredictionLog: {
+    good: () => ({ path: '/api/v1/models/model/log', status: 200, options: json('{"key":"id"}') }),
+  },
+  stopPredictionLog: { good: () => ({ path: '/api/v1/models/model/log', status: 200 }) },
+  addLabels: {
+    before: async ({ api }) => {
+      await api.call('PUT', '/api/v1/models/model/log')
+    },
+    good: () => ({
+      path: '/api/v1/models/model/labels',
+      status: 200,
+      options: json('{"labels":[{"key":7,"label":1}]}'),
+    }),
+  },
+  listModelDays: { good: () => ({ path: '/api/v1/models/model/days', status: 200 }) },
   getModelDrift: { good: () => ({ path: '/api/v1/models/model/versions/1/drift', status: 200 }) },
   setModelAlias: {
     good: () => ({ path: '/api/v1/models/model/aliases/blue', status: 200, options: json('{"version":2}') }),

@@ -22,6 +22,8 @@ const mainParams = new Map(
     http: ['method', 'connection', 'path'],
     join: ['how', 'keys'],
     load_model: ['model'],
+    read_predictions: ['model'],
+    monitor_model: ['model'],
     model_deploy: ['name', 'alias'],
     model_import: ['name', 'alias'],
     python: ['file', 'function'],

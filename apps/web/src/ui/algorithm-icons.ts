@@ -1,5 +1,6 @@
 /** The icons that a manifest can name. The console bundles only these, because Lucide has over a thousand. */
 export {
+  Activity,
   AlarmClock,
   ArrowDownWideNarrow,
   Axis3d,
@@ -57,6 +58,7 @@ export {
   Save,
   Scaling,
   ScanSearch,
+  ScrollText,
   Shapes,
   ShieldCheck,
   Sigma,

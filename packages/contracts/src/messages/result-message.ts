@@ -56,6 +56,23 @@ const writtenDatasetSchema = z.object({
   ),
 })
 
+const modelDaysSchema = z.object({
+  name: z.string().min(1).max(400),
+  days: z.array(
+    z.object({
+      version: z.int32().positive(),
+      day: z.iso.date(),
+      predictions: z.int().positive(),
+      labels: z.int().nonnegative(),
+      loss: z.string().max(40).optional(),
+      error: z.number().optional(),
+      held_out: z.number().optional(),
+      worse: z.boolean().optional(),
+      metrics: z.record(z.string(), z.number()),
+    }),
+  ),
+})
+
 /** An operator returns this, and it is also the `result` of its SUCCESS message. */
 export const taskResultSchema = z.object({
   outputs: z.record(z.string().regex(/^\d+$/), artifactSchema).default({}),
@@ -71,6 +88,7 @@ export const taskResultSchema = z.object({
   values_form: valueFormSchema.optional().catch(undefined),
   deployment: jsonObject.optional(),
   written_dataset: writtenDatasetSchema.optional(),
+  model_days: modelDaysSchema.optional().catch(undefined),
   skipped: z.string().optional(),
 })
 

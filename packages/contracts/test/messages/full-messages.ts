@@ -158,6 +158,22 @@ export const writtenInFull = {
       warnings: [{ code: 'leakage', message: 'm' }],
       values: { shops: ['a'], share: 1 },
       values_form: { '.share': 'float' },
+      model_days: {
+        name: 'm',
+        days: [
+          {
+            version: 1,
+            day: '2027-01-01',
+            predictions: 3,
+            labels: 2,
+            loss: 'mae',
+            error: 1.5,
+            held_out: 1,
+            worse: false,
+            metrics: { rmse: 2 },
+          },
+        ],
+      },
       written_dataset: {
         id: 8,
         name: 'orders',

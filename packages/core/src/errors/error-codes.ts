@@ -181,6 +181,7 @@ export const errorCodes = {
     false,
     'Only an archived version of a model can be deleted; archive it first.',
   ),
+  CONFLICT_MODEL_NOT_LOGGED: code(409, false, 'The model has no prediction log to label.'),
   CONFLICT_MODEL_NO_PREVIOUS: code(
     409,
     false,

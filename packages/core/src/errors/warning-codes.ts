@@ -103,6 +103,12 @@ export const warningCodes = {
       'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
+  'Live error': {
+    model_worse: 'The live error clearly exceeds the held-out error. Check the labels, then train again.',
+    not_judged: 'The version has no labels or no held-out error. Send labels, or set `held_out`.',
+    unknown_keys: 'Some labels match no logged prediction. Check the spelling of their keys.',
+    unusable_labels: 'Some labels are not values that the model predicts. Correct them.',
+  },
   'Your own and imported models': {
     column_order: 'The model takes its columns by position. Confirm `features` in `Model.from_object`.',
     guessed_form: '`predict` fails on a DataFrame, so it gets dicts. Confirm `form` in `Model.from_object`.',

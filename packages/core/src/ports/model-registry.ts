@@ -1,4 +1,5 @@
 import type { Instant, JsonObject } from '../encoding/json.ts'
+import type { ModelMonitoring, PredictionLogSettings } from './model-monitoring.ts'
 import type { Page } from './page.ts'
 
 /** The version that `champion` names serves what asks for no version in particular; without one, the newest does. */
@@ -42,6 +43,7 @@ export interface ModelRoute {
   readonly canary: { readonly version: ModelVersionRecord; readonly percent: number } | null
   /** Is asked as well for this share; its answers are compared and dropped. */
   readonly shadow: { readonly version: ModelVersionRecord; readonly percent: number } | null
+  readonly log?: PredictionLogSettings
 }
 
 export const modelChangeKinds = [
@@ -106,7 +108,7 @@ export interface DriftCounts {
 }
 
 /** The registry part of the store. */
-export interface ModelRegistry {
+export interface ModelRegistry extends ModelMonitoring {
   /** Newest first; with `runId` those that the run registered. */
   listModelVersions(page: {
     readonly team?: string | undefined

@@ -73,6 +73,8 @@ export interface TaskResult {
   readonly deployment?: JsonObject
   /** Present when the operator wrote a data set. A trigger registers it in the same transaction as the success. */
   readonly written_dataset?: JsonObject
+  /** Present when the operator measured a model's live error. A trigger stores it in the same way. */
+  readonly model_days?: JsonObject
   /** Present when a partial run took the outcome of an operator that read or wrote data sets. */
   readonly datasets?: DatasetTrail
   /** Present when the operator chose to be skipped. */

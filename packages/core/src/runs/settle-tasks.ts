@@ -26,7 +26,13 @@ export function takenTask(
   } as const
   if (result === null) return { ordinal, state, attempt: 0, result: { reuse, ...nothing } }
   // A model version or a data set belongs to the run that registered it.
-  const { deployment: _deployed, written_dataset: _written, datasets: _trail, ...kept } = result
+  const {
+    deployment: _deployed,
+    written_dataset: _written,
+    model_days: _days,
+    datasets: _trail,
+    ...kept
+  } = result
   return {
     ordinal,
     state,

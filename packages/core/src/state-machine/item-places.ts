@@ -69,7 +69,12 @@ function moveOutcome(draft: RunDraft, source: OperatorTask, target: OperatorTask
   const { state, error, worker, startedAt, finishedAt } = source
   const message = `it ran as ${draft.operator(source.ordinal).id}, before the list changed; its log is there`
   // A model version or a data set is registered only once.
-  const { deployment: _deployed, written_dataset: _written, ...kept } = source.result ?? noResult
+  const {
+    deployment: _deployed,
+    written_dataset: _written,
+    model_days: _days,
+    ...kept
+  } = source.result ?? noResult
   const result = source.result && {
     ...kept,
     warnings: [...(kept.warnings ?? []), { code: 'item_moved', message }],

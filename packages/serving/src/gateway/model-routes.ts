@@ -114,6 +114,11 @@ export class ModelRoutes {
     return servingOne(this.known(name), { version }) !== null
   }
 
+  /** The last known settings of the model's prediction log, even while they are read again. */
+  logOf(name: string): ModelRoute['log'] {
+    return this.#slots.get(name)?.entry?.route?.log
+  }
+
   /** Routes that are known here, the one that was asked for last at the end. */
   inUse(): readonly ModelRoute[] {
     return [...this.#slots.values()]

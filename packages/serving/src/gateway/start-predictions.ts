@@ -1,4 +1,4 @@
-import type { ArtifactLayout } from '@celeriac/artifacts'
+import { openStore, type ArtifactLayout } from '@celeriac/artifacts'
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock } from '@celeriac/core'
 import {
@@ -19,6 +19,9 @@ import { PredictGateway } from './predict-gateway.ts'
 import { DriftSaver, type DriftStore } from '../drift/drift-saver.ts'
 import { reportScores } from '../drift/score-metrics.ts'
 import { ScoreWatch } from '../drift/score-watch.ts'
+import { LogSpace } from '../log/log-space.ts'
+import { PredictionLog } from '../log/prediction-log.ts'
+import type { LabelDeps } from '../log/store-labels.ts'
 import { Shadow } from './shadow.ts'
 import { Signatures } from './signatures.ts'
 
@@ -40,6 +43,7 @@ export interface Predictions extends Service {
   readonly gateway: PredictGateway
   /** The scores that callers got. */
   readonly scores: ScoreWatch
+  readonly labels: LabelDeps
   readonly health: ModelHealth
   /** A model was changed, and that is in the database. Returns at once. */
   changed(name: string): void
@@ -69,10 +73,15 @@ export function createPredictions(parts: PredictionParts): Predictions {
   })
   const scores = new ScoreWatch(clock)
   const saver = new DriftSaver({ watch: scores, store: parts.registry, clock, logger })
+  const logStore = {
+    files: openStore(parts.artifacts.root),
+    space: new LogSpace(parts.artifacts.root, clock),
+  }
+  const log = new PredictionLog({ ...parts, ...logStore, settingsOf: (model) => routes.logOf(model) })
   const reader = new RowReader({ clock })
   const rowReader = canReadInThread ? reader : undefined
   const deps = { rowReader, routes, signatures, client, shadow, metrics, clock, random: Math.random }
-  const gateway = new PredictGateway({ ...deps, scores: observeAfterAnswer(scores, logger) })
+  const gateway = new PredictGateway({ ...deps, log, scores: observeAfterAnswer(scores, logger) })
   reportScores(parts.metrics, scores)
   reportLimits(parts.metrics, gateway)
   reportWaiting(parts.metrics, { gateway, client })
@@ -80,6 +89,7 @@ export function createPredictions(parts: PredictionParts): Predictions {
     name: 'predictions',
     gateway,
     scores,
+    labels: { ...logStore, log, clock },
     health: new ModelHealth({
       workers: client.presence,
       artifacts: parts.artifacts,
@@ -94,11 +104,12 @@ export function createPredictions(parts: PredictionParts): Predictions {
       await client.start()
       await changes.start()
       saver.start()
+      log.start()
     },
     async stop() {
       routes.stop()
       await Promise.all([client.stop(), reader.stop()])
-      await saver.stop()
+      await Promise.all([saver.stop(), log.stop()])
     },
   }
 }

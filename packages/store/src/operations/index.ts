@@ -58,6 +58,12 @@ export { countCacheHits, findRunOutcomes } from './run-outcomes.ts'
 export { archiveModelVersion } from './models/archive-model-version.ts'
 export { deleteModelVersion } from './models/delete-model-version.ts'
 export { listDriftCounts, saveDriftCounts } from './models/drift-counts.ts'
+export {
+  findPredictionLog,
+  listLatestModelDays,
+  listModelDays,
+  setPredictionLog,
+} from './models/model-monitoring.ts'
 export { findModelRoute } from './models/find-model-route.ts'
 export { listModelChanges } from './models/list-model-changes.ts'
 export { findModel, listModelRevisions } from './models/model-summary.ts'

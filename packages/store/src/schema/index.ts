@@ -7,7 +7,15 @@ export { datasets, datasetsIdSequence, datasetWriters } from './datasets.ts'
 export { iris, irisDatasets } from './iris.ts'
 export { itemFailures } from './item-failures.ts'
 export { looseFiles } from './loose-files.ts'
-export { driftCounts, modelAliases, modelChanges, models, modelTraffic, modelVersions } from './models.ts'
+export {
+  driftCounts,
+  modelAliases,
+  modelChanges,
+  modelDays,
+  models,
+  modelTraffic,
+  modelVersions,
+} from './models.ts'
 export { approvalSteps, notificationDefaults, notifications, runDeadlines } from './notifications.ts'
 export { operatorTasks } from './operator-tasks.ts'
 export { partitionLayout, partitions } from './partitions.ts'

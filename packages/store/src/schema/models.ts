@@ -1,6 +1,7 @@
 import { sql } from 'drizzle-orm'
 import {
   bigint,
+  boolean,
   check,
   doublePrecision,
   foreignKey,
@@ -14,7 +15,13 @@ import {
   uniqueIndex,
   uuid,
 } from 'drizzle-orm/pg-core'
-import { modelChangeKinds, type JsonObject, type ModelChange, type ModelChangeKind } from '@celeriac/core'
+import {
+  modelChangeKinds,
+  type JsonObject,
+  type ModelChange,
+  type ModelChangeKind,
+  type PredictionLogSettings,
+} from '@celeriac/core'
 import { instant, literals } from './columns.ts'
 import { owningTeam } from './teams.ts'
 
@@ -26,8 +33,9 @@ export const models = pgTable(
     team: owningTeam(),
     latestVersion: integer('latest_version').notNull(),
     createdAt: instant('created_at').notNull(),
-    /** That of the model's newest change. */
+    /** Grows with each change, including those of the log's settings. */
     revision: integer('revision').notNull().default(0),
+    predictionLog: jsonb('prediction_log').$type<PredictionLogSettings>(),
   },
   (table) => [
     check('models_latest_version', sql`${table.latestVersion} >= 0`),
@@ -172,5 +180,31 @@ export const driftCounts = pgTable(
       foreignColumns: [modelVersions.name, modelVersions.version],
     }).onDelete('cascade'),
     index('drift_counts_by_slice').on(table.slice),
+  ],
+)
+
+/** The live error by version and UTC day. Only the trigger `model_days_measured` writes it. */
+export const modelDays = pgTable(
+  'model_days',
+  {
+    name: text('name').notNull(),
+    version: integer('version').notNull(),
+    day: text('day').notNull(),
+    predictions: bigint('predictions', { mode: 'number' }).notNull(),
+    labels: bigint('labels', { mode: 'number' }).notNull(),
+    loss: text('loss'),
+    error: doublePrecision('error'),
+    heldOut: doublePrecision('held_out'),
+    isWorse: boolean('is_worse'),
+    metrics: jsonb('metrics').$type<Readonly<Record<string, number>>>().notNull(),
+    measuredAt: instant('measured_at').notNull(),
+  },
+  (table) => [
+    primaryKey({ name: 'model_days_pkey', columns: [table.name, table.day, table.version] }),
+    foreignKey({
+      name: 'model_days_version_fk',
+      columns: [table.name, table.version],
+      foreignColumns: [modelVersions.name, modelVersions.version],
+    }).onDelete('cascade'),
   ],
 )

@@ -117,6 +117,22 @@ export const modelCases: Record<keyof ModelRegistry, string | readonly Case[]> =
       index: 'drift_counts_pkey',
     },
   ],
+  findPredictionLog: [{ what: 'one', run: (store) => store.findPredictionLog(name) }],
+  setPredictionLog: [
+    {
+      what: 'one',
+      run: (store) =>
+        store.setPredictionLog(name, { isOn: true, key: null, inputs: [], sample: 1, keepDays: 1 }),
+    },
+  ],
+  listModelDays: [{ what: 'of one model', run: (store) => store.listModelDays({ name, limit: 10 }) }],
+  listLatestModelDays: [
+    {
+      what: 'of all versions',
+      run: (store) => store.listLatestModelDays(10),
+      sorts: 'one day per measured version',
+    },
+  ],
   listModelRevisions: [
     { what: 'three', run: (store) => store.listModelRevisions([name, 'model-5', 'model-7']) },
   ],

@@ -14,6 +14,7 @@ import { exerciseIris } from './iris.ts'
 import { exerciseLists } from './lists.ts'
 import { exerciseModelDeletion } from './model-deletion.ts'
 import { exerciseModelDrift } from './model-drift.ts'
+import { exerciseModelMonitoring } from './model-monitoring.ts'
 import { exerciseModels } from './models.ts'
 import { exerciseOutdatedVersions } from './outdated-versions.ts'
 import { exerciseNotifications } from './notifications.ts'
@@ -58,6 +59,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
     describe('versions of older runs', () => exerciseOutdatedVersions(use))
     describe('deleted model versions', () => exerciseModelDeletion(use))
     describe('drift counts and version heads', () => exerciseModelDrift(use))
+    describe('monitoring counts and version heads', () => exerciseModelMonitoring(use))
     describe('data sets', () => exerciseDatasets(use))
     describe('pools', () => exercisePools(use))
     describe('lists', () => exerciseLists(use))

@@ -11,16 +11,16 @@ import {
   type ModelRegistry,
   type RunHead,
 } from '@celeriac/core'
+import { pinsModel } from '@celeriac/dag'
 
 type Registry = Pick<ModelRegistry, 'findModelVersion' | 'findModelRoute'>
 
-const loadAlgorithm = 'algo_local_load_model'
 const prefix = 'model:'
 
 /** The keys of the pins that these operators need, such as `model:credit@champion`. */
 export const listModelPinKeys = ({ operators }: Pick<DagPlan, 'operators'>): readonly string[] =>
   operators.flatMap(({ algoName, params: { model } }) =>
-    algoName === loadAlgorithm && typeof model === 'string' ? [prefix + model] : [],
+    pinsModel(algoName) && typeof model === 'string' ? [prefix + model] : [],
   )
 
 /**

@@ -11,6 +11,10 @@ import type { TemplateSite } from './parameter-scope.ts'
 import { type Language, languageOf, leftAsWritten, readTemplate } from './read-template.ts'
 import { earlyBraces, lateBraces } from './references.ts'
 
+/** Whether the algorithm's parameter `model` is resolved when a run starts. */
+export const pinsModel = (algoName: string | null): boolean =>
+  /^algo_local_(?:load_model|read_predictions|monitor_model)$/.test(algoName ?? '')
+
 /** The schemas together with their branches: a text is code if any of them says so. */
 const withBranches = (schemas: readonly (JsonValue | undefined)[]): JsonObject[] =>
   schemas
@@ -102,7 +106,7 @@ function readText(
     return { language, parts: readBody(text, readMediaType(params['headers']), site) }
   const parts = readTemplate(text, language, site)
   const late = placeholdersOf({ path, parts }).find(isLateReference)
-  const isLoaded = manifest?.algo_name === 'algo_local_load_model' && steps[0] === 'model'
+  const isLoaded = pinsModel(manifest?.algo_name ?? '') && steps[0] === 'model'
   const fault = late === undefined || language !== 'text' ? null : lateFault(schemas, isLoaded)
   if (late !== undefined && fault !== null)
     problems.add({ code: 'invalid_value', message: `${referenceName(late)} ${fault}`, path: site.path })

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import read_sidecar
 from ..context import Context
@@ -10,6 +12,22 @@ from .algo_local_model_batch_predict import is_below
 
 
 def run(ctx: Context) -> None:
+    reference, pin = ctx.params["model"], require_pin(ctx)
+    deployment = read_sidecar(pin["uri"])
+    uri = pin["uri"] if ModelArtifact(pin["uri"], deployment).is_uploaded else deployment["model"]
+    if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
+        raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
+    model = ModelArtifact(uri)
+    if (threshold := deployment.get("threshold")) == model.sidecar.get("threshold"):
+        ctx.pass_on(0, {"uri": uri})
+    else:  # The threshold belongs to the version, and other versions may share the trained model.
+        ctx.copy_model(0, model, {"threshold": threshold})
+    ctx.metric("model_version", pin["version"])
+    print(f"{reference} is {pin['name']} version {pin['version']}")
+
+
+def require_pin(ctx: Context) -> dict[str, Any]:
+    """The name, version and URI that the parameter `model` stood for when the run started."""
     reference = ctx.params["model"]
     pin = ctx.datasets.get(f"model:{reference}")
     if pin is None:
@@ -29,14 +47,4 @@ def run(ctx: Context) -> None:
             f'the model "{reference}" {pin["problem"]} when this run started; '
             "check its name and its version or alias with `celeriac models list`, then start a new run"
         )
-    deployment = read_sidecar(pin["uri"])
-    uri = pin["uri"] if ModelArtifact(pin["uri"], deployment).is_uploaded else deployment["model"]
-    if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
-        raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
-    model = ModelArtifact(uri)
-    if (threshold := deployment.get("threshold")) == model.sidecar.get("threshold"):
-        ctx.pass_on(0, {"uri": uri})
-    else:  # The threshold belongs to the version, and other versions may share the trained model.
-        ctx.copy_model(0, model, {"threshold": threshold})
-    ctx.metric("model_version", pin["version"])
-    print(f"{reference} is {pin['name']} version {pin['version']}")
+    return pin

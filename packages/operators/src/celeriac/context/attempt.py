@@ -139,6 +139,10 @@ class AttemptContext:
         """Asks the scheduler to register a stored file as a data set."""
         self._result["written_dataset"] = description
 
+    def record_model_days(self, description: dict[str, Any]) -> None:
+        """Asks the scheduler to store a model's error by version and day."""
+        self._result["model_days"] = description
+
     def progress(self, current: float, total: float, message: str = "", *, at_once: bool = False) -> None:
         """Reports progress; at most ten reports a second are sent, the first and the last always.
 

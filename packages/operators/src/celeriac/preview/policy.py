@@ -12,6 +12,7 @@ from ..storage import references
 # Built-in algorithms of these categories only compute their outputs.
 PURE_CATEGORIES = ("preprocess", "feature", "train", "predict", "evaluate")
 NEVER_RUN = {
+    "monitor_model": "side_effect",
     "wait_file": "waits",
     "wait_sql": "waits",
     "wait_http": "waits",

@@ -11,6 +11,7 @@ from ..steps.models import from_object
 from . import frames
 from .display import Card, Displayed, notify
 from .errors import ApiError, CeleriacError, Json
+from .labels import Labels, send_labels
 from .transport import Transport, route
 
 if TYPE_CHECKING:
@@ -91,6 +92,21 @@ class Model(Displayed):
         result = pd.concat(parts).set_axis(frame.index)
         result.attrs = {"model": self.name, "version": query["version"] or self.version}
         return result
+
+    def add_labels(self, labels: Labels, *, key: str | None = None, label: str | None = None, **options: Any) -> Json:
+        """Sends true values for logged predictions: a file, a DataFrame, or a Series or dict by key.
+
+        `key` and `label` name the columns. The answer counts and names rejected rows and unknown keys.
+        """
+        return send_labels(self._transport, self.name, labels, {"key": key, "label": label, **options})
+
+    def errors(self) -> pd.DataFrame:
+        """The error of each version by day, as `monitor_model` has recorded it, newest first."""
+        import pandas as pd
+
+        version = self.version if any(self._choice.values()) else None
+        days = self._transport.get(route("models", self.name, "days"), version=version)["days"]
+        return pd.DataFrame([{k: v for k, v in day.items() if k != "metrics"} | day["metrics"] for day in days])
 
     def unwrap(self) -> Any:
         """In an operator that takes a Model, the object that the training step has returned."""

@@ -26,6 +26,7 @@ export const findModelRoute: Operation<'findModelRoute'> = async (database, name
         role: sql<'primary' | 'canary' | 'shadow'>`c.role`,
         percent: sql<number | null>`c.percent`,
         revision: models.revision,
+        log: models.predictionLog,
         version: modelVersionColumns,
       })
       .from(models)
@@ -51,5 +52,6 @@ export const findModelRoute: Operation<'findModelRoute'> = async (database, name
     primary: primary.version,
     canary: shareOf('canary'),
     shadow: shareOf('shadow'),
+    ...(primary.log !== null && { log: primary.log }),
   }
 }
