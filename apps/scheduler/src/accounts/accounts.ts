@@ -206,7 +206,7 @@ export class Accounts {
       passwordHash: await this.#hasher.hash(given.next),
       keptTokenId: token.id,
     })
-    this.#cache.clear()
+    this.#cache.forgetUser(user.id)
     // Disabled, or another password, while this request was under way.
     if (ended === null) throw new AppError('AUTH_TOKEN_INVALID', 'the bearer token is no longer valid')
     await this.#record({ ...fact, details: { ended } })
@@ -240,7 +240,7 @@ export class Accounts {
   async logout(caller: Caller, origin: Origin): Promise<number> {
     if (caller.token === null) return 0
     await this.#deps.store.revokeToken({ id: caller.token.id, ownedBy: ownerOf(caller) })
-    this.#cache.clear()
+    this.#cache.forgetToken(caller.token.id)
     await this.#record({ caller, ...origin, action: 'auth.logout', target: caller.user?.username ?? null })
     return 1
   }
@@ -249,7 +249,7 @@ export class Accounts {
   async logoutAll(caller: Caller, origin: Origin): Promise<number> {
     if (caller.user === null) return 0
     const ended = await this.#deps.store.revokeSessions(caller.user.id)
-    this.#cache.clear()
+    this.#cache.forgetUser(caller.user.id)
     const { username } = caller.user
     await this.#record({
       caller,

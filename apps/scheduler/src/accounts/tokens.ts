@@ -98,7 +98,7 @@ export class Tokens {
     const ownedBy = mayAdminister(caller) ? 'anyone' : ownerOf(caller)
     const token = await this.#deps.store.revokeToken({ id, ownedBy })
     if (token === null) throw new AppError('NOT_FOUND_TOKEN', 'there is no such token', { details: { id } })
-    this.#deps.cache.clear()
+    this.#deps.cache.forgetToken(token.id)
     const details = { name: token.name, kind: token.kind }
     await this.#deps.audit.record({ caller, ...origin, action: 'token.revoke', target: id, details })
     return token

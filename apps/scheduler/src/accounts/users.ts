@@ -72,7 +72,7 @@ export class Users {
       ...(disabled === undefined ? {} : { isDisabled: disabled }),
       ...(password === undefined ? {} : { passwordHash: await this.#deps.hasher.hash(password) }),
     })
-    this.#deps.cache.clear()
+    this.#deps.cache.forgetUser(known.user.id)
     if (user === null) throw userNotFound(idOrName)
     const details: JsonObject = {
       ...(email === undefined ? {} : { email: 'changed' }),

@@ -166,6 +166,11 @@ export interface AccountStore {
   createToken(token: NewToken): Promise<TokenRecord | null>
   /** Null: not known, expired, revoked, or its owner is disabled. */
   findToken(digest: string): Promise<UsableToken | null>
+  /** The usable tokens that were used or created last. `tokens` is null if their fingerprint equals `unless`. */
+  listUsableTokens(query: { readonly limit: number; readonly unless: string | null }): Promise<{
+    readonly fingerprint: string
+    readonly tokens: readonly (UsableToken & { readonly digest: string })[] | null
+  }>
   /** Notes that a token is in use. */
   touchToken(id: string): Promise<void>
   /** API tokens of an owner: the id of a user, null for those of nobody, `anyone` for all. Newest first. */

@@ -103,3 +103,16 @@ export interface AttentionStore {
     readonly { readonly name: string; readonly version: number; readonly beganAt: Instant }[]
   >
 }
+
+/** Operators of one DAG that have the same needs and fit no live worker. The oldest one is named. */
+export interface UnplacedWork {
+  readonly team: string
+  readonly dag: string
+  readonly executor: string
+  /** For example `gpu=1,connection:shop`. */
+  readonly needs: string
+  readonly count: number
+  readonly since: Instant
+  readonly runId: string
+  readonly operatorId: string
+}

@@ -280,6 +280,8 @@ export interface Store
   stop(): Promise<void>
   /** Resolves when the database answers and takes writes. STORE_UNAVAILABLE. */
   ping(): Promise<void>
+  /** Null if no scheduler waits for a lock at this moment. */
+  findBlockingSession(): Promise<BlockingSession | null>
 
   /**
    * Registers a DAG version, which is the newest from then on; the same content under the same name gives the existing
@@ -387,4 +389,16 @@ export interface Store
   isDatasetFileUsed(uri: string): Promise<boolean>
   /** The id of the topmost run that wrote the current version. Null for an upload. */
   findDatasetWriter(id: number): Promise<string | null>
+}
+
+/** A database session whose lock a scheduler waits for. Texts are empty where PostgreSQL does not say. */
+export interface BlockingSession {
+  /** It is 0 for a prepared transaction. */
+  readonly pid: number
+  readonly transaction: string
+  readonly user: string
+  readonly application: string
+  readonly table: string
+  /** Whether an engine is among those that wait. */
+  readonly blocksCommits: boolean
 }

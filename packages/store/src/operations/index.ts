@@ -4,6 +4,7 @@ export {
   createToken,
   deleteOldTokens,
   findToken,
+  listUsableTokens,
   listTokens,
   revokeSessions,
   revokeToken,
@@ -81,6 +82,7 @@ export { expireRunDeadlines, setNotificationDefaults } from './notifications/rul
 export { countWaits, listOpenApprovals } from './open-waits.ts'
 export { findRunOutline, listItemTasks, listTaskAttempts } from './run-views.ts'
 export { claimPartition, countRunsByPartition, readPartitionLayout, setPartitionCount } from './partitions.ts'
+export { findBlockingSession } from './find-blocking-session.ts'
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { listQueueUses } from './queue-uses.ts'

@@ -79,6 +79,8 @@ const operations: Record<keyof Store, string | readonly Case[]> = {
   start: 'reads schema_migrations',
   stop: 'no statement',
   ping: 'no table',
+  findBlockingSession: 'reads only system views',
+  listUsableTokens: 'reads all tokens by design',
   ...runHistoryCases(dag, finishedRun),
   registerDag: [
     { what: 'a new version', run: (store) => store.registerDag(newDag) },

@@ -165,10 +165,16 @@ export function exerciseAccounts(use: () => StoreUnderTest): void {
       expect(found?.remainingMs).toBeGreaterThan(0)
       await store.touchToken(given.id)
       expect(await store.findToken(given.digest)).toMatchObject({ isTouchDue: false })
+      const list = (unless: string | null) => store.listUsableTokens({ limit: 1_000, unless })
+      const listed = expect.objectContaining({ digest: given.digest, user: found?.user })
+      const { tokens, fingerprint } = await list(null)
+      expect(tokens).toContainEqual(listed)
+      expect(await list(fingerprint)).toEqual({ fingerprint, tokens: null })
       const revoked = await store.revokeToken({ id: given.id, ownedBy: user.id })
       expect(revoked?.revokedAt).toEqual(expect.any(Number))
       expect(await store.revokeToken({ id: given.id, ownedBy: 'anyone' })).toEqual(revoked)
       expect(await store.findToken(given.digest)).toBeNull()
+      expect((await list(fingerprint)).tokens ?? tokens).not.toContainEqual(listed)
     })
 
     test('an id is given to one token only', async () => {

@@ -78,6 +78,7 @@ export function exerciseStore(name: string, makeStore: MakeStore): void {
 
     test('answers a ping', async () => {
       await expect(use().store.ping()).resolves.toBeUndefined()
+      expect(await use().store.findBlockingSession()).toBeNull()
     })
 
     test('starting and stopping twice is allowed, and a stopped store says that it is unavailable', async () => {

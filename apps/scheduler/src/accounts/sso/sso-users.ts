@@ -34,12 +34,12 @@ export class SsoUsers {
     const { store, cache } = this.#deps
     const known = await store.recordSsoLogin(identity, identity.role === null ? null : identity)
     if (identity.role === null && known !== null) await store.revokeSessions(known.user.id)
-    cache.clear()
+    if (known !== null) cache.forgetUser(known.user.id)
     if (identity.role === null)
       return this.#refuse(known?.user.username ?? identity.username, identity.refusal, origin)
     const account = known ?? (await this.#create(identity, origin))
     await store.setSsoTeams(account.user.id, identity.teams ?? [])
-    cache.clear()
+    cache.forgetUser(account.user.id)
     if (account.user.isDisabled)
       return this.#refuse(
         account.user.username,

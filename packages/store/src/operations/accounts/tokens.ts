@@ -44,18 +44,40 @@ const insertOfUser: Statement = {
 }
 
 /** Both clocks of the answer are the database's: schedulers need not agree on the time. */
-const usable: Statement = {
-  name: 'find_token',
-  text: `
-    select ${tokenColumn}, case when u.id is not null then ${userObject} end as "user",
+const usableColumns = `
+      ${tokenColumn}, case when u.id is not null then ${userObject} end as "user",
       u.credential_version as "credentialVersion",
       (select json_agg(json_build_object('team', m.team, 'role', m.role)) from team_members m where m.user_id = u.id) as memberships,
       date_part('epoch', t.expires_at - now()) * 1000 as "remainingMs",
       date_part('epoch', now() - u.sso_granted_at) * 1000 as "ssoAgeMs",
-      t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as "isTouchDue"
-    from api_tokens t left join users u on u.id = t.user_id
-    where t.digest = $1 and t.revoked_at is null and (t.expires_at is null or t.expires_at > now())
-      and u.is_disabled is not true`,
+      t.last_used_at is null or t.last_used_at < now() - interval '1 minute' as "isTouchDue"`
+const usableTokens = `
+  api_tokens t left join users u on u.id = t.user_id
+  where t.revoked_at is null and (t.expires_at is null or t.expires_at > now()) and u.is_disabled is not true`
+
+const usable: Statement = {
+  name: 'find_token',
+  text: `select ${usableColumns} from ${usableTokens} and t.digest = $1`,
+}
+
+/** Schedulers ask every few seconds, so the rows are built only after a change. `xmin` changes with each update of a row. */
+const allUsable: Statement = {
+  name: 'list_usable_tokens',
+  text: `
+    with chosen as (
+      select t.id, concat(t.id, t.expires_at, t.team, u.xmin) as state from ${usableTokens}
+      order by coalesce(t.last_used_at, t.created_at) desc, t.id limit $1
+    ), summary as (
+      select md5(concat(
+        (select string_agg(state, ',' order by id) from chosen),
+        (select string_agg(concat(user_id, team, role), ',' order by user_id, team) from team_members)
+      )) as fingerprint offset 0
+    )
+    select fingerprint, case when fingerprint is distinct from $2::text then (
+      select coalesce(json_agg(found), '[]') from (
+        select t.digest, ${usableColumns} from ${usableTokens} and t.id in (select id from chosen)
+      ) found
+    ) end as tokens from summary`,
 }
 
 /** Of schedulers that see the same use, one writes. */
@@ -149,10 +171,20 @@ export const createToken: Operation<'createToken'> = async (database, token) => 
 
 export const findToken: Operation<'findToken'> = async (database, digest) => {
   const [row] = await database.call<UsableToken>(usable, [digest])
-  if (row === undefined) return null
-  const { memberships, ...found } = row
-  return { ...found, ...(memberships && { memberships }) }
+  return row === undefined ? null : toUsable(row)
 }
+
+export const listUsableTokens: Operation<'listUsableTokens'> = async (database, { limit, unless }) => {
+  type Row = { fingerprint: string; tokens: (UsableToken & { digest: string })[] | null }
+  const [row] = await database.call<Row>(allUsable, [limit, unless])
+  if (row === undefined) throw new Error('an aggregate returned nothing')
+  return { ...row, tokens: row.tokens?.map((each) => ({ ...toUsable(each), digest: each.digest })) ?? null }
+}
+
+const toUsable = ({ memberships, ...found }: UsableToken): UsableToken => ({
+  ...found,
+  ...(memberships && { memberships }),
+})
 
 export const touchToken: Operation<'touchToken'> = async (database, id) => {
   await database.call(touch, [id])
