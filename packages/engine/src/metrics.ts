@@ -69,6 +69,7 @@ export const engineMetricTable = {
     name: 'engine_events_total',
     help: 'Engine events by type and outcome.',
     labels: { event: eventNames, disposition: dispositions },
+    isSparse: true,
   },
   ticks: {
     type: 'histogram',
@@ -235,8 +236,6 @@ export function createEngineMetrics(
 ): EngineMetrics {
   const metrics = registry.register(engineMetricTable)
   const known = new Set(algorithms.map((algorithm) => algorithm.algo_name))
-  for (const { algo_name: algorithm, executor } of algorithms)
-    metrics.runDuration.zero({ executor, algorithm })
   const events = new Tally<EventName, EventDisposition | 'parked'>()
   const tasks = new Tally<'published' | 'finished' | 'items', string>()
   registry.onExpose(() => {

@@ -2,7 +2,7 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom
 
 /**
  * Metrics are declared as data, one table per package, so that the documentation can be compared with the code. Names
- * are given without the prefix; labels list the values that are known beforehand (they start at 0) or are 'open'.
+ * are given without the prefix; labels list the values that are known beforehand or are 'open'.
  */
 export interface MetricDefinition<Labels extends string = string> {
   readonly type: 'counter' | 'gauge' | 'histogram'
@@ -10,6 +10,8 @@ export interface MetricDefinition<Labels extends string = string> {
   readonly name: string
   readonly help: string
   readonly labels?: Readonly<Record<Labels, readonly string[] | 'open'>>
+  /** Most combinations of the labels never occur, so none starts at 0. */
+  readonly isSparse?: boolean
   /** Histograms: upper bounds in the metric's unit, ascending. Default: 1 ms … 10 min. */
   readonly buckets?: readonly number[]
 }
@@ -82,12 +84,10 @@ function knownLabels(definition: MetricDefinition): readonly Record<string, stri
   return combinations
 }
 
+/** `increase` misses the first event of a counter that does not start at 0. A histogram has too many series for that. */
 function startAtZero(metric: AnyMetric, definition: MetricDefinition): void {
-  for (const labels of knownLabels(definition)) {
-    if (metric instanceof Counter) metric.inc(labels, 0)
-    else if (metric instanceof Gauge) metric.set(labels, 0)
-    else metric.zero(labels)
-  }
+  if (metric instanceof Histogram || definition.isSparse) return
+  for (const labels of knownLabels(definition)) metric.inc(labels, 0)
 }
 
 /** A registry of its own, with Node's process metrics unless `processMetrics` is false. */
