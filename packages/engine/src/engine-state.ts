@@ -1,4 +1,5 @@
 import type { Inbox } from './batch/inbox.ts'
+import type { WaitingWork } from './demand/waiting-work.ts'
 import type { Dispatcher } from './dispatch/dispatcher.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { DatabaseWatch } from './partitions/database-watch.ts'
@@ -10,6 +11,7 @@ import type { SetAside } from './runs/set-aside.ts'
 export interface EngineState extends EngineDeps {
   readonly inbox: Inbox
   readonly dispatcher: Dispatcher
+  readonly waits: WaitingWork
   readonly database: DatabaseWatch
   /** Every part reads it, and only `Partitions` changes it. */
   readonly ownership: Ownership

@@ -14,10 +14,11 @@
  * - Between publish and ack the events come again and change nothing.
  */
 import type { WorkerEvent } from '@celeriac/contracts'
-import { errorCodes, type ExecutorUsage, type TaskFailure } from '@celeriac/core'
+import { errorCodes, type ExecutorUsage, type TaskFailure, type UnplacedWork } from '@celeriac/core'
 import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import { countDemand, type ClassDemand } from './demand/count-demand.ts'
+import { mergeUnplaced, WaitingWork, type WaitSummary } from './demand/waiting-work.ts'
 import { Dispatcher } from './dispatch/dispatcher.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
@@ -25,6 +26,7 @@ import type { EngineLoad } from './metrics.ts'
 import { DatabaseWatch } from './partitions/database-watch.ts'
 import { Ownership } from './partitions/ownership.ts'
 import { Partitions } from './partitions/partitions.ts'
+import { peerTtlMs } from './partitions/peers.ts'
 import { RunCache } from './runs/run-cache.ts'
 import { Runs } from './runs/runs.ts'
 import { SetAside } from './runs/set-aside.ts'
@@ -52,7 +54,8 @@ export class Engine {
       cache: new RunCache(),
       setAside: new SetAside(deps),
     }
-    this.#state = { ...shared, dispatcher: new Dispatcher(shared) }
+    const dispatcher = new Dispatcher(shared)
+    this.#state = { ...shared, dispatcher, waits: new WaitingWork({ ...shared, offers: dispatcher.offers }) }
     this.#runs = new Runs(this.#state)
     this.#partitions = new Partitions(this.#state, this.#runs)
     this.#batches = new BatchLoop({ ...this.#state, partitions: this.#partitions, runs: this.#runs })
@@ -99,6 +102,23 @@ export class Engine {
   /** Counts the operators in memory that run or wait for a worker. */
   countDemand(): ClassDemand[] {
     return countDemand(this.#state)
+  }
+
+  summarizeWaits(): WaitSummary {
+    return this.#state.waits.summarize()
+  }
+
+  /** Lists the work of all schedulers that fits no live worker. */
+  readonly listUnplaced = (): UnplacedWork[] =>
+    mergeUnplaced(
+      [this.summarizeWaits(), ...this.#partitions.peerBeats].flatMap(({ unplaced = [] }) => unplaced),
+    )
+
+  /** Whether this scheduler has lost the database while a peer has not. A peer that loses it stops its beats. */
+  get isCutOffAlone(): boolean {
+    const { database, clock } = this.#state
+    const awayMs = clock.now() - (database.awaySince ?? Infinity)
+    return awayMs > 2 * peerTtlMs && this.#partitions.peerBeats.length > 0
   }
 
   /** Whether the run can be neither loaded nor stored. Such a run is tried again every minute. */

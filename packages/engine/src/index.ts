@@ -1,4 +1,5 @@
 export type { ChildCreation, ChildRequest, CreateChildren } from './children/child-request.ts'
+export { LockWatch } from './partitions/lock-watch.ts'
 export { demandMetricTable, reportDemand } from './demand/demand-metrics.ts'
 export { DeclarationRecorder } from './dispatch/placement/declaration-recorder.ts'
 export { changeOf, poolView, poolViews, shownShare } from './dispatch/pools/views.ts'

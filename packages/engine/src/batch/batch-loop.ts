@@ -156,7 +156,7 @@ export class BatchLoop {
         return await database.whileThere(() => store.commitBatch(batch))
       } catch (error) {
         if (!isOutage(error) || this.#isStopping || database.isAway) throw error
-        logger.warn({ err: messageOf(error.cause ?? error) }, 'database not reached; batch is tried again')
+        logger.warn({ err: messageOf(error.cause ?? error) }, 'batch not committed; it is tried again')
         await sleep(storeRetryMs, clock)
       }
     }

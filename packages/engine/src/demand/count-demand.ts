@@ -2,13 +2,15 @@ import {
   connectionsOf,
   executedOperator,
   isInFlightTaskState,
+  noResources,
   poolNameOf,
   sumOf,
   type Requirements,
   workerDemandOf,
 } from '@celeriac/core'
 import { resourceClassKey } from '../dispatch/placement/offers.ts'
-import type { EngineState } from '../engine-state.ts'
+import type { Dispatcher } from '../dispatch/dispatcher.ts'
+import type { DispatchDeps } from '../dispatch/ready-attempt.ts'
 
 /** The operators of one partition and resource class that have a worker or need one. */
 export interface ClassDemand extends Requirements {
@@ -33,7 +35,9 @@ interface LimitedPool {
  * A pool holds operators back for two reasons. Those that lack a free slot count, or a fleet of zero would never grow.
  * Those beyond the pool's limit do not, because more workers would not start them.
  */
-export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'poolSources'>): ClassDemand[] {
+export function countDemand(
+  state: Pick<DispatchDeps, 'cache' | 'poolSources'> & { readonly dispatcher: Dispatcher },
+): ClassDemand[] {
   const { pools } = state.dispatcher
   const defined = state.poolSources?.defined()
   const classes = new Map<string, ClassDemand>()
@@ -80,4 +84,21 @@ export function countDemand(state: Pick<EngineState, 'cache' | 'dispatcher' | 'p
 function getOrAdd<T>(map: Map<string, T>, key: string, initial: T): T {
   if (!map.has(key)) map.set(key, initial)
   return map.get(key) ?? initial
+}
+
+export const unrestricted = 'any'
+
+/** For example `cpu=4,memory=2048Mi,gpu=1,label:card=a100,connection:shop`. */
+export function describeClass({ resources = noResources, connections }: Requirements): string {
+  const { milliCpu, memoryMib, gpu, labels } = resources
+  const parts = [
+    ...(milliCpu > 0 ? [`cpu=${milliCpu / 1_000}`] : []),
+    ...(memoryMib > 0 ? [`memory=${memoryMib}Mi`] : []),
+    ...(gpu > 0 ? [`gpu=${gpu}`] : []),
+    ...Object.entries(labels)
+      .map(([name, value]) => `label:${name}=${value}`)
+      .toSorted(),
+    ...connections.map((name) => `connection:${name}`),
+  ]
+  return parts.join(',') || unrestricted
 }

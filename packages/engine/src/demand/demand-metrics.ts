@@ -1,6 +1,7 @@
-import { chooseGroup, noResources, type Requirements, type WorkerGroup } from '@celeriac/core'
+import { chooseGroup, type WorkerGroup } from '@celeriac/core'
 import type { MetricsRegistry, MetricTable } from '@celeriac/runtime'
-import type { ClassDemand } from './count-demand.ts'
+import { describeClass, unrestricted, type ClassDemand } from './count-demand.ts'
+import type { WaitSummary } from './waiting-work.ts'
 
 /**
  * Demand is labelled by partition, because two schedulers may both report one during a takeover. A partition that nobody
@@ -19,24 +20,42 @@ export const demandMetricTable = {
     help: 'Workers that a group of CELERIAC_WORKER_GROUPS needs for its running and waiting operators. Only the owner reports a partition: take the max over schedulers, then sum.',
     labels: { partition: 'open', group: 'open' },
   },
+  unplaced: {
+    type: 'gauge',
+    name: 'operators_without_worker',
+    help: 'Ready operators of this scheduler whose resources, labels or connections no live worker offers. Absent if there are none.',
+    labels: { team: 'open', executor: 'open', needs: 'open' },
+  },
+  teamWait: {
+    type: 'gauge',
+    name: 'team_oldest_waiting_seconds',
+    help: "How long a team's oldest ready or queued operator on this scheduler has waited. Absent if none waits.",
+    labels: { team: 'open' },
+  },
 } as const satisfies MetricTable
 
 /** Documents choose their resources freely, so further classes share the label `other`. */
 const maxResourceClasses = 50
-const unrestricted = 'any'
 
 export interface DemandSources {
-  readonly engine: { readonly loadedPartitions: readonly number[]; countDemand(): readonly ClassDemand[] }
+  readonly engine: {
+    readonly loadedPartitions: readonly number[]
+    countDemand(): readonly ClassDemand[]
+    summarizeWaits?(): WaitSummary
+  }
   readonly executors: readonly string[]
   readonly groups: readonly WorkerGroup[]
 }
 
 /** Sets the gauges at each scrape. */
 export function reportDemand(registry: MetricsRegistry, { engine, executors, groups }: DemandSources): void {
-  const { operators, workers } = registry.register(demandMetricTable)
+  const { operators, workers, unplaced, teamWait } = registry.register(demandMetricTable)
   registry.onExpose(() => {
-    operators.reset()
-    workers.reset()
+    for (const gauge of [operators, workers, unplaced, teamWait]) gauge.reset()
+    const waits = engine.summarizeWaits?.()
+    for (const { team, executor, needs, count } of waits?.unplaced ?? [])
+      unplaced.inc({ team, executor, needs }, count)
+    for (const [team, waitedMs] of waits?.longestMsByTeam ?? []) teamWait.set({ team }, waitedMs / 1_000)
     const loaded = new Set(engine.loadedPartitions)
     for (const partition of loaded) {
       for (const { name: group } of groups) workers.set({ partition, group }, 0)
@@ -58,19 +77,4 @@ export function reportDemand(registry: MetricsRegistry, { engine, executors, gro
         workers.inc({ partition, group: choice.group.name }, (waiting + running) / choice.perWorker)
     }
   })
-}
-
-/** For example `cpu=4,memory=2048Mi,gpu=1,label:card=a100,connection:shop`. */
-function describeClass({ resources = noResources, connections }: Requirements): string {
-  const { milliCpu, memoryMib, gpu, labels } = resources
-  const parts = [
-    ...(milliCpu > 0 ? [`cpu=${milliCpu / 1_000}`] : []),
-    ...(memoryMib > 0 ? [`memory=${memoryMib}Mi`] : []),
-    ...(gpu > 0 ? [`gpu=${gpu}`] : []),
-    ...Object.entries(labels)
-      .map(([name, value]) => `label:${name}=${value}`)
-      .toSorted(),
-    ...connections.map((name) => `connection:${name}`),
-  ]
-  return parts.join(',') || unrestricted
 }

@@ -1,5 +1,6 @@
 import type { ExecutorUsage, Instant } from '@celeriac/core'
 import type { WorkerRegistry } from '../leases/worker-registry.ts'
+import type { LockWatch } from '../partitions/lock-watch.ts'
 import type { ExplainView } from './gather-facts.ts'
 
 /** What explanations ask an engine for. */
@@ -23,6 +24,7 @@ export const explainView = (parts: {
   readonly engine: EngineView
   readonly workers: Pick<WorkerRegistry, 'live' | 'leaseOf' | 'consumersOf' | 'seenAt' | 'isListening'>
   readonly maxActiveRuns: number | null
+  readonly locks?: Pick<LockWatch, 'blocker'>
 }): ExplainView => {
   const { engine, workers, maxActiveRuns } = parts
   return {
@@ -34,6 +36,7 @@ export const explainView = (parts: {
         owner: engine.ownerOf(partition),
         load: isHere ? engine.load : null,
         isSetAside: isHere && engine.isSetAside(id),
+        blocker: parts.locks?.blocker,
       }
     },
     leaseOf: (attemptId) => workers.leaseOf(attemptId),

@@ -1,4 +1,5 @@
 import { isFinally, isFinalRunState } from '@celeriac/core'
+import { adviseOnLock, describeLock } from '../partitions/lock-watch.ts'
 import { reason, type Reason, type ReasonCode, type RunExplanation } from './explanation.ts'
 import type { Facts } from './facts.ts'
 import { counted, isoOf, lasting, listed } from './wording.ts'
@@ -102,7 +103,14 @@ function admissionReason({ run, admission, maxActiveRuns }: Facts): Reason | nul
 
 function ownerReasons({ run, partition, broker, now }: Facts): readonly Reason[] {
   const { partition: number } = run.head
-  const { owner, load, isSetAside } = partition
+  const { owner, load, isSetAside, blocker } = partition
+  const behindSince = Math.min(load?.oldestEventAt ?? now, load?.waitingSince ?? now)
+  const lagMs = now - behindSince
+  // Other statements that wait can use up the connections, which holds the engine up as well.
+  if (blocker && (blocker.blocksCommits || lagMs >= promptMs)) {
+    const { pid, user, application, table } = blocker
+    return [reason('database_locked', describeLock(blocker), { pid: String(pid), user, application, table })]
+  }
   const reasons: Reason[] = []
   if (isSetAside)
     reasons.push(
@@ -131,8 +139,6 @@ function ownerReasons({ run, partition, broker, now }: Facts): readonly Reason[]
         { owner, since: isoOf(load.databaseAwaySince) },
       ),
     )
-  const behindSince = Math.min(load?.oldestEventAt ?? now, load?.waitingSince ?? now)
-  const lagMs = now - behindSince
   if (load !== null && lagMs >= promptMs)
     reasons.push(
       reason(
@@ -166,7 +172,8 @@ function cancelling({ run, now }: Facts, running: number): Reason {
 }
 
 /** What would make an end of it. */
-export const nextOf = ({ code }: Reason): string | null => next[code] ?? null
+export const nextOf = ({ code, details }: Reason): string | null =>
+  code === 'database_locked' ? adviseOnLock(Number(details['pid'])) : (next[code] ?? null)
 
 const soon = 'no action needed: this takes a second or two'
 const next: Partial<Readonly<Record<ReasonCode, string>>> = {

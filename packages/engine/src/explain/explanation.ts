@@ -10,6 +10,7 @@ export const reasonCodes = {
   run_not_taken_up: 'The run may start; the engine that owns its partition has not picked it up yet.',
   engine_behind: 'The engine is behind: it has a backlog of events, or is at capacity.',
   partition_without_owner: "No live scheduler owns the run's partition, so the run cannot progress.",
+  database_locked: 'The engine waits for a lock that another database session holds.',
   database_away: 'The engine that owns the partition cannot reach the database.',
   run_set_aside: 'The engine cannot load or store the run, and retries periodically.',
   run_cancelling: 'The run is being cancelled; its running attempts are being stopped.',

@@ -1,6 +1,7 @@
 import type {
   AdmissionFacts,
   AttemptRecord,
+  BlockingSession,
   BrokerState,
   ExecutorUsage,
   Instant,
@@ -26,6 +27,8 @@ export interface PartitionFacts {
   } | null
   /** This scheduler owns it, and has set the run aside. */
   readonly isSetAside: boolean
+  /** The session whose lock the schedulers wait for. */
+  readonly blocker?: BlockingSession | null | undefined
 }
 
 export interface PausedWorker {

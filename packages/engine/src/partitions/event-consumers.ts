@@ -5,9 +5,16 @@ import { Loop, sleep } from '@celeriac/runtime'
 import type { Outbox } from '../dispatch/outbox.ts'
 import type { Pools } from '../dispatch/pools/pools.ts'
 import type { EngineState } from '../engine-state.ts'
-import { encodeSchedulerBeat, decodeSchedulerBeat, surplusPartition, SchedulerPeers } from './peers.ts'
+import {
+  encodeSchedulerBeat,
+  decodeSchedulerBeat,
+  surplusPartition,
+  SchedulerPeers,
+  type SchedulerBeat,
+} from './peers.ts'
 
-type Shared = 'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database'
+type Shared =
+  'store' | 'broker' | 'topology' | 'clock' | 'logger' | 'name' | 'ownership' | 'database' | 'waits'
 
 interface EventConsumersDeps extends Pick<EngineState, Shared> {
   readonly pools?: Pick<Pools, 'heard' | 'pause'>
@@ -170,11 +177,21 @@ export class EventConsumers {
     return ownership.owns(partition) ? name : this.#peers.ownerOf(partition, clock.now())
   }
 
+  get peerBeats(): readonly SchedulerBeat[] {
+    return this.#peers.listBeats(this.#deps.clock.now())
+  }
+
   async #beat(): Promise<void> {
     const { broker, topology, name, ownership, onBeat } = this.#deps
     if (broker.state !== 'open' || this.#isSuspended) return
     onBeat()
-    const beat = { name, partitions: ownership.owned(), partition_count: ownership.layout.count }
+    const { unplaced } = this.#deps.waits.summarize()
+    const beat = {
+      name,
+      partitions: ownership.owned(),
+      partition_count: ownership.layout.count,
+      ...(unplaced.length > 0 && { unplaced }),
+    }
     const probes = ownership.served
       .filter((partition) => this.#needsProbe(partition))
       .map((partition) =>

@@ -66,6 +66,10 @@ export class Partitions {
     return this.#consumers.ownerOf(partition)
   }
 
+  get peerBeats(): EventConsumers['peerBeats'] {
+    return this.#consumers.peerBeats
+  }
+
   /** Gives the partition of a run in memory, and those in which any other run can be. */
   of(runId: string): readonly number[] {
     const head = this.#state.cache.get(runId)?.run.head

@@ -1,5 +1,12 @@
 import { decodeJson, encodeJson, isEngineMessage, engineMessageType } from '@celeriac/contracts'
-import { isAppError, partitionCount, type Delivery, type Instant, type OutgoingMessage } from '@celeriac/core'
+import {
+  isAppError,
+  partitionCount,
+  type Delivery,
+  type Instant,
+  type OutgoingMessage,
+  type UnplacedWork,
+} from '@celeriac/core'
 import { z } from 'zod'
 
 const beatSchema = z.object({
@@ -7,6 +14,20 @@ const beatSchema = z.object({
   name: z.string().min(1),
   partitions: z.array(z.number().int().nonnegative()),
   partition_count: z.number().int().positive().optional(),
+  unplaced: z
+    .array(
+      z.object({
+        team: z.string(),
+        dag: z.string(),
+        executor: z.string(),
+        needs: z.string(),
+        count: z.number(),
+        since: z.number(),
+        runId: z.string(),
+        operatorId: z.string(),
+      }),
+    )
+    .optional(),
 })
 
 /** What a scheduler tells its peers once a second. */
@@ -15,6 +36,8 @@ export interface SchedulerBeat {
   readonly partitions: readonly number[]
   /** The number of partitions that it follows. Releases with a fixed number leave it out. */
   readonly partition_count?: number | undefined
+  /** Its work that fits no live worker, so that every scheduler can list it. */
+  readonly unplaced?: readonly UnplacedWork[] | undefined
 }
 
 /** A peer that was not heard of for this long counts as gone. */
@@ -46,14 +69,18 @@ export function decodeSchedulerBeat(delivery: Delivery): SchedulerBeat | null {
 /** Knows the other live schedulers by their beats. */
 export class SchedulerPeers {
   readonly #self: string
-  readonly #seen = new Map<string, { partitions: readonly number[]; at: Instant }>()
+  readonly #seen = new Map<string, SchedulerBeat & { at: Instant }>()
 
   constructor(self: string) {
     this.#self = self
   }
 
   seen(beat: SchedulerBeat, now: Instant): void {
-    if (beat.name !== this.#self) this.#seen.set(beat.name, { partitions: beat.partitions, at: now })
+    if (beat.name !== this.#self) this.#seen.set(beat.name, { ...beat, at: now })
+  }
+
+  listBeats(now: Instant): SchedulerBeat[] {
+    return [...this.#seen.values()].filter(({ at }) => now - at <= peerTtlMs)
   }
 
   /** Returns how many of the counted partitions each live peer owns. */

@@ -32,6 +32,7 @@ async function setup() {
   const unsettled = new Set<number>()
   const handOvers: string[] = []
   const consumers = new EventConsumers({
+    waits: { summarize: () => ({ unplaced: [] }) },
     outbox: {
       beginHandOver: () => {
         handOvers.push('begun')
