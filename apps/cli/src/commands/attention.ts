@@ -37,6 +37,10 @@ const wordings: Record<
     'queues',
   ],
   parked_messages: ({ count }) => [counted(count, 'parked message'), 'parked list'],
+  no_fitting_worker: ({ subject, count, run_id: run }) => [
+    `no live worker fits ${counted(count, 'operator')} of ${subject}`,
+    `explain ${run}`,
+  ],
   failed_runs: ({ subject, count, operator_id: operator, run_id: run }) => [
     `${counted(count, 'run')} of ${subject} failed${operator === undefined ? '' : ` at ${operator}`}`,
     `status ${run}`,

@@ -14,7 +14,7 @@ import type { HeaderSpec } from './route.ts'
 export const revisionHeader: HeaderSpec = {
   [apiRevisionHeader]: {
     description:
-      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides.',
+      'Send 2 if you know the operator state `waiting` and the notification event `approval`. Otherwise the first is reported as `running`, and the second is left out. Send 3 if you also know `missing_intervals`, `failed_items`, `skipped_events` and `since_success`, which 2 hides. Send 4 if you know every kind of attention item on this page.',
     schema: z.string(),
   },
 }
@@ -28,24 +28,26 @@ const isRevision2 = (headers: IncomingHttpHeaders): boolean => headers[apiRevisi
 export const scheduleFor = (headers: IncomingHttpHeaders, schedule: ScheduleView): ScheduleView =>
   schedule.catch_up === 'since_success' && isRevision2(headers) ? { ...schedule, catch_up: 'last' } : schedule
 
-/** The kinds of items that revision 3 added, each with its source and its words for older clients. */
+/** The kinds of items that were added later, each with its revision, its source and its words for older clients. */
 const newerKinds = [
-  ['missing_intervals', 'schedules', (names: string) => `intervals of ${names} are missing`],
-  ['failed_items', 'runs', (names: string) => `items of ${names} have failed`],
-  ['skipped_events', 'schedules', (names: string) => `events of ${names} were skipped`],
+  ['missing_intervals', 3, 'schedules', (names: string) => `intervals of ${names} are missing`],
+  ['failed_items', 3, 'runs', (names: string) => `items of ${names} have failed`],
+  ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
+  ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
 ] as const
 
 /** A client that cannot show an item is still told that all is not well. */
 export function attentionFor(headers: IncomingHttpHeaders, view: AttentionView): AttentionView {
-  if (!isRevision2(headers)) return view
-  const hidden = newerKinds.flatMap(([kind, source, describe]) => {
+  if (!isCurrentClient(headers)) return view
+  const unknownKinds = newerKinds.filter(([, revision]) => revision > Number(headers[apiRevisionHeader]))
+  const hidden = unknownKinds.flatMap(([kind, , source, describe]) => {
     const names = new Set(view.items.flatMap((item) => (item.kind === kind ? [item.subject] : [])))
     const message = `${describe([...names].join(', '))}; upgrade this client to see them`
     return names.size === 0 ? [] : [{ source, message }]
   })
   return {
     ...view,
-    items: view.items.filter((item) => !newerKinds.some(([kind]) => kind === item.kind)),
+    items: view.items.filter((item) => !unknownKinds.some(([kind]) => kind === item.kind)),
     unknown: [...view.unknown, ...hidden],
   }
 }

@@ -3,12 +3,13 @@ import { expect, test } from 'vitest'
 import { attentionFor } from '../../src/http/api-revision.ts'
 
 test.each([
-  ['failed_items', 'runs'],
-  ['skipped_events', 'schedules'],
-])('a client of revision 2 gets %s as an unknown source, which it can show', (kind, source) => {
+  [2, 'failed_items', 'runs'],
+  [2, 'skipped_events', 'schedules'],
+  [3, 'no_fitting_worker', 'runs'],
+])('a client of revision %i gets %s as an unknown source, which it can show', (revision, kind, source) => {
   const view = { items: [{ kind, subject: 'load', count: 1, since: null }], unknown: [], cut: [], at: '' }
-  expect(attentionFor({ [apiRevisionHeader]: '3' }, view)).toEqual(view)
-  expect(attentionFor({ [apiRevisionHeader]: '2' }, view)).toMatchObject({
+  expect(attentionFor({ [apiRevisionHeader]: String(revision + 1) }, view)).toEqual(view)
+  expect(attentionFor({ [apiRevisionHeader]: String(revision) }, view)).toMatchObject({
     items: [],
     unknown: [{ source, message: expect.stringContaining('load') }],
   })

@@ -8,6 +8,7 @@ const kinds = {
   no_worker: 'no worker is online',
   worker_paused: 'the worker `subject` takes no operators',
   queue_without_consumer: '`count` messages wait in the queue `subject`, and nothing consumes it',
+  no_fitting_worker: '`count` operators of the DAG `subject` fit no live worker; `message` has their needs',
   failed_runs: '`count` runs of the DAG `subject` failed for one cause',
   failed_items: '`count` runs of the DAG `subject` succeeded, but items of one operator failed',
   failed_tasks: '`count` calls of the plain task `subject` failed with one class of exception',

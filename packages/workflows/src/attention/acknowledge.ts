@@ -28,6 +28,7 @@ export const subjectKinds: Partial<Record<AttentionItem['kind'], OwnedKind>> = {
   pending_approvals: 'dag',
   failed_firings: 'schedule',
   skipped_events: 'schedule',
+  no_fitting_worker: 'dag',
   held_schedule: 'schedule',
   missing_intervals: 'schedule',
   paused_pool: 'pool',

@@ -22,7 +22,8 @@ export function toEntry({ occurrences, ...item }: FoundItem): Entry {
   if (occurrences !== undefined) return { item, occurrences }
   const { kind, subject, since, last_at: lastAt, run_id: runId, version, backfill, count } = item
   // The other counts are of things that wait, and one more of those is no new failure.
-  const failures = kind === 'parked_messages' ? count : backfill?.to
+  const failures =
+    kind === 'parked_messages' ? count : kind === 'no_fitting_worker' ? item.message : backfill?.to
   const key = JSON.stringify([kind, subject, lastAt ?? since, runId, version, failures])
   return { item, occurrences: [{ key, at: null }] }
 }

@@ -10,6 +10,7 @@ import {
   type RunFailureGroup,
   type Store,
   type TaskHistoryStore,
+  type UnplacedWork,
   type WorkerGroup,
 } from '@celeriac/core'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
@@ -26,6 +27,7 @@ export interface SourceDeps {
   readonly recorder?: Pick<Recorder, 'unreadQueues'>
   readonly fleet: Fleet
   readonly poolUsage: () => readonly ExecutorUsage[] | null
+  readonly listUnplaced?: () => readonly UnplacedWork[]
   /** Workers that an autoscaler starts on demand. With any, having no worker is normal. */
   readonly workerGroups?: readonly WorkerGroup[]
 }
@@ -120,10 +122,21 @@ const toRunItem = (kind: AttentionItem['kind'], group: RunFailureGroup): FoundIt
   ...(group.operatorId !== null && { operator_id: group.operatorId }),
 })
 
+const toUnplacedItem = (work: UnplacedWork): FoundItem => ({
+  kind: 'no_fitting_worker',
+  subject: work.dag,
+  count: work.count,
+  since: isoOf(work.since),
+  run_id: work.runId,
+  operator_id: work.operatorId,
+  message: `needs ${work.needs} on the executor ${work.executor}`,
+})
+
 const runs: Source = async (deps, window) => {
   const store = requireStore(deps)
   const [failed, partial] = await Promise.all([store.groupFailedRuns(window), store.groupFailedItems(window)])
   const items = [
+    ...(deps.listUnplaced?.() ?? []).map(toUnplacedItem),
     ...failed.groups.map((group) => toRunItem('failed_runs', group)),
     ...partial.groups.map((group) => toRunItem('failed_items', group)),
   ]

@@ -48,6 +48,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     next: ({ subject }) => ({ to: '/queues', search: { queue: subject ?? undefined } }),
   },
   parked_messages: { icon: Inbox, tone: 'warn', next: () => ({ to: '/queues', search: { tab: 'parked' } }) },
+  no_fitting_worker: { icon: ServerOff, tone: 'bad', next: (item) => run(item) ?? { to: '/workers' } },
   failed_runs: {
     icon: XCircle,
     tone: 'bad',
