@@ -34,6 +34,7 @@ const newerKinds = [
   ['failed_items', 3, 'runs', (names: string) => `items of ${names} have failed`],
   ['skipped_events', 3, 'schedules', (names: string) => `events of ${names} were skipped`],
   ['no_fitting_worker', 4, 'runs', (names: string) => `operators of ${names} fit no live worker`],
+  ['worse_model', 4, 'models', (names: string) => `the live error of ${names} is worse`],
 ] as const
 
 /** A client that cannot show an item is still told that all is not well. */
