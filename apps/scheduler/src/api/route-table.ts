@@ -28,6 +28,7 @@ import { modelChangeRoutes } from '../models/change-routes.ts'
 import { versionLogRoutes } from '../models/version-log-routes.ts'
 import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
+import { modelMonitoringRoutes } from '../models/monitoring-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
 import { notificationRoutes } from '../notifications/routes.ts'
 import { operatorRoutes } from '../runs/operator-routes.ts'
@@ -86,6 +87,7 @@ const features = {
     ...modelChangeRoutes,
     ...versionLogRoutes,
     ...modelDriftRoutes,
+    ...modelMonitoringRoutes,
   ]),
   predict: withTag('models', predictRoutes),
   // The repository comes first: `/v2/models/stats` is no model.
