@@ -74,9 +74,9 @@ export async function promoteSlowModel(platform: Platform, hold = () => Promise.
     await writeFile(`${gate}.broken`, '')
     const refused = await models('promote', 'gated')
     expect.soft(refused.stderr).toMatch(/version 2 cannot be loaded.*the weights are gone/s)
-    await rm(`${gate}.broken`)
 
     await writeFile(gate, '')
+    await rm(`${gate}.broken`)
     const promotion = models('promote', 'gated')
     await expect.poll(() => existsSync(`${gate}.reached`)).toBe(true)
     const before = answers.length

@@ -101,6 +101,10 @@ test.each([
     ['POST', '/api/v1/models/m/rollback', ''],
   ],
   [
+    ['rollback', 'm', '--now'],
+    ['POST', '/api/v1/models/m/rollback?now=true', ''],
+  ],
+  [
     ['alias', 'set', 'm', 'a b', '3'],
     ['PUT', '/api/v1/models/m/aliases/a%20b', '{"version":3}'],
   ],
