@@ -20,6 +20,7 @@ export {
   type PythonCommand,
   type MemoryBound,
 } from '@celeriac/python-pool'
+export { PredictFleet } from '@celeriac/serving/fleet'
 export { BaseExecutor, type BaseExecutorOptions } from './own/base-executor.ts'
 export type { ExecutorBehaviour, ExecutorContext, Job } from './own/behaviour.ts'
 export { loadExecutor, type ExecutorFactory } from './own/load-executor.ts'
@@ -27,7 +28,6 @@ export {
   fileReader,
   type ArtifactReader,
   loadDeployment,
-  PredictFleet,
   reportServing,
   type LoadedDeployment,
   type Scorer,

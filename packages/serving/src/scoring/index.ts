@@ -9,7 +9,6 @@ export {
   type PredictResponse,
   type RoutedVersions,
 } from '../model-server/model-server.ts'
-export { PredictFleet } from '../predict-fleet.ts'
 export { type ArtifactReader, fileReader } from './deployment-files.ts'
 export { loadDeployment } from './load-deployment.ts'
 export { reportServing } from './report-serving.ts'

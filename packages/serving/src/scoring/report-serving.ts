@@ -9,9 +9,18 @@ import {
   type TaskResult,
 } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
-import type { PredictFleet } from '../predict-fleet.ts'
 import { loadDeployment, reasonOf } from './load-deployment.ts'
 import type { LoadedDeployment, ServingReport } from './scorer.ts'
+
+/** Has the predict workers load a version. Resolves with a problem, or with null. */
+type Warm = (
+  uri: string,
+  options: {
+    readonly ifServing: string
+    readonly signal: AbortSignal
+    readonly onProgress: (progress: { readonly loaded: number; readonly workers: number }) => void
+  },
+) => Promise<{ readonly kind: 'failed' | 'late' | 'unknown'; readonly text: string } | null>
 
 /** The report as a model version records it. */
 export const servingJson = ({
@@ -44,7 +53,7 @@ export function reportServing(
   }: {
     readonly clock?: Clock
     readonly load?: (uri: string) => Promise<LoadedDeployment>
-    readonly warm?: PredictFleet['warm'] | undefined
+    readonly warm?: Warm | undefined
   } = {},
 ): Executor {
   const waits = new Map<string, AbortController>()

@@ -97,7 +97,7 @@ test('a version that Python serves is loaded before it is reported, unless it is
     reportServing(deploying({ name: 'm', model_uri: 'file:///d/0', ...more }), {
       load: () => Promise.reject(new Error('no scorer')),
       async warm(uri, options) {
-        warmed.push([uri, options?.ifServing])
+        warmed.push([uri, options.ifServing])
         return { kind: 'failed', text: 'cannot be loaded on w1: no torch' }
       },
     }).run(anAttempt(), aListener()).outcome
