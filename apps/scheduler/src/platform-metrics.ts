@@ -7,8 +7,9 @@ import {
   type Clock,
   type Store,
 } from '@celeriac/core'
-import type { FleetCounts } from '@celeriac/engine'
+import type { FleetCounts, LockWatch } from '@celeriac/engine'
 import { CachedReading, type MetricsOf, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
+import type { StoreProbe } from '@celeriac/workflows'
 
 /**
  * Metrics of the installation as a whole. Every scheduler reports the same, so queries take the `max` over them. What
@@ -67,6 +68,17 @@ export const platformMetricTable = {
     help: 'Attempts that the live workers can run at a time, by use; stock Celery workers do not report this. The same on every scheduler: use max.',
     labels: { executor: 'open', state: ['busy', 'free'] },
   },
+  databaseUp: {
+    type: 'gauge',
+    name: 'database_up',
+    help: '1 while the database answers this scheduler within a second and takes writes, otherwise 0.',
+  },
+  databaseLocked: {
+    type: 'gauge',
+    name: 'database_locked',
+    help: '1 while schedulers have waited for seconds for a lock of this PostgreSQL session. Absent otherwise.',
+    labels: { pid: 'open', user: 'open', application: 'open' },
+  },
   taskBrokerUp: {
     type: 'gauge',
     name: 'task_broker_up',
@@ -76,6 +88,8 @@ export const platformMetricTable = {
 
 export interface PlatformParts {
   readonly store: Store
+  readonly probe: Pick<StoreProbe, 'check'>
+  readonly locks: Pick<LockWatch, 'blocker'>
   readonly broker: Broker
   readonly topology: Topology
   readonly servedPartitions?: () => readonly number[]
@@ -110,7 +124,17 @@ export function reportPlatform(registry: MetricsRegistry, parts: PlatformParts):
       ),
   })
   registry.onExpose(async () => {
-    const [work, queueDepths] = await Promise.all([openWork.get(), depths.get()])
+    const [work, queueDepths, database] = await Promise.all([
+      openWork.get(),
+      depths.get(),
+      parts.probe.check(),
+    ])
+    metrics.databaseUp.set(Number(database === 'ok'))
+    metrics.databaseLocked.reset()
+    if (parts.locks.blocker !== null) {
+      const { pid, user, application } = parts.locks.blocker
+      metrics.databaseLocked.set({ pid, user, application }, 1)
+    }
     metrics.runs.reset()
     metrics.waitingRuns.remove()
     metrics.oldestWait.remove()

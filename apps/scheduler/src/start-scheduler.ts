@@ -3,6 +3,7 @@ import { isRedisUrl, measureBroker } from '@celeriac/broker'
 import { checkFilledParams } from '@celeriac/dag'
 import {
   Engine,
+  LockWatch,
   createEngineMetrics,
   reportDemand,
   reportEngine,
@@ -106,6 +107,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const livePublisher = new LivePublisher(liveDeps)
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
+  const locks = new LockWatch({ store, clock, logger: logger.child({ component: 'engine' }) })
   const disk = new DiskGuard({
     path: localDirectoryOf(parts.artifacts.root),
     minFreeBytes: parts.minFreeBytes,
@@ -200,7 +202,17 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     broadcastsEvents: isTaskBrokerRedis,
     metrics: metrics.register(historyMetricTable),
   })
-  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
+  reportPlatform(metrics, {
+    servedPartitions,
+    store,
+    probe,
+    locks,
+    broker,
+    topology,
+    clock,
+    fleet,
+    checkTaskBroker,
+  })
   reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
@@ -234,14 +246,18 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
-  const readiness = (): Promise<Readiness> =>
-    readinessOf({
-      probe,
-      intake,
-      checkTaskBroker,
-      artifactProbe,
-      ...(parts.hasWorker === true && { predictions: predictions.health }),
-    })
+  const readiness = (purpose?: 'predictions'): Promise<Readiness> =>
+    readinessOf(
+      {
+        probe,
+        intake,
+        checkTaskBroker,
+        artifactProbe,
+        ...(parts.hasWorker === true && { predictions: predictions.health }),
+        isCutOffAlone: engine.isCutOffAlone,
+      },
+      purpose,
+    )
   const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   const api = createApi(
     { ...pipeline, store, history, topology, observeRequest: httpMeter(metrics) },
@@ -251,7 +267,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       runs: { ...submitting, ...coding, workers: () => workers.live() },
       explain: {
         ...changing,
-        view: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
+        view: explainView({ engine, workers, locks, maxActiveRuns: parts.limits.maxActiveRuns }),
       },
       runEvents: { ...http, store, live: liveFeed },
       results: { ...changing, artifacts, workers: () => workers.live() },
@@ -285,7 +301,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...predicting,
         store,
         version,
-        readiness,
+        readiness: () => readiness('predictions'),
         predictionCounts,
         modelHealth: predictions.health,
         modelMemory: new ModelMemory({ store, broker, topology }),
@@ -301,6 +317,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         fleet: fleetView,
         recorder,
         poolUsage: engine.poolUsage,
+        listUnplaced: engine.listUnplaced,
         ...parts,
         history,
         clock: systemClock,
@@ -355,6 +372,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     admission,
     pools,
     accounts.teams,
+    accounts.authenticator,
+    locks,
     new DeclarationRecorder({
       ...parts,
       offers: engine.offers,

@@ -37,7 +37,15 @@ function setup() {
   } as unknown as Broker
   const registry = createMetrics({ processMetrics: false })
   const slots = { local: { busy: 1, free: 3 }, unheard_of: { busy: 7, free: 7 } }
-  reportPlatform(registry, { store, broker, topology, clock, fleet: () => ({ alive: 2, lost: 1, slots }) })
+  reportPlatform(registry, {
+    probe: { check: async () => 'ok' },
+    locks: { blocker: null },
+    store,
+    broker,
+    topology,
+    clock,
+    fleet: () => ({ alive: 2, lost: 1, slots }),
+  })
   return { clock, registry, services }
 }
 

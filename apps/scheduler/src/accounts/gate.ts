@@ -4,7 +4,7 @@ import type { Authenticator } from './authenticator.ts'
 import type { Caller } from '../http/caller.ts'
 import { authorizationOf } from './session-cookie.ts'
 import type { RouteMatch } from '../http/direct-routes.ts'
-import type { Access } from '../http/route.ts'
+import type { Access, Route } from '../http/route.ts'
 
 /**
  * The gate of all routes: who calls, or null where nobody need say so. Rejects with AUTH_TOKEN_MISSING or
@@ -17,11 +17,21 @@ export type Gate = (
   match?: RouteMatch,
 ) => Promise<Caller | null>
 
+/** Scrapes, predictions and the metadata that their clients ask for accept a token that was recently valid. */
+export const outlivesDatabase = ({ path, predictionTokens, audit = 'no_change' }: Route): boolean =>
+  path === '/metrics' || path === '/v2' || (typeof predictionTokens === 'function' && audit === 'no_change')
+
 export const createGate =
-  (authenticator: Pick<Authenticator, 'callerOf'>, isBehindProxy: boolean, basePath: string): Gate =>
+  (
+    authenticator: Pick<Authenticator, 'callerOf' | 'recentCaller'>,
+    isBehindProxy: boolean,
+    basePath: string,
+  ): Gate =>
   async (request, access, match) => {
     if (access === 'public' || (access === 'loopback' && !isBehindProxy && isLoopback(request))) return null
-    const caller = await authenticator.callerOf(authorizationOf(request, basePath))
+    const authorization = authorizationOf(request, basePath)
+    const recent = match && outlivesDatabase(match.route) ? authenticator.recentCaller(authorization) : null
+    const caller = recent ?? (await authenticator.callerOf(authorization))
     const refusal =
       access === 'anyone' ? null : findRefusal(caller, isRole(access) ? access : 'viewer', match)
     if (refusal !== null) throw refusal
@@ -32,11 +42,11 @@ export const createGate =
 export type Glance = (request: IncomingMessage, match: RouteMatch) => Caller | null
 
 export const createGlance =
-  (authenticator: Pick<Authenticator, 'knownCaller'>): Glance =>
+  (authenticator: Pick<Authenticator, 'recentCaller'>): Glance =>
   (request, match) => {
     const { access } = match.route
-    if (!isRole(access)) return null
-    const caller = authenticator.knownCaller(request.headers.authorization)
+    if (!isRole(access) || !outlivesDatabase(match.route)) return null
+    const caller = authenticator.recentCaller(request.headers.authorization)
     return caller !== null && findRefusal(caller, access, match) === null ? caller : null
   }
 

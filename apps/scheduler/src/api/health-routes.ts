@@ -3,13 +3,14 @@ import type { BrokerState } from '@celeriac/core'
 import type { ArtifactStoreProbe, MetricsRegistry } from '@celeriac/runtime'
 import type { ModelHealth } from '@celeriac/serving'
 import type { Intake, StoreProbe } from '@celeriac/workflows'
+import { z } from 'zod'
 import { openApiDocument } from './openapi.ts'
 import { defineRoute, type Route } from '../http/route.ts'
 
 export interface HealthDeps {
   readonly version: string
   readonly basePath: string
-  readonly readiness: () => Promise<Readiness>
+  readonly readiness: (purpose?: 'predictions') => Promise<Readiness>
   readonly metrics: Pick<MetricsRegistry, 'contentType' | 'expose'>
 }
 
@@ -26,13 +27,21 @@ export const healthRoutes: readonly Route<HealthDeps>[] = [
     operationId: 'readiness',
     summary: 'Readiness check: the database and broker are available.',
     access: 'public',
+    query: z.object({
+      for: z
+        .enum(['predictions'])
+        .optional()
+        .describe(
+          'For load balancers: also passes with a full disk, and while no scheduler reaches the database.',
+        ),
+    }),
     answers: {
       200: { description: 'Ready', schema: readinessSchema },
       503: { description: 'Not ready; the checks say why', schema: readinessSchema },
     },
     examples: { Readiness: { ready: true, checks: { database: 'ok', broker: 'ok' } } },
-    async handle(_input, deps) {
-      const { ready, checks } = await deps.readiness()
+    async handle({ query }, deps) {
+      const { ready, checks } = await deps.readiness(query.for)
       return { status: ready ? 200 : 503, body: { ready, checks } }
     },
   }),
@@ -81,25 +90,32 @@ export const taskBrokerChecks: Readonly<Record<BrokerState, string>> = {
  * Whether requests may be sent here: database, broker and artifact store can be used, and where `predictions` is given,
  * a worker takes them. Names what is wrong with each. Answers within a second, whatever hangs.
  */
-export async function readinessOf(parts: {
-  readonly probe: Pick<StoreProbe, 'check'>
-  readonly intake: Pick<Intake, 'checks'>
-  readonly predictions?: Pick<ModelHealth, 'isServed'>
-  /** It is reported but does not decide, because runs do not need that broker. */
-  readonly checkTaskBroker?: () => string | null
-  /** An object store does not decide either: runs wait for it, and loaded models answer without it. */
-  readonly artifactProbe?: Pick<ArtifactStoreProbe, 'check'>
-}): Promise<Readiness> {
+export async function readinessOf(
+  parts: {
+    readonly probe: Pick<StoreProbe, 'check'>
+    readonly intake: Pick<Intake, 'checks'>
+    readonly predictions?: Pick<ModelHealth, 'isServed'>
+    /** It is reported but does not decide, because runs do not need that broker. */
+    readonly checkTaskBroker?: () => string | null
+    /** An object store does not decide either: runs wait for it, and loaded models answer without it. */
+    readonly artifactProbe?: Pick<ArtifactStoreProbe, 'check'>
+    /** A scheduler that alone has lost the database leaves even predictions to its peers. */
+    readonly isCutOffAlone?: boolean
+  },
+  purpose?: 'predictions',
+): Promise<Readiness> {
+  const isForAll = purpose === undefined
   const [database, isServed, objectStore = 'ok'] = await Promise.all([
-    parts.probe.check(),
+    // A check that does not decide is left out, because a load balancer may not wait for one that hangs.
+    isForAll || parts.isCutOffAlone === true ? parts.probe.check() : undefined,
     parts.predictions?.isServed(),
-    parts.artifactProbe?.check(),
+    isForAll ? parts.artifactProbe?.check() : undefined,
   ])
   const { broker, disk } = parts.intake.checks()
   const checks = {
-    database,
+    ...(database !== undefined && { database }),
     broker,
-    artifact_store: disk,
+    ...(isForAll && { artifact_store: disk }),
     ...(isServed === undefined ? {} : { worker: isServed ? 'ok' : 'takes no predictions' }),
   }
   const ready = Object.values(checks).every((check) => check === 'ok')

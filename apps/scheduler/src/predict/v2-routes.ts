@@ -77,7 +77,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
   defineRoute('GET /v2/health/ready', {
     ...v2Route,
     operationId: 'v2Ready',
-    summary: 'Readiness check: like `/readyz`, and also requires a predict worker.',
+    summary: 'Readiness check: like `/readyz?for=predictions`, and also requires a predict worker.',
     access: 'public',
     answers: {
       200: { description: 'Ready', schema: v2ReadySchema },

@@ -82,3 +82,16 @@ test('readiness is public, so it does not repeat the error of the database drive
   expect(answer.ready).toBe(false)
   expect(JSON.stringify(answer)).not.toContain('db.internal')
 })
+
+test.each([
+  ['open', false, true],
+  ['open', true, false],
+  ['blocked', false, false],
+])(
+  'without database and disk space, broker %s, cut off alone %s: ready for predictions is %s',
+  async (state, isCutOffAlone, ready) => {
+    const intake = { checks: () => ({ broker: state === 'open' ? 'ok' : state, disk: 'full' }) }
+    const parts = { probe: { check: async () => 'no answer' }, intake, isCutOffAlone }
+    expect(await readinessOf(parts, 'predictions')).toMatchObject({ ready })
+  },
+)
