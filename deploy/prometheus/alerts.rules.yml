@@ -1,17 +1,18 @@
 # Every alert has a run-book of its name in docs/operations/runbooks and a unit test that fires it and one that does not
 # (alerts.test.yml); test/deploy holds them together. critical: work stands still or is about to; warning: look at it today.
 # Every alert keeps the label `installation`. The external label `celeriac_runbooks` makes the run-book links absolute.
+# One fault gives one page: a symptom waits longer than its cause, and is quiet while the cause fires (faults.test.yml).
 groups:
   - name: celeriac-services
     rules:
       - alert: CeleriacNoSchedulerReady
         expr: |
           installation:celeriac_expected:group
-            unless on (installation) celeriac_broker_state{job="celeriac-scheduler", state="open"} == 1
+            unless on (installation) celeriac_broker_state{job="celeriac-scheduler"}
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No scheduler is up with a connection to the broker
+          summary: 'No scheduler is running, or none can be scraped'
           description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoSchedulerReady.md'
 
@@ -29,6 +30,7 @@ groups:
         expr: |
           celeriac_worker_ready{check!~"worker|broker|disk"} == 0
             unless on (installation, instance) (celeriac_worker_ready{check=~"worker|broker"} == 0 or celeriac_artifact_store_up == 0)
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -37,12 +39,14 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerNotReady.md'
 
       - alert: CeleriacPartitionWithoutOwner
-        expr: partition:celeriac_scheduler_is_leader:sum == 0
-        for: 1m
+        expr: |
+          count by (installation) (partition:celeriac_scheduler_is_leader:sum == 0)
+            unless on (installation) installation:celeriac_outage:max == 1
+        for: 2m
         labels: { severity: critical }
         annotations:
-          summary: No scheduler owns partition {{ $labels.partition }}
-          description: Its runs are stalled, although at least one scheduler is up.
+          summary: '{{ $value }} partition(s) have no owner'
+          description: Their runs are stalled, although at least one scheduler is up.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPartitionWithoutOwner.md'
 
       - alert: CeleriacNoWorker
@@ -50,12 +54,25 @@ groups:
         expr: |
           state:celeriac_workers:max{state="alive"} == 0
             and on (installation) executor_class_state:celeriac_operator_demand:sum > 0
+            unless on (installation) ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: Operators are waiting, and no worker is alive
           description: Schedulers receive no worker heartbeats. Operators wait in their queues; predictions are refused with 503.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoWorker.md'
+
+      - alert: CeleriacNoFittingWorker
+        # It is a warning, because a mistake in one document can cause it.
+        expr: |
+          sum by (installation, team, executor, needs) (celeriac_operators_without_worker) > 0
+            unless on (installation) ALERTS{alertstate="firing", alertname=~"Celeriac(NoWorker|DiskFull|ArtifactStoreUnreachable)"}
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} operator(s) of the team {{ $labels.team }} need {{ $labels.needs }}, which no live {{ $labels.executor }} worker offers'
+          description: They wait until such a worker starts. celeriac attention names their DAGs.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacNoFittingWorker.md'
 
       - alert: CeleriacWorkerLost
         expr: state:celeriac_workers:max{state="lost"} > 0
@@ -64,6 +81,16 @@ groups:
           summary: '{{ $value }} worker(s) stopped sending heartbeats without shutting down'
           description: The worker was killed, is disconnected or hangs. RabbitMQ redelivers its messages to other workers. The alert clears after 10 minutes.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerLost.md'
+
+      - alert: CeleriacWorkerSetAside
+        # The window bridges the trials, during which the worker is not set aside.
+        expr: |
+          max by (installation, worker) (max_over_time(celeriac_worker_set_aside[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'The worker {{ $labels.worker }} was set aside, because it fails operators that others complete'
+          description: Other workers take its work, and it is tried again later. Repair its host, or pause it.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerSetAside.md'
 
       - alert: CeleriacLeasesExpiring
         # Occasions, not leases: a single worker that dies has as many as it ran attempts, and has an alert of its own.
@@ -84,11 +111,12 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacWorkerMemoryHigh.md'
 
       - alert: CeleriacDiskFull
-        expr: max by (installation, instance) (celeriac_disk_full) == 1
+        expr: |
+          count by (installation) (celeriac_disk_full == 1)
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: 'The artifact disk is full on {{ $labels.instance }}'
+          summary: 'The artifact disk is full for {{ $value }} process(es){{ with printf `celeriac_disk_full{installation=%q} == 1` $labels.installation | query }}, such as {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }}'
           description: Workers stop taking operators and schedulers refuse new work. Both resume automatically when space is freed.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDiskFull.md'
 
@@ -117,12 +145,12 @@ groups:
     rules:
       - alert: CeleriacRunsFailing
         expr: |
-          celeriac:run_failures:ratio_rate30m > 0.2
-            and sum by (installation) (increase(celeriac_dag_runs_finished_total{outcome="failed"}[30m])) >= 3
+          (sum by (installation, team) (increase(celeriac_team_runs_finished_total{outcome="failed"}[30m])) >= 3)
+            / sum by (installation, team) (increase(celeriac_team_runs_finished_total{outcome=~"succeeded|failed"}[30m])) > 0.2
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the runs of the last 30 minutes failed'
+          summary: '{{ $value | humanizePercentage }} of the runs of the team {{ $labels.team }} failed in the last 30 minutes'
           description: One failing operator fails its run, however many others succeed.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacRunsFailing.md'
 
@@ -143,6 +171,19 @@ groups:
               celeriac_worker_slots > 0 and on (installation, instance) (celeriac_disk_full == 1 or celeriac_artifact_store_up == 0),
               "queue", "celeriac.$1", "executor", "(.+)"
             )
+            unless (
+              queue:celeriac_queue_consumers:max{queue=~"celeriac.events.*"}
+                and on (installation) (installation:celeriac_outage:max == 1 or ALERTS{alertstate="firing", alertname="CeleriacPartitionWithoutOwner"})
+            )
+            unless (
+              queue:celeriac_queue_consumers:max{queue="celeriac.predict"}
+                and on (installation) ALERTS{alertstate="firing", alertname="CeleriacNoPredictWorker"}
+            )
+            unless on (installation) ALERTS{alertstate="firing", alertname="CeleriacNoWorker"}
+            unless on (installation) (
+              ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}
+                unless on (installation) celeriac_broker_state{job="celeriac-worker", state="open"} == 1
+            )
         for: 3m
         labels: { severity: critical }
         annotations:
@@ -151,8 +192,14 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacQueueWithoutConsumer.md'
 
       - alert: CeleriacWorkWaitingLong
-        # CeleriacQueueWaitHigh learns of a wait only when it is over.
-        expr: max by (installation) (celeriac_oldest_waiting_seconds) > 900
+        # The gauge without a team covers runs that no scheduler has loaded.
+        expr: |
+          (
+            max by (installation, team) (celeriac_team_oldest_waiting_seconds) > 900
+              or on (installation) max by (installation) (celeriac_oldest_waiting_seconds) > 900
+          )
+            unless on (installation, team) ALERTS{alertstate="firing", alertname="CeleriacNoFittingWorker"}
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -229,7 +276,9 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPythonProcessesDying.md'
 
       - alert: CeleriacSchedulesOverdue
-        expr: min by (installation) (celeriac_schedule_overdue_seconds) > 60
+        expr: |
+          min by (installation) (celeriac_schedule_overdue_seconds) > 60
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -238,7 +287,9 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacSchedulesOverdue.md'
 
       - alert: CeleriacHistoryNotRecorded
-        expr: max by (installation, source) (celeriac_history_subscribed) == 0
+        expr: |
+          max by (installation, source) (celeriac_history_subscribed) == 0
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -301,7 +352,9 @@ groups:
   - name: celeriac-engine
     rules:
       - alert: CeleriacSchedulerLagging
-        expr: celeriac_scheduler_lag_seconds > 10
+        expr: |
+          celeriac_scheduler_lag_seconds > 10
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -313,6 +366,8 @@ groups:
         expr: |
           sum by (installation, instance) (min_over_time(celeriac_outbox_pending[5m])) > 0
             and on (installation, instance) sum by (installation, instance) (increase(celeriac_tasks_published_total[5m])) == 0
+            unless on (installation, instance) celeriac_broker_state{state="open"} == 0
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -360,11 +415,12 @@ groups:
   - name: celeriac-dependencies
     rules:
       - alert: CeleriacBrokerDisconnected
-        expr: max by (installation, job, instance) (celeriac_broker_state{state="open"}) == 0
-        for: 2m
+        expr: |
+          count by (installation) (max by (installation, job, instance) (celeriac_broker_state{state="open"}) == 0)
+        for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} ({{ $labels.job }}) has no working connection to RabbitMQ'
+          summary: 'RabbitMQ is unreachable or blocked for {{ $value }} process(es){{ with printf `celeriac_broker_state{installation=%q, state="open"} == 0` $labels.installation | query }}, such as {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }}'
           description: Unreachable, or blocked by RabbitMQ's memory or disk alarm. Work in flight is kept and answered after the reconnect.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacBrokerDisconnected.md'
 
@@ -386,17 +442,37 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacBrokerSlow.md'
 
       - alert: CeleriacDatabaseUnavailable
-        # The gauge is read from the database and absent when it could not be read for a minute.
-        expr: count by (installation) (up{job="celeriac-scheduler"} == 1) unless on (installation) celeriac_dag_runs
+        # The count of runs is absent when it could not be read for a minute, as when only the connection for pings works.
+        expr: |
+          max by (installation) (celeriac_database_up) == 0
+            or count by (installation) (up{job="celeriac-scheduler"} == 1)
+              unless on (installation) (celeriac_dag_runs or celeriac_database_locked)
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: No scheduler can reach PostgreSQL
-          description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
+          description: Runs are stalled, and their results wait in the event queues. Tokens can predict for an hour; the rest of the API returns 503.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseUnavailable.md'
 
+      - alert: CeleriacDatabaseLocked
+        expr: |
+          max by (installation, pid, user, application) (celeriac_database_locked)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Schedulers wait for a lock of the PostgreSQL session {{ $labels.pid }} (user {{ $labels.user }}, application {{ $labels.application }})'
+          description: Work that needs the locked rows is stalled. It resumes when that session ends its transaction.
+          runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseLocked.md'
+
       - alert: CeleriacDatabaseErrors
-        expr: sum by (installation, instance) (increase(celeriac_store_operation_duration_seconds_count{outcome="error"}[10m])) > 5
+        # Schedulers up to 0.4.0 have only the histogram.
+        expr: |
+          (
+            sum by (installation, instance) (increase(celeriac_store_errors_total[10m]))
+              or sum by (installation, instance) (increase(celeriac_store_operation_duration_seconds_count{outcome="error"}[10m]))
+          ) > 5
+            unless on (installation) max_over_time(installation:celeriac_outage:max[10m]) == 1
+        for: 2m
         labels: { severity: warning }
         annotations:
           summary: '{{ $value | humanize }} database operations of {{ $labels.instance }} failed in 10 minutes'
@@ -404,7 +480,9 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseErrors.md'
 
       - alert: CeleriacDatabaseSlow
-        expr: operation:celeriac_store_operation_duration_seconds:p95_rate5m{operation="commitBatch"} > 0.5
+        expr: |
+          operation:celeriac_store_operation_duration_seconds:p95_rate5m{operation="commitBatch"} > 0.5
+            unless on (installation) installation:celeriac_outage:max == 1
         for: 10m
         labels: { severity: warning }
         annotations:
@@ -413,18 +491,25 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacDatabaseSlow.md'
 
       - alert: CeleriacArtifactStoreUnreachable
-        expr: celeriac_artifact_store_up == 0
+        expr: |
+          count by (installation) (celeriac_artifact_store_up == 0)
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} ({{ $labels.job }}) cannot read the object store'
+          summary: 'The object store is unreachable for {{ $value }} process(es){{ with printf `celeriac_artifact_store_up{installation=%q} == 0` $labels.installation | query }}, such as {{ . | sortByLabel "instance" | first | label "instance" }}{{ end }}'
           description: The store is unreachable or refuses the credentials. Operators wait, and continue when it is back.
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacArtifactStoreUnreachable.md'
 
   - name: celeriac-http
     rules:
       - alert: CeleriacPredictErrors
-        expr: celeriac:http_predict_errors:ratio_rate5m > 0.05
+        expr: |
+          celeriac:http_predict_errors:ratio_rate5m > 0.05
+            unless on (installation) last_over_time(ALERTS{alertstate="firing", alertname=~"Celeriac(NoWorker|NoPredictWorker)"}[2m])
+            unless on (installation) (
+              last_over_time(ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}[2m])
+                unless on (installation) min_over_time(celeriac_broker_state{job="celeriac-worker", state="open"}[3m]) == 1
+            )
         for: 5m
         labels: { severity: critical }
         annotations:
@@ -433,7 +518,9 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPredictErrors.md'
 
       - alert: CeleriacHttpErrors
-        expr: celeriac:http_errors:ratio_rate5m > 0.05
+        expr: |
+          celeriac:http_errors:ratio_rate5m > 0.05
+            unless on (installation) max_over_time(installation:celeriac_outage:max[2m]) == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -467,8 +554,16 @@ groups:
         # Somebody asked within the hour: an installation that serves no models needs no such worker.
         expr: |
           queue:celeriac_queue_consumers:max{queue="celeriac.predict"} == 0
-            and on (installation) sum by (installation) (increase(celeriac_gateway_prediction_duration_seconds_count[1h]))
-              + sum by (installation) (increase(celeriac_gateway_predictions_shed_total[1h])) > 0
+            and on (installation) (
+              increase(celeriac_gateway_predictions_shed_total[1h]) > 0
+                or increase(celeriac_gateway_prediction_duration_seconds_count[1h]) > 0
+                or celeriac_gateway_prediction_duration_seconds_count > 0 unless celeriac_gateway_prediction_duration_seconds_count offset 1h
+            )
+            unless on (installation) ALERTS{alertname="CeleriacNoWorker"}
+            unless on (installation) (
+              ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}
+                unless on (installation) celeriac_broker_state{job="celeriac-worker", state="open"} == 1
+            )
         for: 2m
         labels: { severity: critical }
         annotations:
@@ -487,7 +582,13 @@ groups:
           runbook_url: '{{ or $externalLabels.celeriac_runbooks "docs/operations/runbooks" }}/CeleriacPredictionsSlow.md'
 
       - alert: CeleriacPredictionsShed
-        expr: celeriac:gateway_predictions_shed:ratio_rate5m > 0.01
+        expr: |
+          celeriac:gateway_predictions_shed:ratio_rate5m > 0.01
+            unless on (installation) last_over_time(ALERTS{alertstate="firing", alertname=~"Celeriac(NoWorker|NoPredictWorker)"}[2m])
+            unless on (installation) (
+              last_over_time(ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}[2m])
+                unless on (installation) min_over_time(celeriac_broker_state{job="celeriac-worker", state="open"}[3m]) == 1
+            )
         for: 15m
         labels: { severity: warning }
         annotations:

@@ -12,6 +12,14 @@ groups:
         expr: |
           group by (installation) (last_over_time(up{job=~"celeriac-.*"}[1d]))
             or absent(last_over_time(up{job=~"celeriac-.*"}[1d]))
+      # 1 while an alert says that the database or the broker holds up all schedulers. Alerts about symptoms are quiet then.
+      - record: installation:celeriac_outage:max
+        expr: |
+          max by (installation) (
+            ALERTS{alertstate="firing", alertname=~"Celeriac(DatabaseUnavailable|DatabaseLocked)"}
+              or ALERTS{alertstate="firing", alertname="CeleriacBrokerDisconnected"}
+                unless on (installation) celeriac_broker_state{job="celeriac-scheduler", state="open"} == 1
+          ) or 0 * installation:celeriac_expected:group
       - record: queue:celeriac_task_queue_messages:max
         expr: max by (installation, queue) (celeriac_task_queue_messages)
       - record: state:celeriac_dag_runs:max
@@ -89,7 +97,7 @@ groups:
         expr: |
           sum by (installation) (rate(celeriac_gateway_predictions_shed_total[5m]))
             / ((sum by (installation) (rate(celeriac_gateway_predictions_shed_total[5m]))
-              + sum by (installation) (rate(celeriac_gateway_prediction_duration_seconds_count[5m]))) > 0)
+              + (sum by (installation) (rate(celeriac_gateway_prediction_duration_seconds_count[5m])) or 0 * installation:celeriac_expected:group)) > 0)
 
   - name: celeriac-drift
     # A day is not added up anew every 15 seconds.

@@ -137,15 +137,25 @@ const findPod = (rendered: Manifest[], name: string) =>
   findManifest(rendered, 'Deployment', name).spec.template.spec
 
 test.each([
-  ['scheduler', {}, '21504Mi'],
-  ['scheduler', { scheduler: { resources: null } }, '21504Mi'],
-  ['worker-gpu', {}, '51200Mi'],
+  ['scheduler', {}, '2150Mi'],
+  ['scheduler', { scheduler: { resources: null } }, '2150Mi'],
+  ['worker-gpu', {}, '5120Mi'],
+  ['worker-gpu', gpu({ scratch: { data: '30Gi' } }), '32768Mi'],
   ['worker-gpu', gpu({ scratch: { data: '1Ti', tmp: '4Mi' } }), '1048580Mi'],
   ['worker-gpu', gpu({ resources: { requests: { 'ephemeral-storage': 0 } } }), 0],
   ['worker-gpu', gpu({ resources: { limits: { 'ephemeral-storage': '5Gi' } } }), undefined],
 ])('the storage request of the %s with %j is %s', async (name, values, expected) => {
   const [{ resources }] = findPod(await renderChart(values), name).containers
   expect(resources.requests['ephemeral-storage']).toBe(expected)
+})
+
+test.each([
+  ['scheduler', '/readyz?for=predictions', '1Gi'],
+  ['worker-gpu', '/readyz', '30Gi'],
+])('the %s is probed at %s, and its data may grow to %s', async (name, path, sizeLimit) => {
+  const { containers, volumes } = findPod(await renderChart(), name)
+  expect(containers[0].readinessProbe.httpGet.path).toBe(path)
+  expect(volumes).toContainEqual({ name: 'data', emptyDir: { sizeLimit } })
 })
 
 test('only a group with sharedMemory gets a volume at /dev/shm', async () => {

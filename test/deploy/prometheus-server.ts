@@ -19,6 +19,8 @@ const configSchema = z.looseObject({
   ),
 })
 
+const unitMs: Record<string, number> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
 /** A sample of an instant query. */
 export interface Sample {
   readonly metric: Readonly<Record<string, string>>
@@ -73,11 +75,20 @@ export class PrometheusServer {
     readonly command: string
     readonly token: string
     readonly targets: Readonly<Record<string, readonly string[]>>
+    /** Divides every duration in the rules, which keeps the order in which alerts fire. */
+    readonly speedUp?: number
   }): Promise<PrometheusServer> {
     const directory = await mkdtemp(join(tmpdir(), 'celeriac-prometheus-'))
     await cp(prometheusDir, directory, { recursive: true })
-    const rules = await readFile(join(prometheusDir, 'recording.rules.yml'), 'utf8')
-    await writeFile(join(directory, 'recording.rules.yml'), rules.replaceAll(/^ +interval: .*\n/gm, ''))
+    for (const file of ['recording.rules.yml', 'alerts.rules.yml']) {
+      const rules = (await readFile(join(prometheusDir, file), 'utf8'))
+        .replaceAll(/^ +interval: .*\n/gm, '')
+        .replaceAll(
+          /(?<=\[|for: |offset )(\d+)([smhd])\b/g,
+          (_, count, unit) => `${Math.round((count * unitMs[unit]!) / (options.speedUp ?? 1))}ms`,
+        )
+      await writeFile(join(directory, file), rules)
+    }
     const tokenFile = join(directory, 'token')
     await writeFile(tokenFile, options.token)
     const config = configSchema.parse(load(await readFile(join(prometheusDir, 'prometheus.yml'), 'utf8')))
@@ -88,7 +99,8 @@ export class PrometheusServer {
         const authorization = job.authorization && { credentials_file: tokenFile }
         return { ...kept, authorization, static_configs: [{ targets: options.targets[job.job_name] }] }
       })
-    const pace = { scrape_interval: '1s', evaluation_interval: '1s' }
+    // A scrape may wait a second for a database that hangs, and cannot take longer than its interval.
+    const pace = { scrape_interval: '2s', evaluation_interval: '1s' }
     await writeFile(
       join(directory, 'prometheus.yml'),
       dump(

@@ -25,9 +25,9 @@ const testsSchema = z.looseObject({
   tests: z.array(
     z.looseObject({
       name: z.string(),
-      alert_rule_test: z.array(
-        z.looseObject({ alertname: z.string(), exp_alerts: z.array(z.unknown()).default([]) }),
-      ),
+      alert_rule_test: z
+        .array(z.looseObject({ alertname: z.string(), exp_alerts: z.array(z.unknown()).default([]) }))
+        .default([]),
     }),
   ),
 })

@@ -29,6 +29,20 @@ const brokerAway = {
   refusal: { status: 503, code: 'BROKER_UNAVAILABLE' },
 }
 
+export const stoppedDatabase: Outage = {
+  name: 'the database is stopped and started',
+  begin: ({ postgres }) => postgres.stop('immediate'),
+  end: ({ postgres }) => postgres.startAgain(),
+  ...storeAway,
+}
+
+export const frozenDatabase: Outage = {
+  name: 'the database does not answer',
+  begin: ({ postgres }) => postgres.freeze(),
+  end: ({ postgres }) => postgres.thaw(),
+  ...storeAway,
+}
+
 /** Each dependency is lost once, and broker and database also stay connected but refuse to write. */
 export const mainOutages: readonly Outage[] = [
   {
@@ -43,12 +57,7 @@ export const mainOutages: readonly Outage[] = [
     end: ({ rabbit }) => rabbit.clearMemoryAlarm(),
     ...brokerAway,
   },
-  {
-    name: 'the database is stopped and started',
-    begin: ({ postgres }) => postgres.stop('immediate'),
-    end: ({ postgres }) => postgres.startAgain(),
-    ...storeAway,
-  },
+  stoppedDatabase,
   {
     name: 'the database can only be read',
     begin: ({ postgres }) => postgres.setReadOnly(true),
@@ -73,10 +82,5 @@ export const allOutages: readonly Outage[] = [
     end: ({ rabbit }) => rabbit.clearDiskAlarm(),
     ...brokerAway,
   },
-  {
-    name: 'the database does not answer',
-    begin: ({ postgres }) => postgres.freeze(),
-    end: ({ postgres }) => postgres.thaw(),
-    ...storeAway,
-  },
+  frozenDatabase,
 ]

@@ -48,7 +48,7 @@ export class Outages {
   }
 
   /** Causes the outage under two open runs. New runs must be refused meanwhile, and all must succeed afterwards. */
-  async expectRecoveryFrom(outage: Outage): Promise<void> {
+  async expectRecoveryFrom(outage: Outage, meanwhile?: () => Promise<void>): Promise<void> {
     const { rabbit, postgres, members } = this.fleet
     const dependencies = { rabbit, postgres, disk: this.#disk }
     await this.submit()
@@ -58,6 +58,7 @@ export class Outages {
     const refused = this.#plan()
     try {
       await this.#expectRefusals(outage, refused)
+      await meanwhile?.()
     } finally {
       await outage.end(dependencies)
       this.#faults.push({ kind: 'broker_killed', target: outage.name, beganAt, endedAt: Date.now() })

@@ -2,6 +2,7 @@ import { backlogRow } from './backlog-row.ts'
 import type { DashboardSpec, Variable } from './build-dashboard.ts'
 import { computeRow } from './compute-row.ts'
 import { driftRow } from './drift-row.ts'
+import { qualityRow } from './quality-row.ts'
 import { fleetRow, processesRow } from './fleet-rows.ts'
 import { healthRow } from './health-row.ts'
 import { overviewRow } from './overview-row.ts'
@@ -76,6 +77,6 @@ export const dashboards: readonly DashboardSpec[] = [
         isMulti: false,
       },
     ],
-    rows: [servingOverviewRow, requestsRow, predictWorkersRow, trafficRow, driftRow],
+    rows: [servingOverviewRow, requestsRow, predictWorkersRow, trafficRow, driftRow, qualityRow],
   },
 ]

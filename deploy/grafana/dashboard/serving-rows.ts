@@ -11,7 +11,7 @@ export const servingOverviewRow: Row = {
       shape: 'number',
       queries: [
         {
-          expr: 'sum(rate(celeriac_gateway_prediction_duration_seconds_count[5m]))',
+          expr: 'sum(rate(celeriac_gateway_prediction_duration_seconds_count[5m])) or vector(0)',
           legend: 'answered',
         },
       ],

@@ -67,8 +67,9 @@ scheduler:
     requests: { cpu: 500m, memory: 768Mi }
     limits: { memory: 768Mi }
   # Size limits of the data directory and /tmp. With s3://, /tmp holds uploads of up to 4 GiB each, and a cache.
-  # The pod requests their sum as ephemeral-storage, unless `resources` sets that.
-  scratch: { data: 1Gi, tmp: 20Gi }
+  # The pod requests a size that you set as ephemeral-storage, and a tenth of a default, unless `resources` sets that.
+  # Default: { data: 1Gi, tmp: 20Gi }
+  scratch: {}
 
 workerDefaults:
   # Required. Build deploy/docker/worker.Dockerfile.
@@ -93,8 +94,9 @@ workerDefaults:
   # Merged over the container resources that follow from cpus, memory and gpus.
   resources: {}
   # Size limits of the data directory (Python environments and local copies) and /tmp. Beyond them the pod is evicted.
-  # The pod requests their sum as ephemeral-storage, unless `resources` sets that.
-  scratch: { data: 30Gi, tmp: 20Gi }
+  # The pod requests a size that you set as ephemeral-storage, and a tenth of a default, unless `resources` sets that.
+  # Default: { data: 30Gi, tmp: 20Gi }
+  scratch: {}
   # A stopping pod exits as soon as its operators have finished, and waits this long at most.
   drainTimeoutSeconds: 86400
   # Ignored with autoscaling.

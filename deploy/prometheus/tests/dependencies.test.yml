@@ -14,9 +14,9 @@ tests:
       - alertname: CeleriacBrokerDisconnected
         eval_time: 5m
         exp_alerts:
-          - exp_labels: { instance: 'w1:8781', job: celeriac-worker, severity: critical }
+          - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 'w1:8781 (celeriac-worker) has no working connection to RabbitMQ'
+              summary: 'RabbitMQ is unreachable or blocked for 1 process(es), such as w1:8781'
               description: "Unreachable, or blocked by RabbitMQ's memory or disk alarm. Work in flight is kept and answered after the reconnect."
               runbook_url: docs/operations/runbooks/CeleriacBrokerDisconnected.md
 
@@ -96,7 +96,7 @@ tests:
           - exp_labels: { severity: critical }
             exp_annotations:
               summary: No scheduler can reach PostgreSQL
-              description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
+              description: Runs are stalled, and their results wait in the event queues. Tokens can predict for an hour; the rest of the API returns 503.
               runbook_url: docs/operations/runbooks/CeleriacDatabaseUnavailable.md
 
   - name: 'CeleriacDatabaseUnavailable is quiet: there are no unfinished runs'
@@ -190,9 +190,9 @@ tests:
       - alertname: CeleriacArtifactStoreUnreachable
         eval_time: 4m
         exp_alerts:
-          - exp_labels: { instance: 'w1:8781', job: celeriac-worker, severity: critical }
+          - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 'w1:8781 (celeriac-worker) cannot read the object store'
+              summary: 'The object store is unreachable for 1 process(es), such as w1:8781'
               description: The store is unreachable or refuses the credentials. Operators wait, and continue when it is back.
               runbook_url: docs/operations/runbooks/CeleriacArtifactStoreUnreachable.md
 
@@ -217,3 +217,26 @@ tests:
         values: '0x20'
     alert_rule_test:
       - { alertname: CeleriacQueueWithoutConsumer, eval_time: 10m }
+
+  - name: 'CeleriacDatabaseLocked fires: a transaction was left open'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_database_locked{pid="7", user="ana", application="psql"}'
+        values: '_ 1x9'
+    alert_rule_test:
+      - alertname: CeleriacDatabaseLocked
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { pid: '7', user: ana, application: psql, severity: critical }
+            exp_annotations:
+              summary: 'Schedulers wait for a lock of the PostgreSQL session 7 (user ana, application psql)'
+              description: Work that needs the locked rows is stalled. It resumes when that session ends its transaction.
+              runbook_url: docs/operations/runbooks/CeleriacDatabaseLocked.md
+
+  - name: 'CeleriacDatabaseLocked is quiet: a migration holds a lock briefly'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_database_locked{pid="7", user="ana", application="psql"}'
+        values: '_ 1 stale'
+    alert_rule_test:
+      - { alertname: CeleriacDatabaseLocked, eval_time: 2m }

@@ -21,7 +21,7 @@ tests:
         exp_alerts:
           - exp_labels: { installation: prod, severity: critical }
             exp_annotations:
-              summary: No scheduler is up with a connection to the broker
+              summary: No scheduler is running, or none can be scraped
               description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
               runbook_url: https://docs.example/runbooks/CeleriacNoSchedulerReady.md
 
@@ -74,5 +74,5 @@ tests:
           - exp_labels: { installation: prod, severity: critical }
             exp_annotations:
               summary: No scheduler can reach PostgreSQL
-              description: The API returns 503 and runs are stalled. Workers finish their current tasks; results wait in the event queues.
+              description: Runs are stalled, and their results wait in the event queues. Tokens can predict for an hour; the rest of the API returns 503.
               runbook_url: docs/operations/runbooks/CeleriacDatabaseUnavailable.md

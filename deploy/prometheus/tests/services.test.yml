@@ -3,18 +3,18 @@ rule_files: [../recording.rules.yml, ../alerts.rules.yml]
 evaluation_interval: 1m
 
 tests:
-  - name: 'CeleriacNoSchedulerReady fires: the only scheduler lost its broker'
+  - name: 'CeleriacNoSchedulerReady fires: the only scheduler stops'
     interval: 1m
     input_series:
       - series: 'celeriac_broker_state{job="celeriac-scheduler", instance="s1:8780", state="open"}'
-        values: '1 0x20'
+        values: '1 stale'
     alert_rule_test:
       - alertname: CeleriacNoSchedulerReady
         eval_time: 2m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No scheduler is up with a connection to the broker
+              summary: No scheduler is running, or none can be scraped
               description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
               runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
 
@@ -29,7 +29,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No scheduler is up with a connection to the broker
+              summary: No scheduler is running, or none can be scraped
               description: Runs are stalled and the API is down. Accepted work is kept and resumes when a scheduler is back.
               runbook_url: docs/operations/runbooks/CeleriacNoSchedulerReady.md
 
@@ -83,10 +83,10 @@ tests:
       - alertname: CeleriacPartitionWithoutOwner
         eval_time: 3m
         exp_alerts:
-          - exp_labels: { partition: '3', severity: critical }
+          - exp_labels: { severity: critical }
             exp_annotations:
-              summary: No scheduler owns partition 3
-              description: 'Its runs are stalled, although at least one scheduler is up.'
+              summary: '1 partition(s) have no owner'
+              description: 'Their runs are stalled, although at least one scheduler is up.'
               runbook_url: docs/operations/runbooks/CeleriacPartitionWithoutOwner.md
 
   - name: 'CeleriacPartitionWithoutOwner is quiet: a partition moves from one scheduler to the other'
@@ -237,9 +237,9 @@ tests:
       - alertname: CeleriacDiskFull
         eval_time: 2m
         exp_alerts:
-          - exp_labels: { instance: 'w1:8781', severity: critical }
+          - exp_labels: { severity: critical }
             exp_annotations:
-              summary: 'The artifact disk is full on w1:8781'
+              summary: 'The artifact disk is full for 1 process(es), such as w1:8781'
               description: Workers stop taking operators and schedulers refuse new work. Both resume automatically when space is freed.
               runbook_url: docs/operations/runbooks/CeleriacDiskFull.md
 
@@ -318,3 +318,49 @@ tests:
         values: '0x3 1x20'
     alert_rule_test:
       - { alertname: CeleriacWorkerNotReady, eval_time: 6m }
+
+  - name: 'CeleriacNoFittingWorker fires: the only worker with a connection stops'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_operators_without_worker{team="risk", executor="local", needs="connection:shop"}'
+        values: '_ 2x9'
+    alert_rule_test:
+      - alertname: CeleriacNoFittingWorker
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { team: risk, executor: local, needs: 'connection:shop', severity: warning }
+            exp_annotations:
+              summary: '2 operator(s) of the team risk need connection:shop, which no live local worker offers'
+              description: They wait until such a worker starts. celeriac attention names their DAGs.
+              runbook_url: docs/operations/runbooks/CeleriacNoFittingWorker.md
+
+  - name: 'CeleriacNoFittingWorker is quiet: that worker restarts'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_operators_without_worker{team="risk", executor="local", needs="connection:shop"}'
+        values: '_ 2 2 stale'
+    alert_rule_test:
+      - { alertname: CeleriacNoFittingWorker, eval_time: 2m }
+
+  - name: 'CeleriacWorkerSetAside fires: a worker is on trial after its first term'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_set_aside{worker="w1"}'
+        values: '_ 1 1 stale'
+    alert_rule_test:
+      - alertname: CeleriacWorkerSetAside
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { worker: w1, severity: warning }
+            exp_annotations:
+              summary: 'The worker w1 was set aside, because it fails operators that others complete'
+              description: Other workers take its work, and it is tried again later. Repair its host, or pause it.
+              runbook_url: docs/operations/runbooks/CeleriacWorkerSetAside.md
+
+  - name: 'CeleriacWorkerSetAside is quiet: the worker has passed its trial'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_worker_set_aside{worker="w1"}'
+        values: '_ 1 1 stale'
+    alert_rule_test:
+      - { alertname: CeleriacWorkerSetAside, eval_time: 15m }

@@ -363,29 +363,31 @@ tests:
               description: For an executor queue no worker serves that executor; for an event queue no scheduler serves that partition.
               runbook_url: docs/operations/runbooks/CeleriacQueueWithoutConsumer.md
 
-  - name: 'CeleriacRunsFailing fires: 150 of 150 runs fail'
+  - name: 'CeleriacRunsFailing fires: all 5 runs of one team fail, while 280 of another succeed'
     interval: 1m
     input_series:
-      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
-        values: '0 150x20'
-      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="failed"}'
+        values: '0 5x20'
+      - series: 'celeriac_team_runs_finished_total{team="growth", outcome="succeeded"}'
+        values: '0 280x20'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="succeeded"}'
         values: '0x21'
     alert_rule_test:
       - alertname: CeleriacRunsFailing
         eval_time: 4m
         exp_alerts:
-          - exp_labels: { severity: warning }
+          - exp_labels: { team: risk, severity: warning }
             exp_annotations:
-              summary: '100% of the runs of the last 30 minutes failed'
+              summary: '100% of the runs of the team risk failed in the last 30 minutes'
               description: One failing operator fails its run, however many others succeed.
               runbook_url: docs/operations/runbooks/CeleriacRunsFailing.md
 
   - name: 'CeleriacRunsFailing is quiet: one run in ten fails'
     interval: 1m
     input_series:
-      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="failed"}'
         values: '0+1x40'
-      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="succeeded"}'
         values: '0+9x40'
     alert_rule_test:
       - { alertname: CeleriacRunsFailing, eval_time: 35m }
@@ -393,9 +395,9 @@ tests:
   - name: 'CeleriacRunsFailing is quiet: a single run fails'
     interval: 1m
     input_series:
-      - series: 'celeriac_dag_runs_finished_total{outcome="failed"}'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="failed"}'
         values: '0x10 1x20'
-      - series: 'celeriac_dag_runs_finished_total{outcome="succeeded"}'
+      - series: 'celeriac_team_runs_finished_total{team="risk", outcome="succeeded"}'
         values: '0x31'
     alert_rule_test:
       - { alertname: CeleriacRunsFailing, eval_time: 20m }
@@ -632,3 +634,18 @@ tests:
         values: '0x40'
     alert_rule_test:
       - { alertname: CeleriacTaskBacklog, eval_time: 30m }
+
+  - name: 'CeleriacWorkWaitingLong fires: it names the team'
+    interval: 1m
+    input_series:
+      - series: 'celeriac_team_oldest_waiting_seconds{team="risk"}'
+        values: '0+60x40'
+    alert_rule_test:
+      - alertname: CeleriacWorkWaitingLong
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { team: risk, severity: warning }
+            exp_annotations:
+              summary: 'An operator has waited 30m 0s for a worker'
+              description: Its upstream operators have finished, but it has not started. celeriac explain shows what it is waiting for.
+              runbook_url: docs/operations/runbooks/CeleriacWorkWaitingLong.md

@@ -27,7 +27,16 @@
 {{- end }}
 {{- end }}
 
-{{/* A volume's sizeLimit reserves nothing. Only a request places the pod on a node that has the space. */}}
+{{- define "celeriac.scratch" -}}
+{{- $component := index . 1 -}}
+{{- $defaults := dict "data" (eq $component.role "worker" | ternary "30Gi" "1Gi") "tmp" "20Gi" -}}
+{{- mergeOverwrite $defaults ($component.scratch | default dict) | toJson -}}
+{{- end }}
+
+{{/*
+A volume's sizeLimit reserves nothing. Only a request places the pod on a node that has the space. Only a tenth of a
+default size is requested, because many nodes have disks of 20 GiB.
+*/}}
 {{- define "celeriac.resources" -}}
 {{- $component := index . 1 -}}
 {{- $resources := deepCopy ($component.resources | default dict) -}}
@@ -35,8 +44,9 @@
 {{- /* Kubernetes uses a limit as the default request, and refuses a request above it. */ -}}
 {{- if not (or (hasKey $requests "ephemeral-storage") (hasKey ($resources.limits | default dict) "ephemeral-storage")) -}}
   {{- $mib := 0 -}}
-  {{- range $component.scratch -}}
-    {{- $mib = add $mib (mul (regexFind "[0-9]+" .) (get (dict "Mi" 1 "Gi" 1024 "Ti" 1048576) (trunc -2 .))) -}}
+  {{- range $name, $size := include "celeriac.scratch" . | fromJson -}}
+    {{- $limit := mul (regexFind "[0-9]+" $size) (get (dict "Mi" 1 "Gi" 1024 "Ti" 1048576) (trunc -2 $size)) -}}
+    {{- $mib = add $mib (hasKey ($component.scratch | default dict) $name | ternary $limit (div $limit 10)) -}}
   {{- end -}}
   {{- $_ := set $resources "requests" (set $requests "ephemeral-storage" (printf "%dMi" $mib)) -}}
 {{- end -}}
@@ -87,7 +97,7 @@ livenessProbe:
   timeoutSeconds: 10
   failureThreshold: 6
 readinessProbe:
-  httpGet: { path: /readyz, port: http }
+  httpGet: { path: {{ eq (index . 1).role "scheduler" | ternary "/readyz?for=predictions" "/readyz" | quote }}, port: http }
   periodSeconds: 5
   timeoutSeconds: 3
   failureThreshold: 2
@@ -127,11 +137,12 @@ topologySpreadConstraints:
     labelSelector:
       matchLabels: {{- include "celeriac.selector" . | nindent 8 }}
   {{- end }}
+{{- $scratch := include "celeriac.scratch" . | fromJson }}
 volumes:
   - name: data
-    emptyDir: { sizeLimit: {{ $component.scratch.data }} }
+    emptyDir: { sizeLimit: {{ $scratch.data }} }
   - name: tmp
-    emptyDir: { sizeLimit: {{ $component.scratch.tmp }} }
+    emptyDir: { sizeLimit: {{ $scratch.tmp }} }
   {{- with $component.sharedMemory }}
   - name: shared-memory
     emptyDir: { medium: Memory, sizeLimit: {{ . }} }
