@@ -364,6 +364,8 @@ pages:
           - apps/scheduler/test/accounts/stored-secrets.itest.ts > the database holds only hashes of passwords and tokens
           - apps/scheduler/test/accounts/accounts.itest.ts > what ends tokens here is known here at once, and elsewhere within five seconds
           - apps/scheduler/test/accounts/accounts.itest.ts > without the database the configured token passes, and nobody else
+          - apps/scheduler/test/accounts/recent-tokens.test.ts > without the database, a token that was never used here lasts until %s
+          - apps/scheduler/test/accounts/recent-tokens.test.ts > only predictions, their metadata and scrapes accept a token without the database
           - apps/scheduler/test/http/guarded-stream.test.ts > %s ends the stream
           - packages/workflows/test/live/run-events.test.ts > a second after its beginning, then every 15 s, silence is broken by a heartbeat and a look at the database
           - apps/scheduler/test/http/guarded-stream.test.ts > the right to a stream is checked again after 15 seconds
