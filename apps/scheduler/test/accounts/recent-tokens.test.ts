@@ -6,7 +6,7 @@ import { Authenticator } from '../../src/accounts/authenticator.ts'
 import { outlivesDatabase } from '../../src/accounts/gate.ts'
 import { TokenCache } from '../../src/accounts/token-cache.ts'
 import { newToken } from '../../src/accounts/token-text.ts'
-import { routeTable } from '../../src/api/route-table.ts'
+import { routes } from '../../src/api/route-table.ts'
 
 const hang = () => new Promise(() => {})
 const refuse = () => Promise.reject(new Error('connection refused'))
@@ -121,6 +121,21 @@ test('the use of a listed token is noted once a minute', async () => {
 
 test('only predictions, their metadata and scrapes accept a token without the database', () => {
   expect(
-    routeTable.filter(outlivesDatabase).map(({ method, path }) => `${method} ${path}`),
-  ).toMatchInlineSnapshot()
+    routes.filter(outlivesDatabase).map(({ method, path }) => `${method} ${path}`),
+  ).toMatchInlineSnapshot(`
+    [
+      "post /api/v1/models/{name}/predict",
+      "get /v2",
+      "get /v2/models/{name}",
+      "get /v2/models/{name}/versions/{version}",
+      "get /v2/models/{name}/ready",
+      "get /v2/models/{name}/versions/{version}/ready",
+      "post /v2/models/{name}/infer",
+      "post /v2/models/{name}/versions/{version}/infer",
+      "post /invocations",
+      "post /api/v1/models/{name}/invocations",
+      "post /api/predict",
+      "get /metrics",
+    ]
+  `)
 })
