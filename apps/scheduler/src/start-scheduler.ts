@@ -3,6 +3,7 @@ import { isRedisUrl, measureBroker } from '@celeriac/broker'
 import { checkFilledParams } from '@celeriac/dag'
 import {
   Engine,
+  LockWatch,
   createEngineMetrics,
   reportDemand,
   reportEngine,
@@ -107,6 +108,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   const livePublisher = new LivePublisher(liveDeps)
   const liveFeed = new LiveFeed({ ...liveDeps, name, onWatched: (runIds) => livePublisher.watched(runIds) })
   const probe = new StoreProbe({ store, clock })
+  const locks = new LockWatch({ store, clock, logger: logger.child({ component: 'engine' }) })
   const disk = new DiskGuard({
     path: localDirectoryOf(parts.artifacts.root),
     minFreeBytes: parts.minFreeBytes,
@@ -201,8 +203,18 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     broadcastsEvents: isTaskBrokerRedis,
     metrics: metrics.register(historyMetricTable),
   })
-  reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
   reportLiveErrors(metrics, store, clock)
+  reportPlatform(metrics, {
+    servedPartitions,
+    store,
+    probe,
+    locks,
+    broker,
+    topology,
+    clock,
+    fleet,
+    checkTaskBroker,
+  })
   reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
@@ -236,14 +248,18 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
   }
   const predictionCounts = new PredictionCounts(predictions.gateway, clock)
   const predicting = { ...http, predictions: predictionCounts }
-  const readiness = (): Promise<Readiness> =>
-    readinessOf({
-      probe,
-      intake,
-      checkTaskBroker,
-      artifactProbe,
-      ...(parts.hasWorker === true && { predictions: predictions.health }),
-    })
+  const readiness = (purpose?: 'predictions'): Promise<Readiness> =>
+    readinessOf(
+      {
+        probe,
+        intake,
+        checkTaskBroker,
+        artifactProbe,
+        ...(parts.hasWorker === true && { predictions: predictions.health }),
+        isCutOffAlone: engine.isCutOffAlone,
+      },
+      purpose,
+    )
   const pipeline = { ...http, times, accounts, intake, corsOrigins, isBehindProxy, basePath }
   const api = createApi(
     { ...pipeline, store, history, topology, observeRequest: httpMeter(metrics) },
@@ -253,7 +269,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
       runs: { ...submitting, ...coding, workers: () => workers.live() },
       explain: {
         ...changing,
-        view: explainView({ engine, workers, maxActiveRuns: parts.limits.maxActiveRuns }),
+        view: explainView({ engine, workers, locks, maxActiveRuns: parts.limits.maxActiveRuns }),
       },
       runEvents: { ...http, store, live: liveFeed },
       results: { ...changing, artifacts, workers: () => workers.live() },
@@ -290,7 +306,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...predicting,
         store,
         version,
-        readiness,
+        readiness: () => readiness('predictions'),
         predictionCounts,
         modelHealth: predictions.health,
         modelMemory: new ModelMemory({ store, broker, topology }),
@@ -306,6 +322,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         fleet: fleetView,
         recorder,
         poolUsage: engine.poolUsage,
+        listUnplaced: engine.listUnplaced,
         ...parts,
         history,
         clock: systemClock,
@@ -360,6 +377,8 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     admission,
     pools,
     accounts.teams,
+    accounts.authenticator,
+    locks,
     new DeclarationRecorder({
       ...parts,
       offers: engine.offers,

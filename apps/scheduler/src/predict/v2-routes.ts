@@ -80,7 +80,7 @@ export const inferenceRoutes: readonly Route<InferenceDeps>[] = [
     ...v2Route,
     operationId: 'v2Ready',
     summary:
-      'Readiness check: like `/readyz`, and also requires a predict worker that has loaded its models.',
+      'Readiness check: like `/readyz?for=predictions`, and also requires a predict worker that has loaded its models.',
     access: 'public',
     answers: {
       200: { description: 'Ready', schema: v2ReadySchema },
