@@ -35,6 +35,7 @@ const exposed = [
   'Retry-After',
   'Server-Timing',
   'X-Model-Version',
+  'X-Prediction-Warnings',
   'X-Request-Id',
   'X-Route',
 ].join(', ')
