@@ -98,12 +98,14 @@ export class DriftSaver {
 
 /**
  * An episode begins at `shifted` and ends at `stable`, so a PSI that hovers around one threshold fires once. Returns null in
- * between, and for too few rows. Inputs count only if the scores have no reference: one input that always grows, such as an
+ * between, and for too few rows. Inputs count only if no numeric score is watched: one input that always grows, such as an
  * id, would otherwise keep the episode open for ever.
  */
 function judgeEpisode(watched: WatchedVersion, now: Instant): { isDrifting: boolean; psi: number } | null {
   const drift = measureWatched(watched, now)
-  const psi = drift.reference === null ? (drift.inputs[0]?.psi ?? null) : drift.psi
-  if (psi === null || verdictOf(psi) === 'moderate') return null
+  const hasScores = drift.reference !== null && drift.reference.labels === undefined
+  const measured = [drift, ...(hasScores ? [] : drift.inputs)].flatMap((each) => each.psi ?? [])
+  const psi = Math.max(...measured)
+  if (measured.length === 0 || verdictOf(psi) === 'moderate') return null
   return { isDrifting: verdictOf(psi) === 'shifted', psi }
 }
