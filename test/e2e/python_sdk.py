@@ -41,6 +41,11 @@ def predictions():
     scores = run.model.predict(frame)
     assert scores.index.equals(frame.index) and scores.attrs["version"] == 1
     assert (scores["predict_result"] == (frame.x > 1200)).mean() > 0.95
+    misspelt = frame.assign(city=["A", *["a"] * 2498, "B"])
+    [warning] = run.model.predict(misspelt).attrs["warnings"]
+    assert (warning["code"], warning["input"], warning["rows"]) == ("unknown_category", "city", [5000, 2])
+    with pytest.raises(ApiError, match="row 5000, column 'city'"):
+        run.model.predict(misspelt, strict=True)
     with pytest.raises(ApiError, match="row 2, column 'x'"):
         run.model.predict(frame.assign(x=[*range(2499), "many"]))
 

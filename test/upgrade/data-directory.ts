@@ -6,6 +6,7 @@ import { ApiClient } from '../support/api-client.ts'
 import { until } from '../support/until.ts'
 import { leaveCatalog } from './catalog.ts'
 import { leaveOwnTraining } from './own-training.ts'
+import { recordPredictions, replayPredictions } from './predictions.ts'
 import { cacheOldData } from './scheduling.ts'
 import { hasTeams, hasWorkflows, Service, thisVersion, type Version } from './version.ts'
 import { eagerViews } from './views.ts'
@@ -81,6 +82,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     const written = await contentsOf(before.api, id)
     const finishWaitingRun = hasWorkflows(old) ? await leaveWaitingRun(before.api, old) : null
     const finishTraining = hasTeams(old) ? await leaveOwnTraining(before.api) : null
+    const recorded = hasTeams(old) ? await recordPredictions(before.api) : []
     const checkCatalog = hasTeams(old) ? await leaveCatalog(before.api) : null
     await running.stop()
     await rename(directory, moved)
@@ -93,6 +95,7 @@ export async function openOldDirectory(old: Version, log: (line: string) => void
     )
     await (checkCatalog ? checkCatalog(api) : checkDefaultTeam(api, name))
     await finishTraining?.(api)
+    await replayPredictions(api, recorded)
     await finishWaitingRun?.(api)
     // The old model, which is a pickle alone, and its table are the inputs of this version's operator.
     await api.json('POST', `/api/v1/runs/${id}/rerun`, '{"from":"deploy"}')

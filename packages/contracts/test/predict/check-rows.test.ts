@@ -139,3 +139,17 @@ test('a long input takes its digits as text, and asks for them in place of a rou
   ])
   expect(checkRows(column('number'), [[2 ** 60]], null).problems).toEqual([])
 })
+
+test.each([
+  [null, '2025-07-01T23:30:05.123456Z', '2025-07-02T01:30:05.123456'],
+  [null, '2025-01-01 09:00+05:30', '2025-01-01T04:30'],
+  ['UTC', '2025-01-01', '2025-01-01T00:00+01:00'],
+  ['UTC', '2025-03-30T02:30', '2025-03-30T02:30+01:00'],
+  ['UTC', '2025-03-30T03:00', '2025-03-30T03:00+02:00'],
+  ['UTC', '2025-10-26T02:30:00', '2025-10-26T02:30:00+02:00'],
+])('with times trained in %s, a declared zone turns %s into %s, and only once', (zone, given, read) => {
+  const inputs: SignatureColumn[] = [
+    { name: 'x', type: 'datetime', nullable: false, zone: 'Europe/Oslo', observed: { zone } },
+  ]
+  expect(checkRows({ inputs }, [[given], [read]], null)).toEqual({ rows: [[read], [read]], problems: [] })
+})

@@ -110,3 +110,19 @@ test('an output that is asked for twice is answered once', () => {
   const tensors = outputTensors(predictions, { signature: classifier, deployment: {} }, twice)
   expect(tensors.map(({ name }) => name)).toEqual(['predict_result'])
 })
+
+test('vectors are a matrix, and lists of different lengths are JSON text', () => {
+  const signature = { outputs: [{ name: 'v', type: 'number', list: true }] }
+  const encode = (...lists: number[][]) =>
+    outputTensors(
+      lists.map((v) => ({ v })),
+      { signature, deployment: {} },
+      null,
+    )
+  expect(encode([1, 2], [3, 4])).toEqual([
+    { name: 'v', datatype: 'FP64', shape: [2, 2], values: [1, 2, 3, 4] },
+  ])
+  expect(encode([1, 2], [3])).toEqual([
+    { name: 'v', datatype: 'BYTES', shape: [2], values: ['[1,2]', '[3]'] },
+  ])
+})

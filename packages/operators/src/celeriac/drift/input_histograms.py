@@ -70,7 +70,7 @@ def build_input_histograms(
 def note_categories(
     inputs: list[dict[str, Any]], categorical: Collection[str], known_values: KnownValues, trimmed: Collection[str] = ()
 ) -> None:
-    """Writes the categories of inputs without a histogram into the signature, so that unknown ones still get a warning."""
+    """Writes the categories of inputs without a histogram into the signature, where warnings find them."""
     room = SIGNATURE_BYTES
     for spec in inputs:
         name = spec["name"]
