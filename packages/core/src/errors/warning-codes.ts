@@ -80,6 +80,8 @@ export const warningCodes = {
     gpu_not_reserved:
       'The operator asked for a GPU, but its worker declares no resources. Start a worker with `--gpus`.',
     unpinned_requirements: 'Requirements may resolve to other versions on another host. Pin them with `==`.',
+    libraries_changed:
+      'A rerun or a registered object runs with other versions of its libraries. Pin them in `requirements`.',
     report_entry_left_out:
       'An input report lacks an entry that is too large or not plain data. Return it as a table, or convert it.',
     files_discarded: 'Files in the working folder were discarded. Keep them with `ctx.file`.',
@@ -133,6 +135,9 @@ export const warningCodes = {
     threshold_differs: 'The version decides at another threshold than its report. Use one `threshold`.',
     step_not_served:
       'A served model may not repeat part of its training DAG. Change the operator that the message names, or send prepared values.',
+    outside_files: 'A model reads files that its version does not store. Keep their content in the model.',
+    version_changed:
+      'A library or file differs from the one that the version recorded. Restore it, or train again.',
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:
