@@ -20,6 +20,8 @@ interface RegisterFlags extends RemoteFlags {
   readonly expect?: string
   readonly tolerance?: string
   readonly input?: readonly string[]
+  readonly inputs?: string
+  readonly strict?: boolean
   readonly class?: readonly string[]
   readonly positive?: string
   readonly threshold?: string
@@ -48,6 +50,8 @@ export function addRegisterCommand(models: Command, cli: Cli): void {
       'input column and its type (number, integer, string, boolean or datetime); repeatable',
       collect,
     )
+    .option('--inputs <json>', 'rules for requests, as in deploy: {"plan":{"categories":["Basic","Gold"]}}')
+    .option('--strict', 'make the version refuse a request instead of answering it with warnings')
     .option('--class <name>', 'class name; repeat in the order of the probabilities', collect)
     .option('--positive <class>', 'class that predict_probability refers to (default: the second of two)')
     .option('--threshold <probability>', 'predict the positive class at or above this probability')
@@ -85,6 +89,8 @@ const queryOf = (flags: RegisterFlags) => ({
   expect: flags.expect,
   tolerance: flags.tolerance,
   input: flags.input,
+  inputs: flags.inputs,
+  strict: flags.strict,
   class: flags.class,
   positive: flags.positive,
   threshold: flags.threshold,

@@ -19,7 +19,7 @@ import { datasetReferenceSchema } from './datasets.ts'
 const findingSchema = z.object({
   operator_id: z.string().nullable().describe('Null if no single operator is the cause.'),
   algo_name: z.string().nullable(),
-  effect: z.string().describe('`rewrites`, `makes`, `fills`, `unchecked` or `differs`.'),
+  effect: z.string().describe('`rewrites`, `makes`, `fills`, `unchecked`, `differs` or `reads`.'),
   columns: z.array(z.string()).describe('The first five columns that are affected.'),
   max_difference: z.number().nullable().describe('Null if it could not be measured.'),
   is_mismatch: z.boolean().describe('Whether raw rows are accepted but scored differently than in the DAG.'),
@@ -236,6 +236,20 @@ export const importModelQuerySchema = z
       .describe(
         '`name` or `name:type` (number, integer, string, boolean, datetime), repeated for each input.',
       ),
+    inputs: z
+      .string()
+      .transform((text, context): unknown => {
+        try {
+          return JSON.parse(text)
+        } catch {
+          context.addIssue({ code: 'custom', message: 'must be a JSON object' })
+          return z.NEVER
+        }
+      })
+      .pipe(z.record(columnNameSchema, jsonObjectSchema))
+      .optional()
+      .describe('The `inputs` of `deploy`, as JSON: `{"plan":{"categories":["Basic","Gold"]}}`.'),
+    strict: flagSchema.optional().describe('True: refuse a request instead of answering it with warnings.'),
     class: repeatedNames.optional().describe('Name of a class, repeated in the order of the probabilities.'),
     positive: columnNameSchema.optional().describe('The class whose probability is `predict_probability`.'),
     threshold: z

@@ -76,9 +76,9 @@ export async function importModel(
 }
 
 function stepsOf(name: string, query: ImportModelQuery, sha256: string): readonly Step[] {
-  const { sample, expect: expected, input: inputs, class: classes, ...alike } = query
+  const { sample, expect: expected, input: inputs, inputs: rules, class: classes, ...alike } = query
   // With the hash in the document, an idempotency key that comes again with another file is refused.
-  const given = Object.entries({ name, ...alike, expected_col: expected, inputs, classes, sha256 })
+  const given = Object.entries({ name, ...alike, expected_col: expected, inputs, rules, classes, sha256 })
   const params = Object.fromEntries(given.filter(([, value]) => value !== undefined)) as JsonObject
   const step = { id: operatorId, algorithm: importAlgorithm, params }
   if (sample === undefined) return [{ ...step, inputs: [] }]

@@ -3,6 +3,7 @@
  * `DagShape.defaults`, and add a row to the table in docs/reference/document-format.md. If it matters to `Dag.test`, also
  * add it to `celeriac/sdk/editions.py`. Defaults are compiled into the plan, so engines and workers know no editions.
  */
+import type { PlanOperator } from '@celeriac/core'
 import { show } from '../../values/show-value.ts'
 import type { ProblemList } from '../problems/problem-list.ts'
 import type { DagSetting } from './dag-setting.ts'
@@ -12,12 +13,14 @@ export interface EditionDefaults {
   readonly frames: Frames | null
   /** Whether the document is read as one that `usesWorkflowSyntax`, whatever it holds. */
   readonly isWorkflow: boolean
+  /** Whether a deployed model requires the inputs that its training always had. */
+  readonly requiresInputs: boolean
 }
 
-const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false }
+const withoutEdition: EditionDefaults = { frames: null, isWorkflow: false, requiresInputs: false }
 
 const editions: ReadonlyMap<number, EditionDefaults> = new Map([
-  [2027, { frames: 'pandas', isWorkflow: true }],
+  [2027, { frames: 'pandas', isWorkflow: true, requiresInputs: true }],
 ])
 
 /** New documents get this edition. */
@@ -26,6 +29,18 @@ export const latestEdition = Math.max(...editions.keys())
 /** Any other value than an edition gives the defaults of a document without one. */
 export const editionDefaults = (edition: unknown): EditionDefaults =>
   (typeof edition === 'number' ? editions.get(edition) : undefined) ?? withoutEdition
+
+const deployers = new Set(['algo_local_model_deploy', 'algo_dc_model_deploy'])
+
+export const withRequiredInputs = (
+  operators: readonly PlanOperator[],
+  defaults: EditionDefaults,
+): PlanOperator[] =>
+  operators.map((operator) =>
+    defaults.requiresInputs && deployers.has(operator.algoName) && operator.params['require_inputs'] == null
+      ? { ...operator, params: { ...operator.params, require_inputs: true } }
+      : operator,
+  )
 
 export function readEdition(setting: DagSetting | undefined, problems: ProblemList): number | null {
   if (setting?.node.value == null) return null

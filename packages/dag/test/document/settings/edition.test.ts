@@ -26,6 +26,19 @@ test("an operator's own option takes precedence over the edition", () => {
   expect([usual.params.frames, own.params.frames]).toEqual(['pandas', 'plain'])
 })
 
+test.each([
+  [{ edition }, {}, true],
+  [{ edition }, { require_inputs: false }, false],
+  [{}, {}, undefined],
+])('with %j and %j, deploy gets require_inputs: %s', (top, params, expected) => {
+  const train = python({ outputs: [{ name: 'model', type: 'Model' }] })
+  const { deploy } = compile(
+    { train, deploy: { algo_name: 'deploy', inputs: { model: 'train' }, params } },
+    top,
+  )
+  expect(deploy.params.require_inputs).toBe(expected)
+})
+
 test('the edition can stand under dag', () => {
   expect(planOf({ dag: { edition, operator_details: operators } })).toEqual(planOf({ edition }))
 })

@@ -6,6 +6,7 @@ from ..artifacts.models import ModelArtifact
 from ..artifacts.tables import read_sidecar
 from ..context import Context
 from ..errors import InvalidInput
+from ..serving.deployments import read_outside_files
 from .algo_local_model_batch_predict import is_below
 
 
@@ -34,9 +35,14 @@ def run(ctx: Context) -> None:
     if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
         raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
     model = ModelArtifact(uri)
-    if (threshold := deployment.get("threshold")) == model.sidecar.get("threshold"):
+    facts = {key: deployment.get(key) for key in ("threshold", "declared_inputs")}
+    if facts["declared_inputs"] or deployment["signature"].get("strict") or "signature" in model.sidecar:
+        facts |= {key: deployment.get(key) for key in ("signature", "input_histograms")}
+    facts["outside_files"] = read_outside_files(pin["uri"], deployment) or None
+    facts = {key: value for key, value in facts.items() if value != model.sidecar.get(key)}
+    if model.is_uploaded or not facts:
         ctx.pass_on(0, {"uri": uri})
-    else:  # The threshold belongs to the version, and other versions may share the trained model.
-        ctx.copy_model(0, model, {"threshold": threshold})
+    else:  # These belong to the version, and other versions may share the trained model.
+        ctx.copy_model(0, model, facts)
     ctx.metric("model_version", pin["version"])
     print(f"{reference} is {pin['name']} version {pin['version']}")

@@ -15,6 +15,7 @@ import pyarrow as pa
 import pyarrow.compute as pc
 
 from ..artifacts.long_integers import restore_digits
+from ..artifacts.model_signature import spec_type
 from ..artifacts.models import ModelArtifact, feature_categories
 from ..artifacts.table_writer import TableWriter
 from ..artifacts.tables import read_sidecar
@@ -22,12 +23,13 @@ from ..artifacts.transforms import encoded_categories
 from ..context import Context
 from ..data.dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
-from ..serving.deployments import Deployment
+from ..serving.deployments import Deployment, warn_of_changes
+from ..serving.table_inputs import apply_zone, find_broken_rule
 from ..serving.table_scoring import CLUSTER_COLUMN, add_probabilities, no_rows
 from ..serving.unknown_categories import SHOWN, UnknownCategories
 from ..storage import references, uris
 from ..tabular.columns import is_numeric, logical_type, numbers, refuse, with_column, with_columns
-from ..tabular.reading import NULL_TOKENS
+from ..tabular.reading import NULL_TOKENS, has_offsets
 from .algo_local_model_2c_eval import threshold_fact
 
 MAX_PROBLEMS = 20
@@ -35,6 +37,7 @@ MAX_PROBLEMS = 20
 
 def run(ctx: Context) -> None:
     deployment = load(ctx)
+    warn_of_changes(ctx, deployment.changed, deployment.model.sidecar)
     source = open_dataset(ctx, deployment)
     kept = keep(ctx, source)
     if ctx.params["explain"]:
@@ -173,12 +176,8 @@ def check(
             inference.add(part)
         for spec in inputs:
             if spec["name"] not in wrong and (misfit := misfit_of(source, part.column(spec["name"]), spec)):
-                row, got = misfit
-                wrong[spec["name"]] = {
-                    "path": f"rows[{rows + row}].{spec['name']}",
-                    "expected": "an integer with all its digits" if "int64" in spec["type"] else spec["type"],
-                    "got": got,
-                }
+                row, expected, got = misfit
+                wrong[spec["name"]] = {"path": f"rows[{rows + row}].{spec['name']}", "expected": expected, "got": got}
         rows += part.num_rows
         pa.default_memory_pool().release_unused()  # else what parts have left behind adds up to several times a part
         ctx.progress(0, max(rows, 1), f"checking: {rows} rows")
@@ -193,23 +192,24 @@ def check(
     return rows
 
 
-def misfit_of(source: DatasetChunks, column: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int, str] | None:
-    """The first row that does not fit the signature, and what is there; None when all do."""
-    values = source.as_input(column, spec["type"])
+def misfit_of(source: DatasetChunks, column: pa.ChunkedArray, spec: dict[str, Any]) -> tuple[int, str, str] | None:
+    """The first row that does not fit the signature, with the expected and the found value; None when all do."""
+    kind = spec_type(spec)
+    values, expected = source.as_input(column, kind), "an integer with all its digits" if "int64" in kind else kind
     cells = column if values is None else values
     if cells.null_count and not spec["nullable"]:
-        return int(np.argmax(cells.is_null().to_numpy())), "nothing"
+        return int(np.argmax(cells.is_null().to_numpy())), expected, "nothing"
     if values is None and source.is_parquet and "int64" in spec["type"] and is_numeric(column.type):
         row = first_misfit(column, spec["type"], None)
-        return row, f"the {logical_type(column.type)} {column[row].as_py()}"
+        return row, expected, f"the {logical_type(column.type)} {column[row].as_py()}"
     if values is None:
-        row = 0 if source.is_parquet else first_misfit(column, spec["type"], source.null_tokens)
-        return row, logical_type(column.type) if source.is_parquet else f'"{column[row].as_py()}"'
-    if spec["type"] == "number":
+        row = 0 if source.is_parquet else first_misfit(column, kind, source.null_tokens)
+        return row, expected, logical_type(column.type) if source.is_parquet else f'"{column[row].as_py()}"'
+    if kind == "number":
         endless = np.isinf(np.nan_to_num(values.to_numpy(), nan=0.0, posinf=np.inf, neginf=-np.inf))
         if endless.any():
-            return int(np.argmax(endless)), "an infinite number"
-    return None
+            return int(np.argmax(endless)), expected, "an infinite number"
+    return find_broken_rule(column if column.type == pa.float32() else values, spec)
 
 
 def typed(source: DatasetChunks, deployment: Deployment, part: pa.Table) -> pa.Table:
@@ -217,14 +217,16 @@ def typed(source: DatasetChunks, deployment: Deployment, part: pa.Table) -> pa.T
     columns: dict[str, Any] = {}
     for spec in deployment.signature:
         column = part.column(spec["name"])
-        if spec["name"] in deployment.date_inputs:
+        if spec["name"] in deployment.date_inputs and "zone" not in spec:
             column = drop_time_zone(column)
         long_type = deployment.long_inputs.get(spec["name"])
         if pa.types.is_decimal(column.type) and not long_type:  # The nearest double, as in a request and in the DAG.
             column = pa.chunked_array([pa.array(numbers(column), from_pandas=True)])
-        values = source.as_input(column, long_type or spec["type"])
+        values = source.as_input(column, long_type or spec_type(spec))
         if values is None:
             raise InvalidInput(f'column "{spec["name"]}" changed while it was read', column=spec["name"])
+        if "zone" in spec:
+            values = apply_zone(values, spec, is_utc=has_offsets(column))
         if spec["name"] in deployment.exact_inputs:
             values = restore_digits(spec["name"], part.column(spec["name"]), values)
         columns[spec["name"]] = values

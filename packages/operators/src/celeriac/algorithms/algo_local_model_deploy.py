@@ -25,6 +25,7 @@ from ..serving.answerable import answerable_rows
 from ..serving.check.check import check_serving, choose_extremes, runs_user_code
 from ..serving.check.interpreter import start_interpreter
 from ..serving.check.report import announce
+from ..serving.declared_inputs import declare_inputs, merge_declared, observe_gaps, observe_zones
 from ..serving.deployments import SAMPLE_CELLS, Deployment, write_deployment
 from ..serving.kept_tokens import find_kept_tokens
 from ..serving.model_preparation import read_raw_table, reading_steps
@@ -58,6 +59,7 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         warn_of_other_threshold(ctx, ctx.report_input(1), threshold.get("threshold"))
     positive = (ctx.report_input(1) if ctx.has_input(1) else model.sidecar).get("positive")
     accepted, raw = signature(model, chain), read_raw_table(model)
+    declare(ctx, model, accepted, raw)
     sample = sample_rows(ctx, model, chain, raw, accepted, sampler)
     # The model's own libraries take precedence. Each step also keeps the versions that it runs with.
     stepped = [
@@ -103,6 +105,18 @@ def deploy(ctx: Context, model: ModelArtifact, sampler: Sampler) -> None:
         checked |= {"alias": None, "held": {"alias": ctx.params["alias"], "reason": "serving_mismatch"}}
     ctx.deployment(description(ctx, uri, lineage | checked))
     print(f"packed {name}: {len(accepted['inputs'])} inputs, {len(chain)} transforms, {sample.num_rows} sample rows")
+
+
+def declare(ctx: Context, model: ModelArtifact, accepted: dict[str, Any], raw: TableArtifact) -> None:
+    """The parameters take precedence over the rules that came with the model."""
+    declared, strict = merge_declared(model.sidecar.get("declared_inputs"), ctx.params["inputs"]), ctx.params["strict"]
+    observe_zones(accepted["inputs"], raw)
+    if model.sidecar.get("rows") != 0:  # Otherwise its table is made up.
+        observe_gaps(accepted["inputs"], raw, is_required=bool(ctx.params["require_inputs"]))
+    is_strict = model.sidecar.get("signature", {}).get("strict", False) if strict is None else strict
+    declare_inputs(accepted, declared, is_strict=is_strict)
+    if declared:
+        model.sidecar = model.sidecar | {"declared_inputs": declared}
 
 
 def store_threshold(ctx: Context, model: ModelArtifact) -> dict[str, float]:

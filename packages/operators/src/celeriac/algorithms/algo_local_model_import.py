@@ -16,7 +16,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.long_integers import is_long, mark_long_inputs
-from ..artifacts.model_signature import output_signature
+from ..artifacts.model_signature import describe_type, output_signature
 from ..context import Context
 from ..drift.input_histograms import build_input_histograms
 from ..drift.score_histogram import ROWS, build_score_histogram, score_rows
@@ -28,6 +28,7 @@ from ..imported.model import ImportedModel
 from ..imported.predictor import Predictor
 from ..imported.pyfunc.answers import TOLERANCE
 from ..serving.check.report import describe_outside_files
+from ..serving.declared_inputs import declare_inputs, merge_declared, observe_zones
 from ..serving.deployments import SAMPLE_CELLS, write_deployment
 from ..serving.importing import registration
 from ..serving.importing.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
@@ -69,7 +70,9 @@ def run(ctx: Context) -> None:
 
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
-    inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample)
+    own = predictor.stored.description if predictor.stored else {}
+    declared = merge_declared(own.get("inputs"), ctx.params["rules"])
+    inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample, declared)
     if predictor.retype is not None:
         types = {column.name: column.type for column in inputs.columns}
         predictor = predictor.with_types([types[name] for name in inputs.features])
@@ -84,12 +87,22 @@ def run(ctx: Context) -> None:
     if expected is not None:
         require_expected(model, scores, expected, ctx.params["tolerance"])
     threshold = store_threshold(ctx, model)  # Only now: the expected labels follow the model's own rule.
-    stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
-    if pyfunc is None:
-        verify(model, [], stored, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
-    else:
-        registration.try_batches(model, stored, ctx.params["tolerance"])
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
+    specs, is_strict = facts["signature"]["inputs"], ctx.params["strict"]
+    if sample is not None:
+        observe_zones(
+            specs, predictor.stored.rows if predictor.stored else ctx.table(0) if ctx.has_input(0) else sample
+        )
+    declare_inputs(facts["signature"], declared, is_strict=own.get("strict", False) if is_strict is None else is_strict)
+    model.sidecar["declared_inputs"] = declared
+    tried = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
+    if pyfunc is None:
+        verify(model, [], tried, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
+    else:
+        registration.try_batches(model, tried, ctx.params["tolerance"])
+    stored = tried
+    for name in (spec["name"] for spec in specs if not spec["nullable"] and tried[spec["name"]].null_count):
+        stored = stored.filter(stored[name].is_valid())
     if pyfunc is not None:
         facts |= registration.serving_facts(model, pyfunc)
     if model.is_object:
@@ -107,8 +120,8 @@ def run(ctx: Context) -> None:
 
     ctx.progress(2, 3, "packing", at_once=True)
     ctx.deployment(description(ctx, ctx.write_deployment(0, write), facts))
-    tried = "a made-up row" if sample is None else f"{rows.num_rows} rows"
-    print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {tried}")
+    checked = "a made-up row" if sample is None else f"{rows.num_rows} rows"
+    print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {checked}")
 
 
 def read_grant(upload: str) -> bool:
@@ -228,7 +241,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
     has_scores = model.is_regression or predictor.has_probabilities
     has_reference = ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
     specs = [
-        {"name": c.name, "type": c.type, "nullable": c.name in nullable}
+        {"name": c.name, **describe_type(c.type), "nullable": c.name in nullable}
         | ({"type": "number", "integer": True} if c.type == "integer" else {})
         for c in inputs.columns
     ]

@@ -14,10 +14,13 @@ from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..errors import InvalidInput, did_you_mean
 from ..runtime.processors import read_ahead
+from ..serving.deployments import list_changed_libraries, read_outside_files, warn_of_changes
 from ..serving.lost_text import restore_text
 from ..serving.model_preparation import PREPARED_COLUMNS, Plan, Preparation
+from ..serving.table_inputs import TableInputs
 from ..serving.table_scoring import score, with_answers
-from ..serving.unknown_categories import UnknownCategories, warn_of_lost_categories
+from ..serving.unknown_categories import warn_of_lost_categories
+from ..steps.outside_files import OutsideFiles
 from ..tabular.batches import rebatch
 from ..tabular.columns import refuse, require, with_columns
 
@@ -41,7 +44,8 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
     table = source.read(passed) if set(passed).issuperset(features.inputs) else None
     restored = restore_text(ctx, source, model, features)
     masks: list[np.ndarray] = []
-    unknown = UnknownCategories(model)
+    inputs = TableInputs(source, model, set(features.inputs))
+    unknown = inputs.warnings.unknown
     explainer, explained = None, []
     if ctx.params["explain"]:
         from ..serving.explaining.explainer import Explainer
@@ -59,6 +63,7 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         done = 0
         for read in source.batches(names, size) if table is None else rebatch([table.select(names)], size):
             batch = with_columns(read, {name: texts.slice(done, read.num_rows) for name, texts in restored.items()})
+            batch = inputs.conform(batch, done)
             done += batch.num_rows
             prepared, rows = features.apply(batch, unknown)
             unknown.count_features(prepared)
@@ -78,8 +83,11 @@ def scored_table(ctx: Context) -> tuple[pa.Table, dict[str, Any]]:
         model.matrix(features.apply(with_columns(source.read(features.inputs), restored))[0])
         raise
     pa.default_memory_pool().release_unused()
-    unknown.report(ctx, source.rows)
-    warn_of_lost_categories(ctx, source, model, [step.transform for step in features.steps])
+    inputs.warnings.report(ctx, source.rows)
+    chain = [step.transform for step in features.steps]
+    warn_of_lost_categories(ctx, source, model, chain)
+    outside = OutsideFiles(read_outside_files(model.uri, model.sidecar))
+    warn_of_changes(ctx, list_changed_libraries(model, chain) + outside.list_changes(), model.sidecar)
     if table is None:
         table = source.read(passed)
     # As floats, 1.1 and 1.10 would look alike beside different scores.

@@ -24,7 +24,7 @@ from ..dataframes.frame_notes import describe_parquet
 from ..errors import ArtifactNotFound, InputFileMissing, InvalidInput, InvalidParams, did_you_mean
 from ..storage import storage
 from ..tabular.batches import iterate_parquet, open_parquet
-from ..tabular.columns import normalised
+from ..tabular.columns import is_list, normalised
 from ..tabular.reading import FILE_NULL_TOKENS, NULL_TOKENS, CsvOptions, read_csv
 
 PARQUET_MAGIC = b"PAR1"
@@ -121,6 +121,7 @@ def store_csv(ctx: Context, source: dict[str, str], options: CsvOptions) -> Stor
     def progress(done: int, size: int) -> None:
         ctx.progress(done, size, "bytes")
 
+    options = options._replace(utc_columns=set())
     for as_text in (False, True):
         with suppress(Unstreamable):
             parts = stream_csv(source["uri"], options, progress, as_text=as_text)
@@ -198,7 +199,7 @@ def stream_parquet(
             noted |= describe_parquet(schema, rename)
             names = flat_names(ctx, schema, rename, log)
             renamed = [rename.get(name, name) for name in names]
-            flat = pa.schema([field for field in schema if not pa.types.is_nested(field.type)])
+            flat = pa.schema([field for field in schema if field.name in names])
             yield normalised(flat.empty_table().rename_columns(renamed))
             for part in take_rows(iterate_parquet(file, names), ctx.params["limit"]):
                 yield normalised(part.rename_columns(renamed))
@@ -207,10 +208,12 @@ def stream_parquet(
 
 
 def flat_names(ctx: Context, schema: pa.Schema, rename: dict[str, str], log: list[str]) -> list[str]:
-    """The columns that are not nested. Warns about the others, and refuses if they are needed."""
-    nested = [field for field in schema if pa.types.is_nested(field.type)]
-    names = [field.name for field in schema if not pa.types.is_nested(field.type)]
-    wanted = set(ctx.params["columns"] or ()) - {rename.get(name, name) for name in names}
+    """The plain columns, and the lists that `columns` names. Warns about the others, and refuses if they are needed."""
+    named = set(ctx.params["columns"] or ())
+    lists = {field.name for field in schema if is_list(field.type) and rename.get(field.name, field.name) in named}
+    nested = [field for field in schema if pa.types.is_nested(field.type) and field.name not in lists]
+    names = [field.name for field in schema if field not in nested]
+    wanted = named - {rename.get(name, name) for name in names}
     for field in nested:
         if not names or rename.get(field.name, field.name) in wanted:
             raise InvalidInput(f'column "{field.name}" is nested ({field.type})', column=field.name)

@@ -17,6 +17,8 @@ from ..data.files.writers import FileFormat, write_one_file
 from ..errors import InvalidInput, OperatorError
 from ..runtime.compat import zip
 from ..storage import storage, strict_json, uris
+from ..tabular.columns import is_list
+from ..tabular.lists import spell_lists
 
 MESSAGE_BYTES = 60 * 1024
 COLUMN_TYPES = {
@@ -69,17 +71,17 @@ def write_draft(ctx: Context, draft: str, root: str) -> tuple[str, str]:
     # The attempt's name makes the file unique. A file that an older data set shares could be deleted with that
     # data set before the scheduler has registered this one.
     attempt = f"{ctx.run_id}/{ctx.operator_id}/{ctx.attempt}"
-    write_one_file(ctx, draft, FileFormat("parquet"), {"celeriac.written_by": attempt})
+    write_one_file(ctx, draft, FileFormat("parquet"), {"celeriac.written_by": attempt}, spell_lists)
     sha256 = hash_file(draft)
     return sha256, uris.join(root, "datasets", sha256, "data.parquet")
 
 
 def describe_columns(table: TableArtifact) -> list[dict[str, Any]]:
-    """As an upload describes a Parquet file."""
+    """As an upload describes a Parquet file. Lists are stored as JSON text."""
     columns = []
     for field in table.schema:
         kind = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
-        if pa.types.is_nested(kind):
+        if pa.types.is_nested(kind) and not is_list(kind):
             raise InvalidInput(f'column "{field.name}" is nested ({kind}), and a data set needs plain columns')
         name = next((name for name, fits in COLUMN_TYPES.items() if fits(kind)), "string")
         columns.append({"name": field.name, "type": name, "nulls": 0})

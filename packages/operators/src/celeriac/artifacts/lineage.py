@@ -47,6 +47,7 @@ class Step(TypedDict):
     kind: Literal["rows", "labels", "model", "repeats"]
     rows: Rows
     columns: NotRequired[list[str]]  # Of a Python operator: the columns that its code seems to learn from.
+    is_own_code: NotRequired[bool]  # Such a trainer may have held some of the rows out.
     folds_by: NotRequired[dict[str, str | None]]  # Of a parameter search: {"group": column} or {"time": column}.
 
 

@@ -10,6 +10,7 @@ import pyarrow.parquet as pq
 
 from ..storage import commit, storage, uris
 from ..tabular import statistics
+from ..tabular.lists import spell_lists
 from ..tabular.parquet_writer import open_writer
 from ..tabular.port_statistics import PortStatistics
 from ..tabular.row_groups import RowGroups
@@ -26,7 +27,9 @@ class TableWriter:
         self._file = storage.open_hashed(uris.join(place, TABLE_FILE))
         self._parquet: pq.ParquetWriter | None = None
         self._csv_file = storage.open_write(uris.join(place, CSV_FILE)) if with_csv else None
-        self._csv = pacsv.CSVWriter(self._csv_file, schema) if self._csv_file else None
+        self._csv = (
+            pacsv.CSVWriter(self._csv_file, spell_lists(schema.empty_table()).schema) if self._csv_file else None
+        )
         self._groups, self._statistics = RowGroups(schema), PortStatistics(schema)
         self._head = schema.empty_table()
         self.names: list[str] = schema.names
@@ -34,7 +37,7 @@ class TableWriter:
 
     def write(self, part: pa.Table) -> None:
         if self._csv is not None:
-            self._csv.write_table(part)
+            self._csv.write_table(spell_lists(part))
         if self._head.num_rows < statistics.PREVIEW_ROWS:
             missing = statistics.PREVIEW_ROWS - self._head.num_rows
             self._head = pa.concat_tables([self._head, part.slice(0, missing)])

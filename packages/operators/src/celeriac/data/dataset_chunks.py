@@ -13,10 +13,12 @@ import pyarrow.compute as pc
 import pyarrow.parquet as pq
 
 from ..artifacts.long_integers import as_integers
+from ..artifacts.model_signature import arrow_type
 from ..errors import InvalidInput
 from ..runtime.compat import zip
 from ..storage import storage
-from ..tabular.columns import is_text, logical_type, normalised
+from ..tabular.columns import is_list, is_text, logical_type, normalised
+from ..tabular.lists import read_lists
 from ..tabular.reading import (
     ARROW_TYPES,
     FILE_NULL_TOKENS,
@@ -124,7 +126,7 @@ class DatasetChunks:
 
 def _flat(table: pa.Table) -> pa.Table:
     for index, field in enumerate(table.schema):
-        if pa.types.is_nested(field.type):
+        if pa.types.is_nested(field.type) and not is_list(field.type):
             raise InvalidInput(f'column "{field.name}" is nested ({field.type})', column=field.name)
         if pa.types.is_dictionary(field.type):
             table = table.set_column(index, field.name, pc.cast(table.column(index), field.type.value_type))
@@ -168,6 +170,8 @@ def as_input(column: pa.ChunkedArray, wanted: str, null_tokens: Sequence[str] | 
 
     With `null_tokens` the column is the text of a CSV file, and is parsed. `int64` and `uint64` keep every digit.
     """
+    if wanted.startswith("list"):
+        return read_lists(column if null_tokens is None else without_tokens(column, null_tokens), arrow_type(wanted))
     if wanted in ("int64", "uint64"):
         if null_tokens is not None:
             return as_integers(without_tokens(column, null_tokens), wanted)

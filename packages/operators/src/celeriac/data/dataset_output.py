@@ -45,6 +45,8 @@ def store_dataset(
     def examine(group: pa.Table) -> pa.Table:
         if options is not None:
             add_reading(facts, reading_fact(group, options))
+            if options.utc_columns:
+                facts["utc_columns"] = sorted(options.utc_columns)
         if wanted is not None:
             require(group, wanted)
             group = group.select(wanted)

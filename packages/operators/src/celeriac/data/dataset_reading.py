@@ -121,6 +121,7 @@ def _convert_block(
         if kind == "datetime" and cells.null_count < len(cells):
             # Times with and without a zone must not mix, also when they are in different blocks.
             own = cells.drop_null().slice(0, 1)
+            options.note_offsets(name, own, converted.type)
             if convert(pa.chunked_array([*first_cells.setdefault(name, own).chunks, *own.chunks]), kind) is None:
                 raise Unstreamable
         columns[name] = converted

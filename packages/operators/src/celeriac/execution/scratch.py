@@ -7,7 +7,7 @@ import io
 import os
 import secrets
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -34,9 +34,17 @@ class Scratch:
         return {"uri": outputs.uri("0"), "type": "Table"}
 
     def run(
-        self, algo_name: str, params: dict[str, Any], *inputs: Reference | None, report: Reporter | None = None
+        self,
+        algo_name: str,
+        params: dict[str, Any],
+        *inputs: Reference | None,
+        report: Reporter | None = None,
+        warnings: Collection[str] = (),
     ) -> dict[str, Reference]:
-        """The outputs by port. What the operator prints reaches the log only if its progress is wanted too."""
+        """The outputs by port. What the operator prints reaches the log only if its progress is wanted too.
+
+        Its warnings with the codes in `warnings` become those of this attempt.
+        """
         task = {
             **{name: getattr(self._ctx, name) for name in ("run_id", "operator_id", "attempt", "artifact_root")},
             "algo_name": algo_name,
@@ -46,7 +54,11 @@ class Scratch:
         }
         quiet = contextlib.nullcontext() if report else contextlib.redirect_stdout(io.StringIO())
         with quiet, local_copies.skip_writes():
-            return run_attempt(task, report)["outputs"]
+            result = run_attempt(task, report)
+        for warning in result.get("warnings", []):
+            if warning["code"] in warnings:
+                self._ctx.warn(**warning)
+        return result["outputs"]
 
     @contextlib.contextmanager
     def briefly(self) -> Iterator[Scratch]:

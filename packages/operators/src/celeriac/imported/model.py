@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
@@ -11,13 +12,14 @@ import pandas as pd
 import pyarrow as pa
 
 from ..artifacts.long_integers import integer_type
-from ..artifacts.model_signature import arrow_type, signature_type
+from ..artifacts.model_signature import arrow_type, input_type
 from ..artifacts.models import ModelArtifact, Scores, feature_categories
 from ..artifacts.plain_model import chosen_classes
 from ..errors import ArtifactNotFound, InvalidInput, OperatorError
 from ..runtime.compat import zip
 from ..storage import uris
 from ..tabular.columns import decoded, logical_type
+from ..tabular.lists import read_lists
 from .formats import read_model
 from .objects.recorded import read_params
 from .predictor import Predictor
@@ -162,16 +164,17 @@ def _as_input(column: pa.ChunkedArray, feature: dict[str, Any]) -> pa.ChunkedArr
     """Requests already have the types of the signature, but a table in a DAG may not."""
     if column.type == (wanted := arrow_type(feature["dtype"])):
         return column
-    try:
-        return column.cast(wanted, safe=False)
-    except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
-        name = feature["name"]
-        raise InvalidInput(f'column "{name}" is not a {feature["dtype"]}; cast it first', column=name) from None
+    with contextlib.suppress(pa.ArrowInvalid, pa.ArrowNotImplementedError):
+        values = read_lists(column, wanted) if pa.types.is_list(wanted) else column.cast(wanted, safe=False)
+        if values is not None:
+            return values
+    name = feature["name"]
+    raise InvalidInput(f'column "{name}" is not a {feature["dtype"]}; cast it first', column=name)
 
 
 def _as_kind(column: pa.ChunkedArray, feature: dict[str, Any]) -> pa.ChunkedArray:
     """Unlike `_as_input`, this keeps integers and time zones."""
-    is_alike = signature_type(logical_type(column.type)) == signature_type(feature["dtype"])
+    is_alike = input_type(logical_type(column.type)) == input_type(feature["dtype"])
     return decoded(column) if is_alike else _as_input(column, feature)
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ..artifacts.model_signature import signature_type
-from ..tabular.columns import logical_type
+from ..artifacts.model_signature import input_type
+from ..tabular.columns import is_list, logical_type
 from .input_columns import Column
 from .objects.archive import read_archive
 from .objects.model import StoredObject
@@ -22,7 +22,11 @@ def read_object(path: Path) -> Predictor:
         algorithm=description["algorithm"],
         task=stored.meaning["task"],
         columns=[
-            Column(field.name, signature_type(logical_type(field.type)), categories.get(field.name, ()))
+            Column(
+                field.name,
+                str(field.type) if is_list(field.type) else input_type(logical_type(field.type)),
+                categories.get(field.name, ()),
+            )
             for field in stored.rows.schema
         ],
         is_named=True,

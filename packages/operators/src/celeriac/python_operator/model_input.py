@@ -22,6 +22,7 @@ from ..storage import storage, uris
 from ..tabular.columns import normalised
 
 ROW_COLUMN = "__celeriac_row"
+_DOUBTS = ("missing_input", "time_zone", "unknown_categories", "version_changed")
 
 
 def open_model_port(ctx: Context, port: int) -> ModelPort:
@@ -47,9 +48,12 @@ def open_predictor(ctx: Context, port: int, tables: list[int]) -> Callable[[pa.T
     def predict(table: pa.Table) -> pa.Table:
         numbers = pa.array(np.arange(table.num_rows))
         facts = {"transforms": ctx.table(tables[0]).transforms if tables else []}
+        facts["utc_columns"] = ctx.table(tables[0]).sidecar.get("utc_columns", []) if tables else []
         with ctx.hold(scratch_of).briefly() as scratch:
             rows = scratch.table(normalised(table).append_column(ROW_COLUMN, numbers), facts)
-            made = scratch.run("algo_local_model_predict", {"keep_cols": [ROW_COLUMN]}, rows, ctx.reference(port))
+            made = scratch.run(
+                "algo_local_model_predict", {"keep_cols": [ROW_COLUMN]}, rows, ctx.reference(port), warnings=_DOUBTS
+            )
             answers = TableArtifact(made["0"]["uri"]).read()
         # Rows that the model's preparation drops get missing answers.
         return answers.take(pc.index_in(numbers, answers[ROW_COLUMN])).drop_columns([ROW_COLUMN])

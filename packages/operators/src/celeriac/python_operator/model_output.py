@@ -12,7 +12,9 @@ from typing import Any
 import pyarrow as pa
 
 from ..artifacts import lineage, tables
+from ..artifacts.model_signature import signature
 from ..artifacts.models import write_model_sidecar
+from ..artifacts.transforms import read_transform
 from ..context import Context
 from ..context.output_masking import holds_secret
 from ..dataframes.frame_notes import drop_rows
@@ -25,7 +27,9 @@ from ..imported.objects.changed_features import Doubt, find_changed_feature
 from ..imported.objects.features import Offer
 from ..imported.objects.returned import Request, Returned, store_returned
 from ..imported.predictor import Predictor
+from ..serving.declared_inputs import declare_inputs, merge_declared, observe_zones
 from ..serving.importing.sample_check import nullable_inputs
+from ..steps.models import DescribedModel
 from ..steps.source import Source
 from ..storage import storage, uris
 from ..tabular.columns import logical_type
@@ -59,8 +63,10 @@ def write_model(
             else:
                 (model, rows), offer = _load_object(read_object(file)), returned.offer
             nullable = nullable_inputs(model, rows)
-        for feature in model.sidecar["features"]:
-            feature["nullable"] = feature["name"] in nullable
+            for feature in model.sidecar["features"]:
+                feature["nullable"] = feature["name"] in nullable
+            if returned.given.inputs or returned.given.strict:
+                model.sidecar |= _declare(ctx, model, offer, returned.given)
         model.sidecar["doubts"] = doubts = _list_doubts(ctx, offer, source, model.features)
         if not doubts and "poor_fit" in returned.warnings:
             doubts.append(Doubt(message=returned.warnings["poor_fit"]))
@@ -69,6 +75,17 @@ def write_model(
         _store(ctx, port["index"], file, model, offer, source)
     target = f', predicts "{model.sidecar["target"]}"' if model.sidecar["target"] else ""
     print(f"{port['name']}: {model.sidecar['algorithm']}, takes {', '.join(model.features[:50])}{target}")
+
+
+def _declare(ctx: Context, model: ImportedModel, offer: Offer, given: DescribedModel) -> dict[str, Any]:
+    """The rules name the columns of a request, from before the transforms that the model repeats."""
+    table = None if offer.port is None else ctx.table(offer.port)
+    chain = table.transforms if table else []
+    accepted, declared = signature(model, list(map(read_transform, chain))), merge_declared(given.inputs)
+    raw = tables.TableArtifact(tables.read_sidecar(chain[0])["fitted_on"]) if chain else table
+    observe_zones(accepted["inputs"], raw or offer.rows)
+    declare_inputs(accepted, declared, is_strict=given.strict)
+    return {"signature": accepted, "declared_inputs": declared}
 
 
 def _list_doubts(ctx: Context, offer: Offer, source: Source, features: list[str]) -> list[Doubt]:

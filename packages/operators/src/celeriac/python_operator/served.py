@@ -13,7 +13,7 @@ from ..dataframes.frame_notes import Notes, write_notes
 from ..environments.placement import AnyProgram
 from ..errors import InvalidInput
 from ..steps.source import Source
-from ..tabular.columns import is_numeric, logical_type, require
+from ..tabular.columns import is_servable, require
 from ..transforms.python_step import UNSERVABLE_TYPE, PythonStep, attach_hidden, attach_hidden_notes, encode_table
 from .frame_inputs import choose_notes
 from .learnt_columns import describe_learning
@@ -115,7 +115,6 @@ def _encode_read(read: dict[str, Any]) -> dict[str, Any]:
 
 def _find_unservable_column(table: pa.Table, names: list[str]) -> str | None:
     for name in names:
-        kind = table.field(name).type
-        if not is_numeric(kind) and logical_type(kind) not in ("string", "datetime"):
+        if not is_servable(kind := table.field(name).type):
             return f'it needs the column "{name}", and {UNSERVABLE_TYPE} {kind}'
     return None

@@ -16,7 +16,7 @@ from ..runtime.signatures import read_signature
 from . import hints
 from .display import Card, Displayed, notify
 from .documents import Document, dump_yaml, write_docstring
-from .editions import apply_edition, check_edition
+from .editions import DEPLOYERS, apply_edition, check_edition
 from .errors import DagError, Json
 from .expressions import DateExpression, Expression, omit_none, to_json
 from .figures import draw_graph
@@ -128,10 +128,13 @@ class Dag(Displayed, Testable):
         if (graph := building.get()) is not None:
             known = len(graph.nodes)
             result = self.function(*args, **keywords)
-            frames = apply_edition(self._settings).get("frames")
+            settings = apply_edition(self._settings)
+            frames = settings.get("frames")
             for node in list(graph.nodes.values())[known:]:
                 if frames and node.details.get("algo_name") == "python":
                     node.details.setdefault("params", {}).setdefault("frames", frames)
+                if settings.get("require_inputs") and node.details.get("algo_name") in DEPLOYERS:
+                    node.details.setdefault("params", {}).setdefault("require_inputs", True)
                 self._pass_defaults(node)
             return result
         if args or keywords:

@@ -8,7 +8,8 @@ from typing import Any
 from .errors import DagError, Json
 from .expressions import omit_none
 
-_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas"}}
+DEPLOYERS = ("deploy", "spark_deploy", "algo_local_model_deploy", "algo_dc_model_deploy")
+_DEFAULTS: dict[int, Json] = {2027: {"frames": "pandas", "require_inputs": True}}
 
 
 def check_edition(edition: object, subject: str = "edition") -> None:

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import pickle
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import IO, TYPE_CHECKING, Any
 
-from ..steps.models import DescribedModel, UnusableModel
+from ..steps.models import DescribedModel, UnusableModel, from_object
 from .display import notify
 from .errors import CeleriacError, Json
 
@@ -30,6 +31,8 @@ def export_estimator(
         raise CeleriacError(f"a {type(given.model).__name__} cannot predict; pass the fitted model or pipeline")
     if isinstance(requirements, str):
         raise CeleriacError(f"requirements is a list, as in requirements=[{requirements!r}]")
+    if (rules := from_object(None, inputs=options.get("inputs")).inputs) is not None:
+        options = {**options, "inputs": json.dumps(rules)}
     is_explicit = given is estimator or bool(requirements)
     given = replace(
         given, sample=given.sample if sample is None else sample, target=given.target or options.get("expect")

@@ -18,6 +18,7 @@ from ..imported.objects.recorded import is_library_model, read_recorded
 from ..steps.models import DescribedModel
 from ..steps.modules import PACKAGE
 from ..steps.source import Source
+from ..tabular.lists import spell_lists
 from .capture.bundle import capture_code
 from .capture.imports import collect_local_modules
 from .capture.statements import Decoration
@@ -72,7 +73,7 @@ class LiveObject:
         source, pickled = self._capture()
         _refuse_secrets([pickled.content.decode("latin-1"), *map(str, source["files"].values())])
         write_archive(file, build_archive(pickled, examined, source, list(requirements), {}))
-        rows = examined.offer.rows.select(examined.rows.column_names)
+        rows = spell_lists(examined.offer.rows.select(examined.rows.column_names))
         return None if self._given.sample is None else rows.to_pandas(integer_object_nulls=True)
 
     def _note_definition(self, value: Any) -> None:

@@ -30,7 +30,7 @@ from ..artifacts.long_integers import (
     read_digits,
     read_integer,
 )
-from ..artifacts.model_signature import arrow_type
+from ..artifacts.model_signature import arrow_type, describe_list, spec_type
 from ..artifacts.models import ModelArtifact, Scores
 from ..artifacts.tables import SIDECAR_FILE, read_sidecar
 from ..artifacts.transforms import TRANSFORM_FILE, apply_chain, parse
@@ -45,6 +45,7 @@ from ..transforms.python_step import PythonStep
 from .scorers import SCORER_FILE, NotNative, scorer_json
 
 if TYPE_CHECKING:
+    from ..context import Context
     from .explaining.explainer import Explainer
 
 SAMPLE_FILE = "sample.json"
@@ -196,7 +197,7 @@ class Deployment:
     def _to_array(self, spec: dict[str, Any], values: list[Any]) -> pa.Array:
         if spec["name"] in self.exact_inputs:
             return build_exact_array(spec["name"], values)
-        return pa.array(values, self.long_inputs.get(spec["name"]) or arrow_type(spec["type"]))
+        return pa.array(values, self.long_inputs.get(spec["name"]) or arrow_type(spec_type(spec)))
 
     def _record(
         self, row: Any, columns: list[str] | None, path: str, problems: list[dict[str, Any]]
@@ -222,6 +223,11 @@ class Deployment:
             # An absent column counts as null, unless the row has an unknown key that may be its misspelt name.
             if not spec["nullable"] or (name not in record and not self._input_names.issuperset(record)):
                 problems.append(_problem(path, wanted, "null" if name in record else "nothing"))
+            return None
+        if spec.get("list"):
+            if isinstance(value, list) and all(_is_item(item, spec) for item in value):
+                return [float(item) if type(item) is int else item for item in value]
+            problems.append(_problem(path, describe_list(spec), _shown(value)))
             return None
         if wanted == "datetime":
             moment = self._moment(value, path, problems)
@@ -255,7 +261,7 @@ class Deployment:
 
 def read_outside_files(uri: str, sidecar: dict[str, Any]) -> dict[str, str]:
     if OUTSIDE_FILE not in sidecar.get("files", ()):
-        return sidecar.get("outside_files", {})  # A model that was loaded from a version has them here.
+        return sidecar.get("outside_files") or {}  # A model that was loaded from a version has them here.
     return json.loads(storage.read_bytes(uris.join(uri, OUTSIDE_FILE)))
 
 
@@ -263,6 +269,18 @@ def list_changed_libraries(model: ModelArtifact, chain: list[Transform]) -> list
     parts = [each for each in chain if isinstance(each, PythonStep)]
     parts += [model.estimator.stored] if model.is_object else []
     return sorted({change for part in parts for change in part.changed})
+
+
+def warn_of_changes(ctx: Context, changed: list[str], sidecar: dict[str, Any]) -> None:
+    """Raises OperatorError instead if the version is strict."""
+    if not changed:
+        return
+    message = (
+        f"the model may answer differently than it did, because {'; '.join(changed[:10])}. Restore that, or retrain"
+    )
+    if sidecar.get("signature", {}).get("strict"):
+        raise OperatorError(message)
+    ctx.warn("version_changed", message)
 
 
 def _load_chain(uri: str, files: list[str], as_trained: dict[str, Any] | None) -> list[Transform]:
@@ -319,6 +337,7 @@ def write_deployment(
         "format": 1,
         "type": "Deployment",
         **{key: model.sidecar.get(key) for key in inherited},
+        **({"declared_inputs": declared} if (declared := model.sidecar.get("declared_inputs")) else {}),
         "chain": files,
         "files": [model.file, *files, SAMPLE_FILE, *([scorer["file"]] if scorer["file"] else [])],
         "runtime": runtime,
@@ -396,6 +415,14 @@ def _long_problem(path: str, spec: dict[str, Any], value: Any) -> dict[str, Any]
         return _problem(path, "integer", _shown(value))
     advice = "" if spec.get("long") else " (deploy the model again first: this version takes only numbers)"
     return _problem(path, f"the digits as text{advice}", "a number beyond 2^53")
+
+
+def _is_item(item: Any, spec: dict[str, Any]) -> bool:
+    if item is None:
+        return not spec.get("integer")  # It would turn the lists of the whole batch into floats.
+    if type(item) in (int, float) and spec["type"] == "number":
+        return _is_double(item) and not (spec.get("integer") and (item % 1 or abs(item) >= LONG))
+    return {str: "string", bool: "boolean"}.get(type(item)) == spec["type"]
 
 
 def _is_double(value: float) -> bool:

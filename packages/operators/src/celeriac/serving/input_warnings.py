@@ -9,10 +9,10 @@ from typing import Any
 import pyarrow as pa
 import pyarrow.compute as pc
 
+from ..artifacts.models import ModelArtifact
 from ..context import Context
 from ..errors import InvalidInput
 from ..tabular.columns import is_text
-from .deployments import Deployment
 from .unknown_categories import SHOWN, UnknownCategories
 
 FEWEST_TEXTS = 20
@@ -27,10 +27,10 @@ _MESSAGES = {
 class InputWarnings:
     """Give it each batch of a version's inputs, and call `report` at the end."""
 
-    def __init__(self, deployment: Deployment) -> None:
-        self.unknown = UnknownCategories(deployment.model)
-        self._deployment = deployment
-        self._histograms = {each["name"]: each for each in deployment.model.sidecar.get("input_histograms") or []}
+    def __init__(self, model: ModelArtifact, signature: dict[str, Any]) -> None:
+        self.unknown = UnknownCategories(model)
+        self._signature = signature
+        self._histograms = {each["name"]: each for each in model.sidecar.get("input_histograms") or []}
         self._counts: dict[str, Counter[str]] = {code: Counter() for code in _MESSAGES}
 
     def count(self, written: pa.Table, typed: pa.Table) -> None:
@@ -38,7 +38,7 @@ class InputWarnings:
         empty = 0
         if typed.num_columns > 1 and all(column.null_count for column in typed.columns):
             empty = _count_true(reduce(pc.and_, map(pc.is_null, typed.columns)))
-        for spec in self._deployment.signature:
+        for spec in self._signature["inputs"]:
             name, observed = spec["name"], spec.get("observed", {})
             histogram, cells = self._histograms.get(name, {}), typed[name].drop_null()
             known = observed.get("categories") or list_categories(histogram)
@@ -68,7 +68,7 @@ class InputWarnings:
                 more = f" and {len(columns) - SHOWN} more columns" if len(columns) > SHOWN else ""
                 messages.append(_MESSAGES[code].format("; ".join(columns[:SHOWN]) + more))
                 ctx.warn(code, messages[-1])
-        if messages and self._deployment.model.sidecar["signature"].get("strict"):
+        if messages and self._signature.get("strict"):
             raise InvalidInput(f"a strict model allows no warnings, but {messages[0]}")
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, get_args
 
@@ -30,6 +30,8 @@ class DescribedModel:
     classes: list[Any] | None = None
     positive: Any = None
     sample: Any = None
+    inputs: dict[str, dict[str, Any]] | None = None
+    strict: bool = False
 
     def unwrap(self) -> Any:
         """Lets a plain call of one operator feed another."""
@@ -46,6 +48,8 @@ def from_object(
     classes: Iterable[Any] | None = None,
     positive: Any = None,
     sample: pd.DataFrame | None = None,
+    inputs: Mapping[str, Mapping[str, Any]] | None = None,
+    strict: bool = False,
 ) -> Any:
     """Describes an object with `predict`, for an operator to return or for `register_model`.
 
@@ -57,6 +61,8 @@ def from_object(
         classes: The labels, in the order of its probabilities.
         positive: The class whose probability is `predict_probability`.
         sample: Rows as it takes them, if no input of the operator has such rows.
+        inputs: Rules for requests, by column: `required`, `nullable`, `categories`, `zone` and `list`.
+        strict: Refuse a request instead of answering it with warnings.
     """
     for name, value, allowed in (("form", form, get_args(Form)), ("task", task, get_args(Task))):
         if value not in (None, *allowed):
@@ -65,7 +71,21 @@ def from_object(
     if names is not None and (not names or len(set(names)) < len(names)):
         raise ValueError("features must name at least one column, and each only once")
     labels = None if classes is None else list(classes)
-    return DescribedModel(model, names, target, form, task, labels, positive, sample)
+    return DescribedModel(model, names, target, form, task, labels, positive, sample, _read_rules(inputs), strict)
+
+
+def _read_rules(inputs: Mapping[str, Mapping[str, Any]] | None) -> dict[str, dict[str, Any]] | None:
+    """Categories often come from pandas or NumPy, and the rules are stored as JSON."""
+    if inputs is None:
+        return None
+    if not isinstance(inputs, Mapping) or not all(isinstance(rules, Mapping) for rules in inputs.values()):
+        raise ValueError('inputs maps columns to their rules, as in {"visits": {"required": True}}')
+    from ..storage.strict_json import plain
+
+    def read(value: Any) -> Any:
+        return plain(list(value) if isinstance(value, Iterable) and not isinstance(value, str) else value)
+
+    return {str(name): {key: read(value) for key, value in rules.items()} for name, rules in inputs.items()}
 
 
 class ModelPort(NamedTuple):

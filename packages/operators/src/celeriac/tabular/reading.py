@@ -36,6 +36,7 @@ ARROW_TYPES = {
     "datetime": pa.timestamp("us"),
     "string": pa.string(),
 }
+_OFFSET = r"\d\d:\d\d.*(Z|[+-]\d{2}:?\d{2})\s*$"
 DELIMITERS = (",", ";", "\t", "|")
 SNIFF_LINES = 20
 HEAD_BYTES = 1 << 20  # where the header and the delimiter are looked for
@@ -78,6 +79,16 @@ class CsvOptions(NamedTuple):
     date_format: str | None = None
     keep_zones: bool | None = None
     columns: Sequence[str] = ()
+    utc_columns: set[str] | None = None  # The reader adds the columns whose times it converts to UTC.
+
+    def note_offsets(self, name: str, cells: pa.ChunkedArray, kind: pa.DataType) -> None:
+        if (
+            self.utc_columns is not None
+            and pa.types.is_timestamp(kind)
+            and name not in self.utc_columns
+            and has_offsets(cells)
+        ):
+            self.utc_columns.add(name)
 
     def type_of(self, name: str, position: int) -> str | None:
         """None for a column whose type is to be inferred."""
@@ -103,7 +114,9 @@ def read_csv(content: bytes, options: CsvOptions) -> pa.Table:
     columns = table.columns
     del table  # The text of each column is freed as soon as the column has its type.
     for position, name in enumerate(names):
-        columns[position] = _typed(name, columns[position], options.type_of(name, position), options, file)
+        cells = columns[position]
+        columns[position] = _typed(name, cells, options.type_of(name, position), options, file)
+        options.note_offsets(name, cells, columns[position].type)
     return pa.table(dict(zip(names, columns, strict=True)))
 
 
@@ -305,8 +318,13 @@ def _floats(column: pa.ChunkedArray) -> pa.ChunkedArray | None:
     return out
 
 
+def has_offsets(times: pa.ChunkedArray) -> bool:
+    """Takes timestamps or their text."""
+    return _any(times, _OFFSET) if pa.types.is_string(times.type) else bool(getattr(times.type, "tz", None))
+
+
 def _datetimes(column: pa.ChunkedArray) -> pa.ChunkedArray:
-    has_zone = pc.match_substring_regex(column, r"\d\d:\d\d.*(Z|[+-]\d{2}:?\d{2})$")
+    has_zone = pc.match_substring_regex(column, _OFFSET)
     if pc.any(has_zone).as_py() is not True:
         return pc.cast(column, pa.timestamp("us"))
     if not pc.all(has_zone).as_py():

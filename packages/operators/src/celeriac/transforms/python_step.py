@@ -12,7 +12,8 @@ import pyarrow as pa
 from ..dataframes.frame_notes import Notes, replace_type
 from ..environments.placement import AnyProgram, open_program, prepare_step, restore_libraries
 from ..errors import InvalidInput, OperatorError
-from ..tabular.columns import is_numeric, logical_type, normalised, require, with_columns
+from ..tabular.columns import is_list, is_numeric, logical_type, normalised, require, with_columns
+from ..tabular.lists import read_lists
 from .base import Need, Transform, merged
 
 UNSERVABLE_TYPE = "a request cannot carry the type"
@@ -182,6 +183,8 @@ def restore_type(column: pa.ChunkedArray, kind: pa.DataType) -> pa.ChunkedArray 
         return column
     if column.null_count == len(column):
         return pa.nulls(len(column), kind)
+    if is_list(kind):
+        return read_lists(column, kind) or column
     is_number = all(is_numeric(each) and not pa.types.is_boolean(each) for each in (column.type, kind))
     if not is_number and logical_type(column.type) != logical_type(kind):
         return column

@@ -52,8 +52,8 @@ class ColumnSurvey:
     def describe(self, *, keeps_zone: bool) -> Column:
         if not self.tallies and not self.declared:
             return Column(pa.null())
-        if keeps_zone and self.kind == "datetime" and "zoned" in self.tallies:
-            return Column(ZONED_TIME)
+        if self.kind == "datetime" and "zoned" in self.tallies:
+            return Column(ZONED_TIME) if keeps_zone else Column(ARROW_TYPES[self.kind], is_utc=True)
         if self.declared or self.kind != "string":
             return Column(ARROW_TYPES[self.kind])
         stray = self.tallies.get("text") or [*self.tallies.values()][-1]

@@ -16,6 +16,7 @@ class Column(NamedTuple):
     type: pa.DataType
     example: str | None = None  # The cell that made it text.
     is_code: bool = False  # Text of digits only, such as 01234.
+    is_utc: bool = False  # Its times lose their offsets.
 
 
 def unify(name: str, columns: dict[str, Column], advice: str) -> pa.DataType:

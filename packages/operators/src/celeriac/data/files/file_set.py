@@ -14,7 +14,7 @@ import pyarrow.compute as pc
 from ...context import Context
 from ...errors import InvalidInput, InvalidParams, OperatorError, did_you_mean
 from ...runtime.compat import zip
-from ...tabular.columns import normalised, require
+from ...tabular.columns import is_list, normalised, require
 from ...tabular.reading import ARROW_TYPES, CsvOptions, convert, infer
 from . import file_system
 from .column_types import Column, unify
@@ -132,6 +132,8 @@ class FileSet:
         require(pa.schema([(name, pa.null()) for name in names]).empty_table(), wanted)
         kinds = ((name, column.type) for reader in self.readers for name, column in reader.columns.items())
         nested = {name: kind for name, kind in kinds if pa.types.is_nested(kind) and name in wanted}
+        if self._ctx.params["columns"]:
+            nested = {name: kind for name, kind in nested.items() if not is_list(kind)}
         flat = [name for name in wanted if name not in nested]
         if nested and (not flat or self._ctx.params["columns"]):
             name, kind = next(iter(nested.items()))

@@ -26,6 +26,8 @@ def store_files(ctx: Context, files: FileSet, options: CsvOptions, source: str) 
     if noted and all(each == noted[0] for each in noted):
         facts |= noted[0]
     writer: TableWriter | None = None
+    if converted := {name for reader in files.readers for name, column in reader.columns.items() if column.is_utc}:
+        facts["utc_columns"] = sorted(converted)
     held, size = [files.schema.empty_table()], 0
 
     def take_held() -> pa.Table:

@@ -9,7 +9,8 @@ import pyarrow.compute as pc
 
 from ...errors import InvalidInput
 from ...runtime.compat import zip
-from ...tabular.columns import is_numeric, is_text
+from ...tabular.columns import is_list, is_numeric, is_servable, is_text
+from ...tabular.lists import spell_lists
 
 # These two patterns are those of downloads, in packages/tabular/src/tables/spreadsheet-csv.ts.
 FORMULA = r"^[=+\-@\t\r\n＝＋－＠]"
@@ -24,14 +25,14 @@ LOOKS_LIKE_VALUE = (
 def require_plain_columns(schema: pa.Schema) -> None:
     for field in schema:
         kind = field.type.value_type if pa.types.is_dictionary(field.type) else field.type
-        if not (is_text(kind) or is_numeric(kind) or pa.types.is_temporal(kind)) or pa.types.is_duration(kind):
+        if not (is_servable(kind) or pa.types.is_time(kind)):
             raise InvalidInput(f'column "{field.name}" is {kind}, which only Parquet can hold', column=field.name)
 
 
 def format_csv(table: pa.Table, delimiter: str, is_for_spreadsheets: bool) -> bytes:
     """Text is always quoted, which tells it from a missing value."""
     cells = []
-    for column in table.columns:
+    for column in spell_lists(table).columns:
         texts = _format_values(column)
         if is_text(column.type):
             if is_for_spreadsheets:
@@ -46,15 +47,15 @@ def format_csv(table: pa.Table, delimiter: str, is_for_spreadsheets: bool) -> by
 def format_json_lines(table: pa.Table) -> bytes:
     encode = json.JSONEncoder(ensure_ascii=False).encode
     pieces: list[pa.ChunkedArray | pa.Array | str] = []
-    for name, column in zip(table.column_names, table.columns, strict=True):
-        texts = _format_values(column)
+    for name, column, spelt in zip(table.column_names, table.columns, spell_lists(table).columns, strict=True):
+        texts = _format_values(spelt)
         if pa.types.is_floating(column.type) and pc.any(pc.is_inf(column)).as_py():
             raise InvalidInput(f'column "{name}" has infinite values, which JSON cannot hold; use CSV or Parquet')
         if pa.types.is_timestamp(column.type):
             texts = pc.replace_substring(texts, " ", "T")
         if is_text(column.type) and pc.any(pc.match_substring_regex(texts, r'["\\\x00-\x1f]')).as_py():
             texts = pa.array([None if text is None else encode(text) for text in texts.to_pylist()], pa.string())
-        elif not is_numeric(column.type):
+        elif not (is_numeric(column.type) or is_list(column.type)):
             texts = _join('"', texts, '"')
         pieces += [f"{',' if pieces else '{'}{encode(name)}:", pc.fill_null(texts, "null")]
     return _concatenate(_join(*pieces, "}\n"))

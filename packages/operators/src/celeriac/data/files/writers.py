@@ -51,12 +51,19 @@ def open_table_file(uri: str, schema: pa.Schema, form: FileFormat) -> Iterator[A
             yield lambda part: file.write(format_csv(part, form.delimiter, is_for_people))
 
 
-def write_one_file(ctx: Context, uri: str, form: FileFormat, metadata: dict[str, str] | None = None) -> None:
+def write_one_file(
+    ctx: Context,
+    uri: str,
+    form: FileFormat,
+    metadata: dict[str, str] | None = None,
+    convert: Callable[[pa.Table], pa.Table] | None = None,
+) -> None:
     """Writes the table at input 0."""
     table, done = ctx.table(0), 0
-    with open_table_file(uri, table.schema.with_metadata(metadata or {}), form) as append:
+    schema = convert(table.schema.empty_table()).schema if convert else table.schema
+    with open_table_file(uri, schema.with_metadata(metadata or {}), form) as append:
         for part in table.batches():
-            append(part)
+            append(convert(part) if convert else part)
             done += part.num_rows
             ctx.progress(done, table.rows + 1, f"wrote {done:,} rows")
 

@@ -19,7 +19,7 @@ from ...dataframes.frame_packing import flatten, take_notes
 from ...errors import did_you_mean
 from ...runtime.compat import NotRequired, zip
 from ...steps.models import DescribedModel, UnusableModel
-from ...tabular.columns import is_numeric, logical_type
+from ...tabular.columns import is_numeric, is_servable
 from ..pyfunc.answers import are_close
 from ..pyfunc.values import plain
 from ..reasons import reason_of
@@ -43,6 +43,8 @@ class Description(TypedDict):
     target: str | None
     categories: dict[str, list[Any]]
     expected: list[Any]  # The object's own answers to the kept rows.
+    inputs: NotRequired[dict[str, dict[str, Any]]]
+    strict: NotRequired[bool]
     params: NotRequired[dict[str, Any]]
 
 
@@ -67,6 +69,8 @@ def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
     model, preloaded = given.model, set(sys.modules)
     with _explaining("the model's inputs cannot be read", "fit it first"):
         recorded = read_recorded(model)
+    if given.inputs and not (given.features or recorded.names) and len(given.inputs) == len(recorded.columns):
+        given = replace(given, features=_order_inputs(given, inputs))
     known = [name for each in inputs for name in each.columns]
     if given.target is not None and known and given.target not in known and given.sample is None:
         raise UnusableModel(f'no input has the target "{given.target}"{did_you_mean(given.target, known)}')
@@ -140,12 +144,22 @@ def examine(given: DescribedModel, inputs: Sequence[Offer]) -> Examined:
         target=target,
         categories={name: list(each.categories) for name, each in columns if _are_plain(list(each.categories))},
         expected=list_rows(trial.answers)[:KEPT_ROWS],
+        inputs=given.inputs or {},
+        strict=given.strict,
         params=read_params(model),
     )
     kept = trial.rows.select(layout["features"]).take(np.arange(len(description["expected"])))
     return Examined(
         description, kept, offer, notices, {name for name in set(sys.modules) - preloaded if "." not in name}
     )
+
+
+def _order_inputs(given: DescribedModel, offers: Sequence[Offer]) -> list[str]:
+    """Rules may be written in any order, so a table with exactly these features keeps its own."""
+    names = list(given.inputs or ())
+    tables = [*(each.columns for each in offers), list(getattr(given.sample, "columns", ()))]
+    orders = ([name for name in columns if name != given.target] for columns in tables)
+    return next((order for order in orders if set(order) == set(names)), names)
 
 
 def spread(count: int, most: int) -> Any:
@@ -222,9 +236,7 @@ def _blank_column(given: DescribedModel, trial: trials.Trial, name: str) -> None
 
 def _require_servable(rows: pa.Table, names: list[str]) -> None:
     for name in names:
-        kind = rows[name].type
-        kind = kind.value_type if pa.types.is_dictionary(kind) else kind
-        if not is_numeric(kind) and logical_type(kind) not in ("string", "datetime"):
+        if not is_servable(kind := rows[name].type):
             raise UnusableModel(
                 f'the model takes "{name}", and a request cannot carry the type {kind}; spread it over plain '
                 "columns, or pass it as JSON text"

@@ -7,7 +7,7 @@ from typing import Any, TypedDict
 import numpy as np
 
 from ...steps.models import DescribedModel, UnusableModel
-from ..pyfunc.answers import describe_answers
+from ..pyfunc.answers import describe_answers, describe_items
 from ..pyfunc.values import plain
 from .calling import Answers, read_probabilities
 from .features import quote
@@ -50,7 +50,7 @@ def find_meaning(given: DescribedModel, answers: Answers, truth: list[Any]) -> M
         positive=None,
         has_probabilities=False,
         predicts_probabilities=False,
-        answers=describe_answers(answers.values, []),
+        answers=describe_answers(answers.values, []) | describe_items(answers.values),
     )
     if task == "classification":
         _add_classes(meaning, given, Answers(values, answers.probabilities), own, truth)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 import math
 from typing import Any
@@ -41,9 +42,19 @@ def describe_answers(answers: list[Any], declared: list[dict[str, Any]]) -> dict
     return {"type": type_of(answers, declared[0].get("name") if declared else None), "fields": fields}
 
 
+def describe_items(answers: list[Any]) -> dict[str, Any]:
+    """{"items": {"type", "list"}} if all answers are lists of one plain type. `list` is their length, or True."""
+    if not all(isinstance(answer, list) for answer in answers):
+        return {}
+    kind = describe_answers(list({type(item): item for answer in answers for item in answer}.values()), [])["type"]
+    lengths = set(map(len, answers))
+    return {} if kind == "json" else {"items": {"type": kind, "list": len(lengths) > 1 or lengths.pop()}}
+
+
 def answer_columns(name: str, answers: list[Any], described: dict[str, Any]) -> dict[str, pa.Array]:
-    """The whole answer under `name`, as JSON if it has parts, and each known part in a column of its own."""
-    columns = {name: _column(name, answers, described["type"])}
+    """The whole answer under `name`, as a list or JSON if it has parts, and each known part in its own column."""
+    items = described.get("items")
+    columns = {name: _lists(name, answers, items["type"]) if items else _column(name, answers, described["type"])}
     rows = [_fields_of(answer) for answer in answers] if described["fields"] else []
     for key, kind in described["fields"]:
         columns[f"{name}_{key}"] = _column(f"{name}_{key}", [row.get(key) for row in rows], kind)
@@ -62,6 +73,16 @@ def are_close(one: Any, other: Any, tolerance: float = TOLERANCE) -> bool:
 
 def _fields_of(answer: Any) -> dict[Any, Any]:
     return answer if isinstance(answer, dict) else dict(enumerate(answer)) if isinstance(answer, list) else {}
+
+
+def _lists(name: str, answers: list[Any], kind: str) -> pa.Array:
+    if not all(answer is None or isinstance(answer, list) for answer in answers):
+        raise InvalidInput(
+            f'the model answered lists for "{name}" in its checks, but not for every row here; fix predict'
+        )
+    offsets = pa.array(itertools.accumulate((len(answer or ()) for answer in answers), initial=0), pa.int32())
+    items = _column(name, [item for answer in answers for item in answer or ()], kind)
+    return pa.ListArray.from_arrays(offsets, items, mask=pa.array([answer is None for answer in answers], pa.bool_()))
 
 
 def _column(name: str, values: list[Any], kind: str) -> pa.Array:

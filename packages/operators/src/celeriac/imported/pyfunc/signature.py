@@ -37,7 +37,10 @@ class Layout:
 
     @property
     def columns(self) -> list[Column]:
-        return [Column(name, _TYPES[np.dtype(dtype).kind]) for name, dtype in self.dtypes.items()]
+        return [
+            Column(name, dtype if dtype.startswith("list") else _TYPES[np.dtype(dtype).kind])
+            for name, dtype in self.dtypes.items()
+        ]
 
     def build_request(self, frame: pd.DataFrame) -> dict[str, Any]:
         columns = [
@@ -52,7 +55,7 @@ class Layout:
 
 
 def read_layout(specs: list[dict[str, Any]], *, is_type_hint: bool) -> Layout:
-    """Raises InvalidInput for inputs that are not columns of single values."""
+    """Raises InvalidInput for inputs that are not columns of single values or flat lists."""
     if not specs:
         return Layout("frame")
     if specs[0]["type"] == "tensor":
@@ -90,17 +93,20 @@ def _tensor_layout(specs: list[dict[str, Any]]) -> Layout:
 
 
 def _dtype(name: str, spec: dict[str, Any]) -> str:
+    if spec["type"] == "array" and (item := spec["items"]["type"]) in _DTYPES.keys() - {"datetime"}:
+        return f"list<{_DTYPES[item].replace('object', 'string')}>"
     if spec["type"] not in _DTYPES:
         raise InvalidInput(
             f'the input "{name}" has the type {spec["type"]}, which no row can hold; '
-            "save the model with inputs that are numbers, strings, booleans or datetimes"
+            "save the model with inputs that are numbers, strings, booleans, datetimes or flat arrays"
         )
     return _DTYPES[spec["type"]]
 
 
 def _cells(values: pd.Series[Any]) -> list[Any]:
     plain = values.map(pd.Timestamp.isoformat, na_action="ignore") if values.dtype.kind == "M" else values
-    return list(plain.astype(object).where(values.notna(), None).tolist())
+    cells = plain.astype(object).where(values.notna(), None).tolist()
+    return [cell.tolist() if isinstance(cell, np.ndarray) else cell for cell in cells]
 
 
 def _dtype_of(values: pd.Series[Any]) -> str:

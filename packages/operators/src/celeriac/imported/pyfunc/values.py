@@ -43,6 +43,9 @@ def _objects(column: dict[str, Any]) -> list[Any]:
 
 def _series(column: dict[str, Any]) -> pd.Series[Any]:
     values, dtype = [np.nan if value is None else value for value in _objects(column)], column["dtype"]
+    if dtype.startswith("list"):
+        item = dtype.removeprefix("list<").removesuffix(">").replace("string", "object")
+        return pd.Series([None if cell is None else np.array(cell, item) for cell in column["values"]], dtype=object)
     is_complete = None not in column["values"]
     if dtype == "object" or (dtype == "bool" and not is_complete):
         # Text gets the dtype that this pandas gives it, even if every value is missing.

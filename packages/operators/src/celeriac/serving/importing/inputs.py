@@ -9,12 +9,14 @@ from typing import NamedTuple
 import pyarrow as pa
 
 from ...artifacts.long_integers import integer_type
-from ...artifacts.model_signature import arrow_type, signature_type
+from ...artifacts.model_signature import arrow_type, describe_type, input_type, spec_type
 from ...errors import InvalidInput, did_you_mean
 from ...imported.input_columns import Column
 from ...imported.predictor import Predictor
 from ...runtime.compat import zip
-from ...tabular.columns import logical_type
+from ...tabular.columns import is_list, logical_type
+from ...tabular.lists import read_lists
+from ..declared_inputs import Declared
 
 _TRIAL_VALUES = {"number": 1.0, "integer": 1, "string": "a", "boolean": True, "datetime": datetime.datetime(2000, 1, 1)}
 
@@ -31,7 +33,9 @@ def given_column(text: str) -> Column:
     return Column(name, kind) if name and kind in _TRIAL_VALUES else Column(text)
 
 
-def find_inputs(predictor: Predictor, given: list[Column], sample: pa.Table | None) -> Inputs:
+def find_inputs(
+    predictor: Predictor, given: list[Column], sample: pa.Table | None, rules: Declared | None = None
+) -> Inputs:
     sampled = [] if sample is None else [Column(field.name, _type_of(field.type)) for field in sample.schema]
     offered = given or predictor.declared or sampled
     if not predictor.columns:
@@ -52,6 +56,11 @@ def find_inputs(predictor: Predictor, given: list[Column], sample: pa.Table | No
     types = {each.name: each.type for each in (*sampled, *own.values(), *predictor.declared, *given) if each.type}
     # Only a type that the user gave rules out fractions. Other integers are candidates for `find_integer_inputs`.
     fixed = {column.name for column in given if column.type}
+    for name, rule in (rules or {}).items() if predictor.stored is None else ():
+        if "list<" not in types.get(name, "") and (rule.get("list") or "type" in rule):
+            types[name] = spec_type({"type": "number", **rule})
+            types[name] += f"[{rule['list']}]" if type(rule.get("list")) is int else ""
+            fixed.add(name)
     whole = {each.name for each in predictor.declared if each.type == "integer"}
     types |= dict.fromkeys(whole - fixed, "number")
     if sample is not None:
@@ -87,9 +96,11 @@ def typed_rows(sample: pa.Table, columns: list[Column]) -> pa.Table:
             hint = did_you_mean(column.name, set(sample.column_names) - {each.name for each in columns})
             raise InvalidInput(f'the sample has no column "{column.name}", which the model needs{hint}')
         values = sample.column(column.name)
+        if is_list(kind := arrow_type(column.type)) and (values := read_lists(values, kind)) is None:
+            raise InvalidInput(f'the column "{column.name}" of the sample is not a {column.type}, or its JSON text')
         long_type = integer_type(column.categories) if column.type in ("number", "integer") else None
         try:
-            typed[column.name] = values.cast(long_type or arrow_type(column.type), safe=False)
+            typed[column.name] = values.cast(long_type or kind, safe=False)
         except (pa.ArrowInvalid, pa.ArrowNotImplementedError):
             raise InvalidInput(
                 f'the column "{column.name}" of the sample is a {_type_of(values.type)}, not a {column.type}'
@@ -99,10 +110,15 @@ def typed_rows(sample: pa.Table, columns: list[Column]) -> pa.Table:
 
 def trial_row(columns: list[Column]) -> pa.Table:
     """A made-up row, for a model that comes without a sample."""
-    values = {each.name: [each.categories[0] if each.categories else _TRIAL_VALUES[each.type]] for each in columns}
+    values = {each.name: [each.categories[0] if each.categories else _make_up(each.type)] for each in columns}
     arrays = {each.name: pa.array(values[each.name], integer_type(each.categories)) for each in columns}
     return typed_rows(pa.table(arrays), columns)
 
 
+def _make_up(kind: str) -> object:
+    spec = describe_type(kind)
+    return [_TRIAL_VALUES[spec["type"]]] * spec["list"] if "list" in spec else _TRIAL_VALUES[kind]
+
+
 def _type_of(kind: pa.DataType) -> str:
-    return signature_type(logical_type(kind))
+    return str(kind) if is_list(kind) else input_type(logical_type(kind))
