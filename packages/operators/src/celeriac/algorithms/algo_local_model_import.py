@@ -16,7 +16,7 @@ import numpy as np
 import pyarrow as pa
 
 from ..artifacts.long_integers import is_long, mark_long_inputs
-from ..artifacts.model_signature import output_signature
+from ..artifacts.model_signature import describe_type, output_signature
 from ..context import Context
 from ..drift.input_histograms import build_input_histograms
 from ..drift.score_histogram import ROWS, build_score_histogram, score_rows
@@ -27,12 +27,15 @@ from ..imported.mlflow_directory import PYFUNC_HINT
 from ..imported.model import ImportedModel
 from ..imported.predictor import Predictor
 from ..imported.pyfunc.answers import TOLERANCE
+from ..serving.check.report import describe_outside_files
+from ..serving.declared_inputs import declare_inputs, merge_declared, observe_zones
 from ..serving.deployments import SAMPLE_CELLS, write_deployment
 from ..serving.importing import registration
 from ..serving.importing.inputs import Inputs, find_inputs, given_column, trial_row, typed_rows
 from ..serving.importing.integer_inputs import find_integer_inputs
 from ..serving.importing.sample_check import nullable_inputs, require_expected, sample_scores
 from ..serving.importing.sparse_training import require_dense_training
+from ..steps.outside_files import watch_files
 from ..storage import storage, uris
 from ..tabular.columns import label_text
 from .algo_local_model_deploy import description, library_versions, store_threshold, verify
@@ -44,6 +47,7 @@ LEAST_HISTOGRAM_ROWS = 100
 def run(ctx: Context) -> None:
     upload = uris.join(ctx.artifact_root or "", "runs", ctx.run_id, ctx.operator_id, "upload")
     may_run_code = read_grant(upload)
+    hash_files = ctx.hold(lambda _: watch_files())
     ctx.progress(0, 3, "loading")
     predictor, ending = read_model(uris.join(upload, "model"), may_run_code=may_run_code, flavor=ctx.params["flavor"])
     require_version(ctx, predictor, is_native_flavor=ending in ("tar", "zip") and predictor.pyfunc is None)
@@ -58,10 +62,17 @@ def run(ctx: Context) -> None:
     if predictor.stored is not None:
         imported |= predictor.stored.start(may_substitute=ctx.params["allow_other_version"])
         predictor.stored.require_own_answers()
+        if changes := "; ".join(predictor.stored.changed):
+            ctx.warn(
+                "libraries_changed",
+                f"the version keeps the worker's libraries, where {changes}; put yours on its index",
+            )
 
     ctx.progress(1, 3, "checking", at_once=True)
     sample, expected = read_sample(ctx, predictor)
-    inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample)
+    own = predictor.stored.description if predictor.stored else {}
+    declared = merge_declared(own.get("inputs"), ctx.params["rules"])
+    inputs = find_inputs(predictor, [given_column(text) for text in ctx.params["inputs"] or []], sample, declared)
     if predictor.retype is not None:
         types = {column.name: column.type for column in inputs.columns}
         predictor = predictor.with_types([types[name] for name in inputs.features])
@@ -76,12 +87,22 @@ def run(ctx: Context) -> None:
     if expected is not None:
         require_expected(model, scores, expected, ctx.params["tolerance"])
     threshold = store_threshold(ctx, model)  # Only now: the expected labels follow the model's own rule.
-    stored = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
-    if pyfunc is None:
-        verify(model, [], stored, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
-    else:
-        registration.require_row_wise(model, stored, ctx.params["tolerance"])
     facts = lineage(ctx, model, inputs, rows) | {"imported": imported} | threshold
+    specs, is_strict = facts["signature"]["inputs"], ctx.params["strict"]
+    if sample is not None:
+        observe_zones(
+            specs, predictor.stored.rows if predictor.stored else ctx.table(0) if ctx.has_input(0) else sample
+        )
+    declare_inputs(facts["signature"], declared, is_strict=own.get("strict", False) if is_strict is None else is_strict)
+    model.sidecar["declared_inputs"] = declared
+    tried = rows.slice(0, min(STORED_ROWS, max(1, SAMPLE_CELLS // rows.num_columns)))
+    if pyfunc is None:
+        verify(model, [], tried, max(ctx.params["tolerance"], TOLERANCE if model.is_object else 0))
+    else:
+        registration.try_batches(model, tried, ctx.params["tolerance"])
+    stored = tried
+    for name in (spec["name"] for spec in specs if not spec["nullable"] and tried[spec["name"]].null_count):
+        stored = stored.filter(stored[name].is_valid())
     if pyfunc is not None:
         facts |= registration.serving_facts(model, pyfunc)
     if model.is_object:
@@ -92,12 +113,15 @@ def run(ctx: Context) -> None:
         with storage.open_read(source) as original, storage.open_write(target) as copy:
             shutil.copyfileobj(original, copy)
         scorer = {"file": None, "reason": f"an imported model is run by {predictor.library}"}
-        write_deployment(place, ImportedModel(place, model.sidecar), [], facts | {"scorer": scorer}, stored, "python")
+        copied, hashing = ImportedModel(place, model.sidecar), hash_files if may_run_code else None
+        written, _ = write_deployment(place, copied, [], facts | {"scorer": scorer}, stored, "python", None, hashing)
+        for finding in describe_outside_files(written):
+            ctx.warn("outside_files", finding["message"])
 
     ctx.progress(2, 3, "packing", at_once=True)
     ctx.deployment(description(ctx, ctx.write_deployment(0, write), facts))
-    tried = "a made-up row" if sample is None else f"{rows.num_rows} rows"
-    print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {tried}")
+    checked = "a made-up row" if sample is None else f"{rows.num_rows} rows"
+    print(f"packed {facts['name']}: {predictor.algorithm}, {rows.num_columns} inputs, tried on {checked}")
 
 
 def read_grant(upload: str) -> bool:
@@ -217,7 +241,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
     has_scores = model.is_regression or predictor.has_probabilities
     has_reference = ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
     specs = [
-        {"name": c.name, "type": c.type, "nullable": c.name in nullable}
+        {"name": c.name, **describe_type(c.type), "nullable": c.name in nullable}
         | ({"type": "number", "integer": True} if c.type == "integer" else {})
         for c in inputs.columns
     ]
@@ -236,7 +260,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
         **({"predict_fn": predictor.predict_fn} if predictor.predict_fn else {}),
         "metrics": {},
         "algorithm": predictor.algorithm,
-        "params": {"sha256": ctx.params["sha256"]},
+        "params": model.read_params() | {"sha256": ctx.params["sha256"]},
         "data_hash": None,
         "library_versions": {
             "python": platform.python_version(),
