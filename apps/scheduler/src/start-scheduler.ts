@@ -26,7 +26,7 @@ import {
   systemClock,
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
-import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
+import { createPredictions, ModelMemory, PredictionCounts, reportLiveErrors } from '@celeriac/serving'
 import { Fleet, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
@@ -71,6 +71,7 @@ import { readinessOf, taskBrokerChecks, type Readiness } from './api/health-rout
 import { parseModelSetting } from './predict/model-setting.ts'
 import type { SchedulerParts } from './scheduler-parts.ts'
 import { createConnectionLookups } from './fleet/connection-lookups.ts'
+import { ModelSwitch } from './models/model-switch.ts'
 
 const maxDatasetBytes = 4 * 1024 ** 3
 const maxModelBytes = 1024 ** 3
@@ -201,6 +202,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     metrics: metrics.register(historyMetricTable),
   })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
+  reportLiveErrors(metrics, store, clock)
   reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
@@ -277,6 +279,9 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...coding,
         intake,
         maxModelBytes,
+        modelSwitch: new ModelSwitch(store, predictions.fleet),
+        predictFleet: predictions.fleet,
+        labels: predictions.labels,
         scores: predictions.scores,
         modelChanged: (model) => predictions.changed(model),
       },

@@ -37,6 +37,10 @@ const wordings: Record<
     'queues',
   ],
   parked_messages: ({ count }) => [counted(count, 'parked message'), 'parked list'],
+  no_fitting_worker: ({ subject, count, run_id: run }) => [
+    `no live worker fits ${counted(count, 'operator')} of ${subject}`,
+    `explain ${run}`,
+  ],
   failed_runs: ({ subject, count, operator_id: operator, run_id: run }) => [
     `${counted(count, 'run')} of ${subject} failed${operator === undefined ? '' : ` at ${operator}`}`,
     `status ${run}`,
@@ -72,6 +76,10 @@ const wordings: Record<
   paused_pool: ({ subject, count }) => [
     `pool ${subject} is paused, with ${counted(count, 'operator')} waiting`,
     `pools set ${quoted(subject)} --max-running none`,
+  ],
+  worse_model: ({ subject, version }) => [
+    `version ${version} of model ${subject} has become worse`,
+    `models errors ${quoted(subject)} --version ${version}`,
   ],
   drifted_model: ({ subject, version }) => [
     `version ${version} of model ${subject} drifts`,

@@ -25,8 +25,10 @@ import { irisRoutes } from '../iris/iris-routes.ts'
 import { logRoutes } from '../runs/log-routes.ts'
 import { mlflowRoutes } from '../predict/mlflow-routes.ts'
 import { modelChangeRoutes } from '../models/change-routes.ts'
+import { versionLogRoutes } from '../models/version-log-routes.ts'
 import { modelDriftRoutes } from '../models/drift-routes.ts'
 import { modelImportRoutes } from '../models/import-routes.ts'
+import { modelMonitoringRoutes } from '../models/monitoring-routes.ts'
 import { modelRoutes } from '../models/routes.ts'
 import { notificationRoutes } from '../notifications/routes.ts'
 import { operatorRoutes } from '../runs/operator-routes.ts'
@@ -83,7 +85,9 @@ const features = {
     ...modelRoutes,
     ...modelImportRoutes,
     ...modelChangeRoutes,
+    ...versionLogRoutes,
     ...modelDriftRoutes,
+    ...modelMonitoringRoutes,
   ]),
   predict: withTag('models', predictRoutes),
   // The repository comes first: `/v2/models/stats` is no model.

@@ -8,6 +8,7 @@ const kinds = {
   no_worker: 'no worker is online',
   worker_paused: 'the worker `subject` takes no operators',
   queue_without_consumer: '`count` messages wait in the queue `subject`, and nothing consumes it',
+  no_fitting_worker: '`count` operators of the DAG `subject` fit no live worker; `message` has their needs',
   failed_runs: '`count` runs of the DAG `subject` failed for one cause',
   failed_items: '`count` runs of the DAG `subject` succeeded, but items of one operator failed',
   failed_tasks: '`count` calls of the plain task `subject` failed with one class of exception',
@@ -18,6 +19,7 @@ const kinds = {
   parked_messages: '`count` messages are parked',
   undelivered_notifications: '`count` notifications did not reach the target `subject`',
   paused_pool: 'the pool `subject` is paused, and holds back `count` operators',
+  worse_model: 'the serving version of the model `subject` is worse than on held-out rows',
   drifted_model: 'a version of the model `subject` drifts',
   pending_approvals: '`count` runs of the DAG `subject` wait for a decision',
 }

@@ -158,6 +158,22 @@ export const writtenInFull = {
       warnings: [{ code: 'leakage', message: 'm' }],
       values: { shops: ['a'], share: 1 },
       values_form: { '.share': 'float' },
+      model_days: {
+        name: 'm',
+        days: [
+          {
+            version: 1,
+            day: '2027-01-01',
+            predictions: 3,
+            labels: 2,
+            loss: 'mae',
+            error: 1.5,
+            held_out: 1,
+            worse: false,
+            metrics: { rmse: 2 },
+          },
+        ],
+      },
       written_dataset: {
         id: 8,
         name: 'orders',
@@ -263,6 +279,26 @@ export const writtenInFull = {
     'model changed': contracts.encodeModelChanged('celeriac.models', model),
     'models wanted': contracts.encodeModelsWanted('celeriac.models', 'q'),
     'models routed': contracts.encodeModelsRouted('q', [model]),
+    // Releases up to 0.4.0 lack these two.
+    ...('encodeVersionQuery' in contracts && {
+      'version query': contracts.encodeVersionQuery(
+        'celeriac.models',
+        { replyTo: 'q', correlationId: 'c' },
+        { uri: 'file:///m/1', load: true, if_serving: 'm', log: true },
+      ),
+      'version report': contracts.encodeVersionReport(
+        { replyTo: 'q', correlationId: 'c' },
+        {
+          worker: 'w1',
+          id: 'a',
+          is_serving: true,
+          is_starting: false,
+          state: 'failed',
+          error: 'no',
+          lines: [{ at: 1, stream: 'stdout', text: 'hello' }],
+        },
+      ),
+    }),
     'predict call': contracts.encodePredictCall(prediction, 'celeriac.predict'),
     'explain call': contracts.encodePredictCall({ ...prediction, explain: true }, 'celeriac.predict'),
     'predict answer': succeed({

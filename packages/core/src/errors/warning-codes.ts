@@ -105,6 +105,12 @@ export const warningCodes = {
       'A pandas index or a date is not used as a feature. Name the index in `x_cols`, or convert dates with `date_parts`.',
     rows_without_label: 'Rows were left out because their target is missing. Label or filter them.',
   },
+  'Live error': {
+    model_worse: 'The live error clearly exceeds the held-out error. Check the labels, then train again.',
+    not_judged: 'The version has no labels or no held-out error. Send labels, or set `held_out`.',
+    unknown_keys: 'Some labels match no logged prediction. Check the spelling of their keys.',
+    unusable_labels: 'Some labels are not values that the model predicts. Correct them.',
+  },
   'Your own and imported models': {
     column_order: 'The model takes its columns by position. Confirm `features` in `Model.from_object`.',
     guessed_form: '`predict` fails on a DataFrame, so it gets dicts. Confirm `form` in `Model.from_object`.',
@@ -135,9 +141,14 @@ export const warningCodes = {
     threshold_differs: 'The version decides at another threshold than its report. Use one `threshold`.',
     step_not_served:
       'A served model may not repeat part of its training DAG. Change the operator that the message names, or send prepared values.',
+<<<<<<< HEAD
     outside_files: 'A model reads files that its version does not store. Keep their content in the model.',
     version_changed:
       'A library or file differs from the one that the version recorded. Restore it, or train again.',
+=======
+    version_not_loaded:
+      'A predict worker had not loaded the version when it was registered, so requests to it may fail. Read `celeriac models logs`.',
+>>>>>>> 436b2e051e4d8be9249fd7ad5e1a9a546912d256
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:

@@ -114,11 +114,23 @@ export class ModelRoutes {
     return servingOne(this.known(name), { version }) !== null
   }
 
+  /** The last known settings of the model's prediction log, even while they are read again. */
+  logOf(name: string): ModelRoute['log'] {
+    return this.#slots.get(name)?.entry?.route?.log
+  }
+
   /** Routes that are known here, the one that was asked for last at the end. */
   inUse(): readonly ModelRoute[] {
     return [...this.#slots.values()]
       .toSorted((one, other) => one.usedAt - other.usedAt)
       .flatMap(({ entry }) => entry?.route ?? [])
+  }
+
+  /** The versions that callers have asked for by alias or number since the model last changed. */
+  namedVersions(name: string): readonly ModelVersionRecord[] {
+    return [...(this.#slots.get(name)?.entry?.named.values() ?? [])].filter(
+      (each) => each.archivedAt === null,
+    )
   }
 
   /** The model has changed: what is known of it is read anew before it is used again. */

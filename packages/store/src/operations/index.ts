@@ -4,6 +4,7 @@ export {
   createToken,
   deleteOldTokens,
   findToken,
+  listUsableTokens,
   listTokens,
   revokeSessions,
   revokeToken,
@@ -58,6 +59,12 @@ export { countCacheHits, findRunOutcomes } from './run-outcomes.ts'
 export { archiveModelVersion } from './models/archive-model-version.ts'
 export { deleteModelVersion } from './models/delete-model-version.ts'
 export { listDriftCounts, saveDriftCounts } from './models/drift-counts.ts'
+export {
+  findPredictionLog,
+  listLatestModelDays,
+  listModelDays,
+  setPredictionLog,
+} from './models/model-monitoring.ts'
 export { findModelRoute } from './models/find-model-route.ts'
 export { listModelChanges } from './models/list-model-changes.ts'
 export { findModel, listModelRevisions } from './models/model-summary.ts'
@@ -81,6 +88,7 @@ export { expireRunDeadlines, setNotificationDefaults } from './notifications/rul
 export { countWaits, listOpenApprovals } from './open-waits.ts'
 export { findRunOutline, listItemTasks, listTaskAttempts } from './run-views.ts'
 export { claimPartition, countRunsByPartition, readPartitionLayout, setPartitionCount } from './partitions.ts'
+export { findBlockingSession } from './find-blocking-session.ts'
 export { ping } from './ping.ts'
 export { deletePool, listPools, savePools } from './pools.ts'
 export { listQueueUses } from './queue-uses.ts'

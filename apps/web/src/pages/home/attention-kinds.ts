@@ -48,6 +48,7 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     next: ({ subject }) => ({ to: '/queues', search: { queue: subject ?? undefined } }),
   },
   parked_messages: { icon: Inbox, tone: 'warn', next: () => ({ to: '/queues', search: { tab: 'parked' } }) },
+  no_fitting_worker: { icon: ServerOff, tone: 'bad', next: (item) => run(item) ?? { to: '/workers' } },
   failed_runs: {
     icon: XCircle,
     tone: 'bad',
@@ -90,6 +91,15 @@ export const kinds: Readonly<Record<AttentionItem['kind'], Kind>> = {
     next: ({ code }) => ({ to: '/notifications', search: { state: code } }),
   },
   paused_pool: { icon: PauseCircle, tone: 'warn', next: () => ({ to: '/pools' }) },
+  worse_model: {
+    icon: Activity,
+    tone: 'warn',
+    next: ({ subject }) => ({
+      to: '/models/$model',
+      params: { model: subject ?? '' },
+      search: { tab: 'error' },
+    }),
+  },
   drifted_model: {
     icon: Activity,
     tone: 'warn',

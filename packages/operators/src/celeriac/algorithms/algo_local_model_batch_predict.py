@@ -24,6 +24,7 @@ from ..context import Context
 from ..data.dataset_chunks import DatasetChunks, TypeInference, first_misfit
 from ..errors import InvalidInput, did_you_mean
 from ..serving.deployments import Deployment, warn_of_changes
+from ..serving.input_warnings import InputWarnings
 from ..serving.table_inputs import apply_zone, find_broken_rule
 from ..serving.table_scoring import CLUSTER_COLUMN, add_probabilities, no_rows
 from ..serving.unknown_categories import SHOWN, UnknownCategories
@@ -47,7 +48,7 @@ def run(ctx: Context) -> None:
     inference = TypeInference(source, kept, [spec["name"] for spec in inputs if spec["type"] == "string"])
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
-    unknown = UnknownCategories(deployment.model)
+    warnings = InputWarnings(deployment)
     writer: TableWriter | None = None
     with_nulls: set[str] = set()
 
@@ -58,7 +59,9 @@ def run(ctx: Context) -> None:
         for part in source.read(needed):
             with_nulls.update(spec["name"] for spec in inputs if part.column(spec["name"]).null_count)
             beside = part.select(kept) if source.is_parquet else inference.apply(part)
-            scored = score(ctx, deployment, typed(source, deployment, part), beside, unknown, report_explained)
+            cells = typed(source, deployment, part)
+            warnings.count(part, cells)
+            scored = score(ctx, deployment, cells, beside, warnings.unknown, report_explained)
             writer = writer or ctx.table_writer(0, scored.schema, with_csv=ctx.params["output_format"] == "csv")
             writer.write(scored)
             pa.default_memory_pool().release_unused()
@@ -73,7 +76,7 @@ def run(ctx: Context) -> None:
         raise
     ctx.end_table(0, writer, facts(ctx, deployment.model))
     ctx.metric("rows", writer.rows)
-    unknown.report(ctx, writer.rows)
+    warnings.report(ctx, writer.rows)
     warn_of_lost_tokens(ctx, source, deployment, with_nulls)
     version = ctx.params["model_version"]
     print(f"scored {writer.rows} rows with {deployment.name}" + (f" v{version}" if version else ""))

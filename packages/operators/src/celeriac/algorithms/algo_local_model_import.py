@@ -18,8 +18,8 @@ import pyarrow as pa
 from ..artifacts.long_integers import is_long, mark_long_inputs
 from ..artifacts.model_signature import describe_type, output_signature
 from ..context import Context
-from ..drift.input_histograms import build_input_histograms
-from ..drift.score_histogram import ROWS, build_score_histogram, score_rows
+from ..drift.input_histograms import MAX_INPUTS, build_input_histograms, note_categories
+from ..drift.score_histogram import ROWS, answers_labels, build_score_histogram, score_rows
 from ..errors import InvalidInput, did_you_mean
 from ..imported.formats import read_model
 from ..imported.input_columns import type_of
@@ -238,7 +238,7 @@ def positive_class(classes: list[Any], given: str | None) -> Any:
 
 def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) -> dict[str, Any]:
     predictor, nullable = model.estimator, nullable_inputs(model, rows)
-    has_scores = model.is_regression or predictor.has_probabilities
+    has_scores = model.is_regression or predictor.has_probabilities or answers_labels(model)
     has_reference = ctx.has_input(0) and rows.num_rows >= LEAST_HISTOGRAM_ROWS
     specs = [
         {"name": c.name, **describe_type(c.type), "nullable": c.name in nullable}
@@ -248,6 +248,7 @@ def lineage(ctx: Context, model: ImportedModel, inputs: Inputs, rows: pa.Table) 
     mark_long_inputs(specs, model, [])
     # A sample need not have every category, so only the model's own list can tell which ones are unknown.
     known = {c.name: c.categories for c in inputs.columns if c.categories and type_of(c.categories[0]) == c.type}
+    note_categories(specs[MAX_INPUTS if has_reference else 0 :], known, known.get)
     scores = build_score_histogram(model, score_rows(model, rows), "sample") if has_reference and has_scores else None
     return {
         "name": ctx.params["name"],
