@@ -49,6 +49,6 @@ def test_a_deployment_takes_the_raw_column(workspace: Workspace) -> None:
     encoded = workspace.run(ALGO, {"drop_first": True}, workspace.table({"c": [*"abcabc"], "y": [1.0, 5, 7] * 2}))
     model = workspace.run("algo_local_model_linear", {"y_col": "y"}, encoded.out())
     served = Deployment.load(workspace.run("algo_local_model_deploy", {"runtime": "native"}, model.out()).out()["uri"])
-    assert served.signature == [{"name": "c", "type": "string", "nullable": True}]
+    assert [(each["name"], each["type"], each["nullable"]) for each in served.signature] == [("c", "string", True)]
     answers = served.predict([["c"], ["b"], ["new"], [None]])
     assert [answer["predict_result"] for answer in answers] == pytest.approx([7, 5, 1, 1])

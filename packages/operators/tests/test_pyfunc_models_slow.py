@@ -97,7 +97,10 @@ def test_telemetry_is_off(workspace: Workspace, saved: Path) -> None:
 
 @pytest.mark.parametrize(
     ("name", "message"),
-    [("centred", "for row 1 alone, but -0.5 in a batch"), ("summed", "one answer for each row, but it returned 1 for")],
+    [
+        ("centred", "instead of -0.5 when a row comes alone"),
+        ("summed", "one answer for each row, but it returned 1 for"),
+    ],
 )
 def test_a_model_that_mixes_rows_is_refused(workspace: Workspace, saved: Path, name: str, message: str) -> None:
     with pytest.raises(InvalidInput, match=message):

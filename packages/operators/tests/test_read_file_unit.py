@@ -130,8 +130,9 @@ def test_nested_parquet_columns_are_left_out_and_named(workspace: Workspace, cap
     pq.write_table(pa.table({"a": [[1], [2]], "n": [3, 4], "s": [{"n": 1}, None]}), sink)
     assert read(workspace, sink.getvalue()).columns() == {"n": [3, 4]}
     assert 'nested columns were left out: "a", "s"' in capsys.readouterr().out
-    with pytest.raises(InvalidInput, match='"a" is nested'):
-        read(workspace, sink.getvalue(), columns=["n", "a"])
+    with pytest.raises(InvalidInput, match='"s" is nested'):
+        read(workspace, sink.getvalue(), columns=["n", "s"])
+    assert read(workspace, sink.getvalue(), columns=["a"]).columns() == {"a": [[1], [2]]}
 
 
 def test_a_parquet_file_with_only_nested_columns_is_refused(workspace: Workspace) -> None:

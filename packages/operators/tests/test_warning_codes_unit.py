@@ -21,6 +21,7 @@ RELAYS = {
     "data/databases/__init__.py": ["ctx.warn", "database.warn"],
     "data/files/cell_doubts.py": ["found.code"],
     "data/files/doubts.py": ["doubt.code"],
+    "execution/scratch.py": ["self._ctx.warn(**warning)"],
     "python_operator/model_output.py": ["code"],
     "python_operator/tracked.py": ["ctx.warn", "ctx.warn"],
     "tracking/record.py": ["code", "name"],

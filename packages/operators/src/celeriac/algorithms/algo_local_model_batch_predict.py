@@ -48,7 +48,7 @@ def run(ctx: Context) -> None:
     inference = TypeInference(source, kept, [spec["name"] for spec in inputs if spec["type"] == "string"])
     needed = list(dict.fromkeys([*kept, *(spec["name"] for spec in inputs)]))
     rows = check(ctx, source.read(needed), source, inputs, inference)
-    warnings = InputWarnings(deployment)
+    warnings = InputWarnings(deployment.model, deployment.model.sidecar["signature"])
     writer: TableWriter | None = None
     with_nulls: set[str] = set()
 
