@@ -141,14 +141,11 @@ export const warningCodes = {
     threshold_differs: 'The version decides at another threshold than its report. Use one `threshold`.',
     step_not_served:
       'A served model may not repeat part of its training DAG. Change the operator that the message names, or send prepared values.',
-<<<<<<< HEAD
     outside_files: 'A model reads files that its version does not store. Keep their content in the model.',
     version_changed:
       'A library or file differs from the one that the version recorded. Restore it, or train again.',
-=======
     version_not_loaded:
       'A predict worker had not loaded the version when it was registered, so requests to it may fail. Read `celeriac models logs`.',
->>>>>>> 436b2e051e4d8be9249fd7ad5e1a9a546912d256
     serving_mismatch:
       'The served model fails, or scores raw rows differently from the DAG. Move the preparation that the message names into a transform or the model.',
     alias_withheld:

@@ -19,10 +19,15 @@ def run(ctx: Context) -> None:
     if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
         raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
     model = ModelArtifact(uri)
-    if (threshold := deployment.get("threshold")) == model.sidecar.get("threshold"):
+    facts = {key: deployment.get(key) for key in ("threshold", "declared_inputs")}
+    if facts["declared_inputs"] or deployment["signature"].get("strict") or "signature" in model.sidecar:
+        facts |= {key: deployment.get(key) for key in ("signature", "input_histograms")}
+    facts["outside_files"] = read_outside_files(pin["uri"], deployment) or None
+    facts = {key: value for key, value in facts.items() if value != model.sidecar.get(key)}
+    if model.is_uploaded or not facts:
         ctx.pass_on(0, {"uri": uri})
-    else:  # The threshold belongs to the version, and other versions may share the trained model.
-        ctx.copy_model(0, model, {"threshold": threshold})
+    else:  # These belong to the version, and other versions may share the trained model.
+        ctx.copy_model(0, model, facts)
     ctx.metric("model_version", pin["version"])
     print(f"{reference} is {pin['name']} version {pin['version']}")
 
@@ -48,23 +53,4 @@ def require_pin(ctx: Context) -> dict[str, Any]:
             f'the model "{reference}" {pin["problem"]} when this run started; '
             "check its name and its version or alias with `celeriac models list`, then start a new run"
         )
-<<<<<<< HEAD
-    deployment = read_sidecar(pin["uri"])
-    uri = pin["uri"] if ModelArtifact(pin["uri"], deployment).is_uploaded else deployment["model"]
-    if ctx.artifact_root is not None and not is_below(ctx.artifact_root, uri):
-        raise InvalidInput(f'the files of the model "{reference}" are not below the artifact root')
-    model = ModelArtifact(uri)
-    facts = {key: deployment.get(key) for key in ("threshold", "declared_inputs")}
-    if facts["declared_inputs"] or deployment["signature"].get("strict") or "signature" in model.sidecar:
-        facts |= {key: deployment.get(key) for key in ("signature", "input_histograms")}
-    facts["outside_files"] = read_outside_files(pin["uri"], deployment) or None
-    facts = {key: value for key, value in facts.items() if value != model.sidecar.get(key)}
-    if model.is_uploaded or not facts:
-        ctx.pass_on(0, {"uri": uri})
-    else:  # These belong to the version, and other versions may share the trained model.
-        ctx.copy_model(0, model, facts)
-    ctx.metric("model_version", pin["version"])
-    print(f"{reference} is {pin['name']} version {pin['version']}")
-=======
     return pin
->>>>>>> 436b2e051e4d8be9249fd7ad5e1a9a546912d256
