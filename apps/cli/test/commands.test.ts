@@ -226,15 +226,28 @@ test('predict sends rows and prints the answers', async () => {
       model: { name: 'm', version: 1, alias: null },
       route: 'pinned',
       predictions: [{ predict_result: 1, predict_probability: 0.5 }],
+      warnings: [{ code: 'missing_input', input: 'b', rows: [0], values: [], message: '"b" is missing' }],
     },
   })
-  const { out } = await server.run('predict', 'm', '--row', '{"a":1}', '--version', '3', '--timeout', '2')
+  const { out, err } = await server.run(
+    'predict',
+    'm',
+    '--row',
+    '{"a":1}',
+    '--version',
+    '3',
+    '--timeout',
+    '2',
+  )
   expect(server.asked[0]).toMatchObject({
     url: '/api/v1/models/m/predict?version=3',
     body: '{"rows":[{"a":1}]}',
     headers: { 'x-request-timeout': '2' },
   })
   expect(out).toContain('0.500000')
+  expect(err).toContain('warning: "b" is missing')
+  await server.run('predict', 'm', '--row', '{}', '--strict')
+  expect(server.asked.at(-1)?.url).toContain('strict=true')
   expect((await server.run('predict', 'm', '--row', 'nonsense')).code).toBe(2)
   expect((await server.run('predict', 'm@champion', '--row', '{}')).err).toContain('with --alias')
 })

@@ -52,6 +52,7 @@ def test_a_pipeline_tells_its_text_columns_and_those_it_imputes_or_drops(workspa
     pipeline = make_pipeline(columns, LogisticRegression()).fit(MIXED, IS_WIDE)
     deployment = imported(workspace, pipeline)
     assert inputs_of(deployment) == [("petal_length", "number", False), ("species", "string", True)]
+    assert deployment.signature[1]["observed"]["categories"] == ["setosa", "versicolor", "virginica"]
     rows = MIXED.assign(species=MIXED.species.mask(MIXED.index % 5 == 0))
     assert_answers(deployment, rows, pipeline.predict(rows), pipeline.predict_proba(rows))
     with pytest.raises(InvalidInput, match=r"rows\[1\]: Found unknown categories \['rose'\]"):
