@@ -43,7 +43,7 @@ def assert_answers(deployment: Deployment, rows: pd.DataFrame, labels: Any, prob
 
 
 def inputs_of(deployment: Deployment) -> list[tuple[Any, ...]]:
-    return [tuple(spec.values()) for spec in deployment.signature]
+    return [tuple(value for key, value in spec.items() if key != "observed") for spec in deployment.signature]
 
 
 def test_a_pipeline_tells_its_text_columns_and_those_it_imputes_or_drops(workspace: Workspace) -> None:
