@@ -35,8 +35,7 @@ def score_rows(model: ModelArtifact, rows: pa.Table) -> np.ndarray:
 def answers_labels(model: ModelArtifact) -> bool:
     """Whether the model answers with a label, and no probability."""
     if model.is_custom:
-        answers = model.sidecar["imported"]["answers"]
-        return answers["type"] in ("string", "boolean", "integer") and not answers.get("list")
+        return model.sidecar["imported"]["answers"]["type"] in ("string", "boolean", "integer")
     return bool(model.classes) and not model.has_probabilities
 
 
