@@ -10,10 +10,12 @@ import zipfile
 import numpy as np
 import pandas as pd
 import pytest
+from sklearn.linear_model import Ridge
 
 from celeriac.errors import InvalidParams
 from celeriac.serving.deployments import Deployment
 from returned_models import MODEL, ROWS, STEP, deploy, list_warnings, store, train
+from uploads import CODES, X, imported
 from wheels import index_variables, write_wheel
 
 pytestmark = pytest.mark.usefixtures("check_in_process")
@@ -91,6 +93,13 @@ def test_versions_keep_their_answers_after_an_upgrade_or_name_the_difference(wor
 def test_a_library_that_is_imported_by_a_computed_name_is_recorded(workspace, install):
     trained = train(workspace, "Own(lambda f: f.amount * __import__('tar' + 'iff').FEE)")
     assert deploy(workspace, trained).raw["deployment"]["library_versions"]["py_tariff"] == "1.0"
+
+
+def test_an_imported_pickle_names_an_upgrade_of_its_library(workspace, monkeypatch):
+    served = imported(workspace, Ridge().fit(X, CODES))
+    assert served.changed == []
+    monkeypatch.setattr("sklearn.__version__", "99.0")
+    assert Deployment.load(served.model.uri).changed[0].startswith("scikit-learn is 99.0, not 1.")
 
 
 def test_a_rerun_names_the_libraries_that_changed(workspace, install):

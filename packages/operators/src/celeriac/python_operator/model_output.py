@@ -163,7 +163,7 @@ def _store(ctx: Context, port: int, file: Path, model: ImportedModel, offer: Off
         names = ("run_id", "operator_id", "attempt", "algo_name")
         maker = {"transforms": [], "created_by": {name: getattr(ctx, name) for name in names}}
         sidecar = tables.write_table(ctx.outputs.place(f"sample-{port}"), offer.rows.select(model.features), maker)
-        uri, transforms, learning = ctx.outputs.uri(f"sample-{port}"), [], {}
+        uri, transforms, learning = ctx.outputs.uri(f"sample-{port}"), [], dict[str, Any]()
     else:
         table = ctx.table(offer.port)
         uri, sidecar, transforms = table.uri, table.sidecar, table.transforms

@@ -36,6 +36,7 @@ from ..artifacts.tables import SIDECAR_FILE, read_sidecar
 from ..artifacts.transforms import TRANSFORM_FILE, apply_chain, parse
 from ..errors import InvalidParams, OperatorError
 from ..runtime.compat import parse_datetime, zip
+from ..steps.libraries import describe_change
 from ..steps.outside_files import OutsideFiles
 from ..storage import commit, storage, strict_json, uris
 from ..tabular.columns import label_text, with_columns
@@ -294,7 +295,12 @@ def read_outside_files(uri: str, sidecar: dict[str, Any]) -> dict[str, str]:
 def list_changed_libraries(model: ModelArtifact, chain: list[Transform]) -> list[str]:
     parts = [each for each in chain if isinstance(each, PythonStep)]
     parts += [model.estimator.stored] if model.is_object else []
-    return sorted({change for part in parts for change in part.changed})
+    changes = {change for part in parts for change in part.changed}
+    # An imported pickle has no environment. Versions from before the seal keep their plain answers.
+    if "imported" in model.sidecar and OUTSIDE_FILE in model.sidecar["files"] and not model.estimator.pyfunc:
+        recorded, found = model.sidecar["library_version"], model.estimator.version
+        changes |= {describe_change(model.estimator.library, recorded, found)} if found != recorded else set()
+    return sorted(changes)
 
 
 def warn_of_changes(ctx: Context, changed: list[str], sidecar: dict[str, Any]) -> None:

@@ -59,7 +59,7 @@ def take_seal(names: Iterable[str]) -> Seal:
     from importlib import metadata
 
     libraries = {name: version for name in sorted(names) if (version := find_any_build(name))}
-    queue, dependencies = [name for name in libraries if name not in (*COMMON, "scikit-learn")], {}
+    queue, dependencies = [name for name in libraries if name not in (*COMMON, "scikit-learn")], dict[str, str]()
     for name in queue:
         for text in (find_version(name) and metadata.requires(name)) or []:
             needed = normalize_name(re.split(r"[^\w.-]", text)[0])
