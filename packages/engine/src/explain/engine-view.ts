@@ -29,6 +29,7 @@ export const explainView = (parts: {
   const { engine, workers, maxActiveRuns } = parts
   return {
     maxActiveRuns,
+    locks: parts.locks,
     pools: engine.poolUsage,
     partitionOf: ({ id, partition }) => {
       const isHere = engine.partitions.includes(partition)

@@ -12,11 +12,13 @@ import {
   type Store,
 } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
+import { adviseOnLock, describeLock, type LockWatch } from '../partitions/lock-watch.ts'
 import type { Facts, LeaseFacts, PartitionFacts } from './facts.ts'
 
 /** The fleet and the engines, as this scheduler sees them. */
 export interface ExplainView extends Pick<Facts, 'isMissing' | 'isWorkerAlive' | 'pauseOf'> {
   readonly maxActiveRuns: number | null
+  readonly locks?: Pick<LockWatch, 'blocker'> | undefined
   readonly pools?: () => Facts['pools']
   readonly partitionOf: (head: RunHead) => PartitionFacts
   readonly leaseOf: (attemptId: string) => LeaseFacts | null
@@ -38,6 +40,8 @@ export interface GatherDeps {
 /** The broker is asked for so long; what it does not say is left out. */
 const brokerPatienceMs = 1_000
 
+const lockPatienceMs = 3_000
+
 /** Queues of one answer: each costs the broker a question, one that is missing a channel. The others stay unknown. */
 const mostQueues = 50
 
@@ -51,12 +55,15 @@ export async function gatherFacts(
   operatorId: string | null = null,
 ): Promise<Facts | null> {
   const { store, broker, topology, clock, view } = deps
-  const [run, attempts] = await Promise.all([store.findRun(runId), store.listAttempts(runId)])
+  const [run, attempts] = await failIfLocked(
+    Promise.all([store.findRun(runId), store.listAttempts(runId)]),
+    deps,
+  )
   if (run === null) return null
   const queueOf = (operator: PlanOperator): string => queueOfOperator(operator, topology)
   const [admission, depths] = await Promise.all([
-    run.state === 'queued'
-      ? store.findAdmission({ runId, maxActiveRuns: view.maxActiveRuns })
+    run.state === 'queued' && !run.isAdmitted
+      ? failIfLocked(store.findAdmission({ runId, maxActiveRuns: view.maxActiveRuns }), deps)
       : Promise.resolve(null),
     depthsOf(run, operatorId, queueOf, deps),
   ])
@@ -81,6 +88,20 @@ export async function gatherFacts(
     workerSeenAt: view.workerSeenAt,
     offers: view.offers,
     canHear: view.canHear(),
+  }
+}
+
+/** The lock that holds up a run may also block reading it. The error then names the lock instead of a timeout. */
+async function failIfLocked<T extends object | null>(
+  reading: Promise<T>,
+  { view, clock }: GatherDeps,
+): Promise<T> {
+  for (;;) {
+    const read = await within(lockPatienceMs, reading, clock)
+    if (read !== undefined) return read
+    const blocker = view.locks?.blocker
+    if (blocker)
+      throw new AppError('STORE_UNAVAILABLE', `${describeLock(blocker)}, until ${adviseOnLock(blocker.pid)}`)
   }
 }
 

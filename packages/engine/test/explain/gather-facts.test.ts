@@ -58,3 +58,12 @@ test('of one operator only its own queue is asked about', async () => {
   expect(asked).toEqual([['queue-119']])
   expect(facts?.depthOf('queue-119')).toMatchObject({ messages: 1 })
 })
+
+test('a lock that blocks reading the run is named in the error', async () => {
+  const { deps } = setup(1)
+  deps.store.findRun = () => new Promise(() => {})
+  deps.view.locks = { blocker: { pid: 7, table: 'runs' } }
+  const facts = gatherFacts('run', deps)
+  deps.clock.advance(3_000)
+  await expect(facts).rejects.toThrow('a lock on runs, held by the PostgreSQL session 7')
+})
