@@ -67,6 +67,12 @@ export class DatabaseDrill {
       for (const token of [predictor.secret, this.#viewer]) await expectAnswers(scheduler, token)
     })
     await this.#load.resumedAfter(0)
+    // The other schedulers learn of the model and the revocation in the background.
+    for (const other of fleet.schedulers.slice(1))
+      await until(async () => {
+        expect((await send(other, '/metrics', leaked.secret)).status).toBe(401)
+        expect((await send(other, '/metrics', this.#viewer)).text).toContain('findModelRoute')
+      })
   }
 
   /** Waits until the database has been gone for longer than any token is cached. */

@@ -147,8 +147,8 @@ export interface ModelRegistry {
   findModel(name: string): Promise<ModelSummary | null>
   /** Null: no such model, or all of its versions are archived or held. */
   findModelRoute(name: string): Promise<ModelRoute | null>
-  /** For caches: the revision of each of these models that exists. */
-  listModelRevisions(names: readonly string[]): Promise<ReadonlyMap<string, number>>
+  /** For caches: the revision of each of these models that exists. Null asks for the first 1,000 by name. */
+  listModelRevisions(names: readonly string[] | null): Promise<ReadonlyMap<string, number>>
   listModelChanges(page: {
     readonly name: string
     readonly limit: number

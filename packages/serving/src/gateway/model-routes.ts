@@ -20,6 +20,7 @@ import {
   type ModelVersionRecord,
 } from '@celeriac/core'
 import { within, type Logger } from '@celeriac/runtime'
+import type { SpareRoute } from './read-ahead.ts'
 
 export type RouteReader = Pick<ModelRegistry, 'findModelRoute' | 'findModelVersion' | 'listModelRevisions'>
 
@@ -30,6 +31,8 @@ export interface ModelRoutesDeps {
   readonly registry: RouteReader
   readonly clock: Clock
   readonly logger: Logger
+  /** They stand in if the database does not answer the first request for a model. */
+  readonly spares?: Map<string, SpareRoute>
   readonly onRefresh?: (reason: RefreshReason) => void
 }
 
@@ -95,11 +98,12 @@ export class ModelRoutes {
 
   /** Throws NOT_FOUND_MODEL, CONFLICT_MODEL_ARCHIVED. */
   async versionOf(name: string, wanted: VersionName): Promise<ModelVersionRecord> {
-    const { named, route } = await this.#entry(name)
+    const { named, route, revision } = await this.#entry(name)
+    const spare = this.#deps.spares?.get(name)
     const key = wanted.version === undefined ? `alias ${wanted.alias}` : `version ${wanted.version}`
     const model =
       named.get(key) ??
-      servingOne(route, wanted) ??
+      servingOne(route, wanted, spare?.revision === revision ? spare.aliased : []) ??
       (await this.#deps.registry.findModelVersion({ name, ...wanted }))
     if (model === null) throw notFound(name, wanted)
     named.set(key, model)
@@ -123,6 +127,7 @@ export class ModelRoutes {
 
   /** The model has changed: what is known of it is read anew before it is used again. */
   changed(name: string, revision?: number): void {
+    if (this.#deps.spares?.get(name)?.revision !== revision) this.#deps.spares?.delete(name)
     const slot = this.#slots.get(name)
     if (slot === undefined || (revision !== undefined && revision === slot.entry?.revision)) return
     slot.stale ??= 'event'
@@ -145,7 +150,9 @@ export class ModelRoutes {
   async #entry(name: string): Promise<Entry> {
     let slot = this.#slots.get(name)
     if (slot === undefined) {
-      slot = { entry: null, stale: 'first', reading: null, usedAt: 0 }
+      const spare = this.#deps.spares?.get(name)
+      const entry = spare?.route ? { ...spare, held: null, named: new Map() } : null
+      slot = { entry, stale: 'first', reading: null, usedAt: 0 }
       this.#remember(name, slot)
     }
     slot.usedAt = this.#deps.clock.now()
@@ -247,8 +254,12 @@ export class ModelRoutes {
 }
 
 /** The version, when it is one that the route knows. Aliases move with the revision, so they are right as well. */
-function servingOne(route: ModelRoute | null, { version, alias }: VersionName): ModelVersionRecord | null {
-  const serving = [route?.primary, route?.canary?.version, route?.shadow?.version]
+function servingOne(
+  route: ModelRoute | null,
+  { version, alias }: VersionName,
+  others: readonly ModelVersionRecord[] = [],
+): ModelVersionRecord | null {
+  const serving = [route?.primary, route?.canary?.version, route?.shadow?.version, ...others]
   return (
     serving.find((model) =>
       version === undefined

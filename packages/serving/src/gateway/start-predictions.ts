@@ -20,10 +20,11 @@ import { DriftSaver, type DriftStore } from '../drift/drift-saver.ts'
 import { reportScores } from '../drift/score-metrics.ts'
 import { ScoreWatch } from '../drift/score-watch.ts'
 import { Shadow } from './shadow.ts'
+import { ReadAhead, type ReadAheadRegistry } from './read-ahead.ts'
 import { Signatures } from './signatures.ts'
 
 export interface PredictionParts {
-  readonly registry: RouteReader & DriftStore
+  readonly registry: RouteReader & ReadAheadRegistry & DriftStore
   readonly broker: Broker
   readonly topology: Topology
   readonly artifacts: Pick<ArtifactLayout, 'root'>
@@ -50,7 +51,12 @@ const mostScoredUris = 1_000
 export function createPredictions(parts: PredictionParts): Predictions {
   const { clock, logger } = parts
   const metrics = createGatewayMetrics(parts.metrics)
-  const routes = new ModelRoutes({ ...parts, onRefresh: (reason) => metrics.refreshes.inc({ reason }) })
+  const readAhead = new ReadAhead(parts)
+  const routes = new ModelRoutes({
+    ...parts,
+    spares: readAhead.spares,
+    onRefresh: (reason) => metrics.refreshes.inc({ reason }),
+  })
   const changes = new ModelChanges({ ...parts, routes })
   const messageRows = metrics.messageRows.labels({})
   const scoredUris = new RecentMap<string, true>(mostScoredUris)
@@ -92,10 +98,12 @@ export function createPredictions(parts: PredictionParts): Predictions {
     changed: (model) => changes.changed(model),
     async start() {
       await client.start()
+      readAhead.start()
       await changes.start()
       saver.start()
     },
     async stop() {
+      readAhead.stop()
       routes.stop()
       await Promise.all([client.stop(), reader.stop()])
       await saver.stop()

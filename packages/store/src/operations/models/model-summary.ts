@@ -55,12 +55,14 @@ export async function modelSummary(db: Queryable, name: string): Promise<ModelSu
 }
 
 export const listModelRevisions: Operation<'listModelRevisions'> = async (database, names) => {
-  if (names.length === 0) return new Map()
+  if (names?.length === 0) return new Map()
   const rows = await database.query((db) =>
     db
       .select({ name: models.name, revision: models.revision })
       .from(models)
-      .where(inArray(models.name, [...names])),
+      .where(names === null ? undefined : inArray(models.name, [...names]))
+      .orderBy(models.name)
+      .limit(names?.length ?? 1_000),
   )
   return new Map(rows.map(({ name, revision }) => [name, revision]))
 }
