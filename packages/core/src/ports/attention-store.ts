@@ -116,3 +116,15 @@ export interface UnplacedWork {
   readonly runId: string
   readonly operatorId: string
 }
+
+/** A database session whose lock a scheduler waits for. Texts are empty where PostgreSQL does not say. */
+export interface BlockingSession {
+  /** It is 0 for a prepared transaction. */
+  readonly pid: number
+  readonly transaction: string
+  readonly user: string
+  readonly application: string
+  readonly table: string
+  /** Whether an engine is among those that wait. */
+  readonly blocksCommits: boolean
+}

@@ -9,6 +9,7 @@ import type { OpenRunState, OperatorTaskState, RunState } from '../state-machine
 import type { ScheduleRecord, ScheduleSettings } from '../schedules/schedule.ts'
 import type { AccountStore } from './account-store.ts'
 import type { AdmissionStore, SubmissionGate } from './admission-store.ts'
+import type { BlockingSession } from './attention-store.ts'
 import type { ChildRunStore } from './child-run-store.ts'
 import type { DagAuthorship, DagCatalog, DagHead, DagLabels, DagVersionRecord } from './dag-catalog.ts'
 import type { ExperimentStore } from './experiment-store.ts'
@@ -389,16 +390,4 @@ export interface Store
   isDatasetFileUsed(uri: string): Promise<boolean>
   /** The id of the topmost run that wrote the current version. Null for an upload. */
   findDatasetWriter(id: number): Promise<string | null>
-}
-
-/** A database session whose lock a scheduler waits for. Texts are empty where PostgreSQL does not say. */
-export interface BlockingSession {
-  /** It is 0 for a prepared transaction. */
-  readonly pid: number
-  readonly transaction: string
-  readonly user: string
-  readonly application: string
-  readonly table: string
-  /** Whether an engine is among those that wait. */
-  readonly blocksCommits: boolean
 }

@@ -18,7 +18,7 @@ const workerGroups = [
   },
 ]
 
-function summarize({ waitedMs = 20_000, offer = undefined, ...more }) {
+function summarize({ waitedMs = 20_000, offer, ...more }) {
   const clock = new FakeClock()
   const offers = new Offers(clock)
   offers.heard({ hostname: 'w', offer })

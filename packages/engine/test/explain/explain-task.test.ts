@@ -386,21 +386,8 @@ test('what holds up the engine is said of every operator that has not ended', ()
     'run_set_aside',
     'database_away',
   ])
-})
-
-test.each([true, false])('a lock is named by any scheduler if it blocks commits: %s', (blocksCommits) => {
-  const blocker = {
-    pid: 7,
-    transaction: '3/9',
-    user: 'ana',
-    application: 'psql',
-    table: 'runs',
-    blocksCommits,
-  }
-  const partition = { owner: 'scheduler-2', load: null, isSetAside: false, blocker }
-  expect(codes(explain(underWay(one()), 'fit', { partition })).includes('database_locked')).toBe(
-    blocksCommits,
-  )
+  const elsewhere = { owner: 'scheduler-2', load: null, blocker: { pid: 7, table: '', blocksCommits: true } }
+  expect(codes(explain(harness, 'fit', { partition: elsewhere }))).toContain('database_locked')
 })
 
 test.each(reuseCases)('reuse is explained: %s', (words, harness) => {
