@@ -24,10 +24,11 @@ import { LogSpace } from '../log/log-space.ts'
 import { PredictionLog } from '../log/prediction-log.ts'
 import type { LabelDeps } from '../log/store-labels.ts'
 import { Shadow } from './shadow.ts'
+import { ReadAhead, type ReadAheadRegistry } from './read-ahead.ts'
 import { Signatures } from './signatures.ts'
 
 export interface PredictionParts {
-  readonly registry: RouteReader & DriftStore & ModelChangesDeps['registry']
+  readonly registry: RouteReader & ReadAheadRegistry & DriftStore & ModelChangesDeps['registry']
   readonly broker: Broker
   readonly topology: Topology
   readonly artifacts: Pick<ArtifactLayout, 'root'>
@@ -56,7 +57,12 @@ const mostScoredUris = 1_000
 export function createPredictions(parts: PredictionParts): Predictions {
   const { clock, logger } = parts
   const metrics = createGatewayMetrics(parts.metrics)
-  const routes = new ModelRoutes({ ...parts, onRefresh: (reason) => metrics.refreshes.inc({ reason }) })
+  const readAhead = new ReadAhead(parts)
+  const routes = new ModelRoutes({
+    ...parts,
+    spares: readAhead.spares,
+    onRefresh: (reason) => metrics.refreshes.inc({ reason }),
+  })
   const changes = new ModelChanges({ ...parts, routes })
   const fleet = new PredictFleet(parts)
   const messageRows = metrics.messageRows.labels({})
@@ -107,11 +113,13 @@ export function createPredictions(parts: PredictionParts): Predictions {
     changed: (model) => changes.changed(model),
     async start() {
       await client.start()
+      readAhead.start()
       await changes.start()
       saver.start()
       log.start()
     },
     async stop() {
+      readAhead.stop()
       routes.stop()
       await Promise.all([client.stop(), reader.stop()])
       await Promise.all([saver.stop(), log.stop()])
