@@ -1,4 +1,4 @@
-import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
+import { artifactLayout, fileUrlOf, openStore } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker } from '@celeriac/broker'
 import {
   type Broker,
@@ -186,6 +186,12 @@ export async function startApi(overrides = {}): Promise<Harness> {
     modelHealth: { isServed: async () => true, require: async () => {}, findFaults: async () => new Map() },
     modelMemory: { load: shed, unload: shed },
     modelChanged: () => {},
+    labels: {
+      files: openStore(artifacts.root),
+      space: { reserve: async () => {} },
+      log: { flush: async () => {} },
+      clock: systemClock,
+    },
     scores: new ScoreWatch(overrides.clock ?? systemClock),
     invocationsModel: null,
     maxDatasetBytes: 4 * 1024 ** 3,

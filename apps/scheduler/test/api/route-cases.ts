@@ -12,6 +12,7 @@ import { consoleRouteCases } from './console-route-cases.ts'
 import { operatorRouteCases, startGatedRun } from './operator-route-cases.ts'
 import { experimentRouteCases } from './experiment-route-cases.ts'
 import { lifeCycleRouteCases } from './life-cycle-route-cases.ts'
+import { monitoringRouteCases } from './monitoring-route-cases.ts'
 import { poolRouteCases } from './pool-route-cases.ts'
 import { taskRouteCases } from './task-route-cases.ts'
 import { holdSchedule, scheduleRouteCases } from './schedule-route-cases.ts'
@@ -216,24 +217,7 @@ export const routeCases: Readonly<Record<string, RouteCase>> = {
   getModelVersion: { good: () => ({ path: '/api/v1/models/model/versions/1', status: 200 }) },
   downloadModelVersion: { good: () => ({ path: '/api/v1/models/model/versions/1/download', status: 200 }) },
   getModelRoute: { good: () => ({ path: '/api/v1/models/model/route', status: 200 }) },
-  listModelChanges: { good: () => ({ path: '/api/v1/models/model/changes', status: 200 }) },
-  getPredictionLog: { good: () => ({ path: '/api/v1/models/model/log', status: 200 }) },
-  startPredictionLog: {
-    good: () => ({ path: '/api/v1/models/model/log', status: 200, options: json('{"key":"id"}') }),
-  },
-  stopPredictionLog: { good: () => ({ path: '/api/v1/models/model/log', status: 200 }) },
-  addLabels: {
-    before: async ({ api }) => {
-      await api.call('PUT', '/api/v1/models/model/log')
-    },
-    good: () => ({
-      path: '/api/v1/models/model/labels',
-      status: 200,
-      options: json('{"labels":[{"key":7,"label":1}]}'),
-    }),
-  },
-  listModelDays: { good: () => ({ path: '/api/v1/models/model/days', status: 200 }) },
-  getModelDrift: { good: () => ({ path: '/api/v1/models/model/versions/1/drift', status: 200 }) },
+  ...monitoringRouteCases(notJson),
   setModelAlias: {
     good: () => ({ path: '/api/v1/models/model/aliases/blue', status: 200, options: json('{"version":2}') }),
     bad: [
