@@ -1,4 +1,4 @@
-import { artifactLayout, fileUrlOf } from '@celeriac/artifacts'
+import { artifactLayout, fileUrlOf, openStore } from '@celeriac/artifacts'
 import { buildTopology, createMemoryBroker } from '@celeriac/broker'
 import {
   type Broker,
@@ -194,6 +194,12 @@ export async function startApi(overrides = {}): Promise<Harness> {
     modelSwitch: new ModelSwitch(store, overrides.predictFleet ?? { warm: async () => null }),
     predictFleet: { survey: async () => ({ workers: 0, reports: [] }) },
     modelChanged: () => {},
+    labels: {
+      files: openStore(artifacts.root),
+      space: { reserve: async () => {} },
+      log: { flush: async () => {} },
+      clock: systemClock,
+    },
     scores: new ScoreWatch(overrides.clock ?? systemClock),
     invocationsModel: null,
     maxDatasetBytes: 4 * 1024 ** 3,
