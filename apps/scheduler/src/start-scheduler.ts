@@ -149,7 +149,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     logger: logger.child({ component: 'engine' }),
     metrics: createEngineMetrics(metrics, parts.algorithms.all(), () => accounts.teams.names),
     random: Math.random,
-    poolSources: { defined: pools.defined, slots: () => workers.counts().slots },
+    poolSources: { defined: pools.defined, slots: () => workers.counts().slots, hasTeams },
     workers,
     checkParams: (operator) => checkFilledParams(operator, parts.algorithms),
     dryRun: createDryRunRules(parts.algorithms),

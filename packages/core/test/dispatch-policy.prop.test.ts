@@ -128,6 +128,46 @@ test('each busy pool gets the slot time of its weight, within 5 % of it', () => 
   )
 })
 
+test.each([
+  ['slots', (count) => ({ slots: count })],
+  ['GPUs', (count) => ({ slots: 16, kind: { key: 'gpu', slots: count } })],
+  ['places under a limit', (count) => ({ slots: 16, maxRunning: count })],
+])('the teams in a pool get equal time on its %s, whatever their priorities', (_, describeFleet) => {
+  const drawn = fc.array(fc.tuple(between(0, 900), someDurations), { minLength: 2, maxLength: 4 })
+  fc.assert(
+    fc.property(between(1, 5), drawn, (count, each) => {
+      const { slots, kind, maxRunning = null } = describeFleet(count)
+      const runs = each.map(([priority, durations], index) => ({
+        pool: 'a',
+        team: `t${index}`,
+        operators: endless,
+        priority,
+        durations,
+        kind,
+      }))
+      const executions = play(slots, [aPool('a', { maxRunning })], runs, 30_000 / count)
+      for (const index of runs.keys()) {
+        const time = timeOf(executions.filter(({ run }) => run === index))
+        expect(Math.abs((time * runs.length) / 30_000 - 1)).toBeLessThan(0.05)
+      }
+    }),
+    { ...seeded, numRuns: 10 },
+  )
+})
+
+test('teams divide the share of their pool, and gain nothing by starting more runs', () => {
+  const [x, y, z] = [
+    aDemand('x', 'a', 1, { team: 'ads' }),
+    aDemand('y', 'a', 2, { team: 'ads' }),
+    aDemand('z', 'a', 3, { team: 'risk' }),
+  ]
+  expect(assigned(8, [aPool('a', { mode: 'fair' })], [x, y, z, aDemand('b', 'b', 0)])).toBe('xbzbybzb')
+})
+
+test('beside a scheduler that reports no teams, a pool keeps the order that both agree on', () => {
+  expect(assigned(4, [], [aDemand('x', 'a', 1, { team: 'ads' }), aDemand('y', 'a', 2)])).toBe('xxxx')
+})
+
 test('pools that wait for the same few GPUs share them by weight, however many slots are free', () => {
   const drawn = fc.array(fc.tuple(between(1, 4), someDurations), { minLength: 2, maxLength: 3 })
   fc.assert(

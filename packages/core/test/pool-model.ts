@@ -3,6 +3,7 @@ import type { Demand, Surpluses, ResourceClass, Pool } from '../src/index.ts'
 
 export interface ModelRun {
   readonly pool: string
+  readonly team?: string
   readonly operators: number
   readonly kind?: ResourceClass
   readonly at?: number
@@ -42,13 +43,14 @@ export function play(
   let surpluses: Surpluses = new Map()
   let now = 0
   // Each run is a demand of its own, as if each had a scheduler to itself.
-  const demandOf = ({ pool, kind, at = 0, priority = 0 }: ModelRun, index: number): Demand[] => {
+  const demandOf = ({ pool, team, kind, at = 0, priority = 0 }: ModelRun, index: number): Demand[] => {
     const own = inFlight.filter(({ run }) => run === index)
     const counts = { running: own.length, blocked: 0, waiting: at <= now ? left[index]! : 0 }
     const claims = [{ runId: String(index), rank: at - priority, ...counts }]
     const demand = {
       executor: 'local',
       pool,
+      team,
       kind: kind ?? null,
       started: runningAt(own, now),
       claims,

@@ -29,6 +29,7 @@ export interface EngineDeps {
   readonly poolSources?: {
     readonly defined: () => ReadonlyMap<string, Pool>
     readonly slots: () => FleetCounts['slots']
+    readonly hasTeams?: () => boolean
   }
   /** Workers that are started on demand. Operators wait for them while none is running. */
   readonly workerGroups?: readonly WorkerGroup[]

@@ -104,6 +104,7 @@ export class EngineHarness {
   readonly server = createMemoryServer({ topology, clock: systemClock })
   readonly store: Store
   /** The pools that all engines take for defined. */
+  hasTeams = false
   readonly pools = new Map<string, Pool>()
   readonly topology: Topology
   readonly #database: TestDatabase
@@ -179,7 +180,11 @@ export class EngineHarness {
       artifacts: artifactLayout('file:///artifacts'),
       metrics: createEngineMetrics(registry ?? createMetrics({ processMetrics: false })),
       random: Math.random,
-      poolSources: { defined: () => this.pools, slots: () => workers.counts().slots },
+      poolSources: {
+        defined: () => this.pools,
+        slots: () => workers.counts().slots,
+        hasTeams: () => this.hasTeams,
+      },
     })
     const undelivered = new UndeliveredConsumer(deps)
     await workers.start()
@@ -234,11 +239,13 @@ export class EngineHarness {
       partition,
       count = partitionCount,
       datasets = {},
+      team,
     }: {
       readonly announce?: boolean
       readonly partition?: number
       readonly count?: number
       readonly datasets?: JsonObject
+      readonly team?: string
     } = {},
   ): Promise<string> {
     let id = newId()
@@ -251,6 +258,7 @@ export class EngineHarness {
       plan,
       contentHash: content,
     })
+    if (team !== undefined) await this.store.moveToTeam(team, [{ kind: 'dag', name: `dag-${content}` }])
     const { head } = await this.store.createRun({
       id,
       dagId: version.dagId,

@@ -36,6 +36,7 @@ const reportSchema = z.object({
     z.object({
       executor: z.string(),
       pool: z.string(),
+      team: z.string().optional(),
       kind: z.object({ key: z.string(), slots: count }).nullable(),
       running: count,
       started: count,

@@ -79,11 +79,17 @@ export function grantSlots(
     waiting,
   })
 
-  function nextOn({ executor, pools }: ExecutorUsage): SlotGrant | undefined {
+  function nextOn({ executor, slots, pools }: ExecutorUsage): SlotGrant | undefined {
     if (freeByExecutor.of(executor) <= 0) return undefined
+    const belowLimit = pools.filter(({ pool }) => runningByPool.of(pool.name) < (pool.maxRunning ?? Infinity))
+    return chooseGrant({ executor, slots, pools: belowLimit })
+  }
+
+  /** Chooses a pool, then by the same rule a team in it, and then a run. */
+  function chooseGrant({ executor, pools }: ExecutorUsage): SlotGrant | undefined {
     const open = pools
-      .filter(({ pool }) => runningByPool.of(pool.name) < (pool.maxRunning ?? Infinity))
-      .map(({ pool, demands, running, share }) => ({
+      .map(({ pool, demands, running, share, teams }) => ({
+        teams,
         pool,
         share,
         demands: demands.filter(canSend),
@@ -98,6 +104,7 @@ export function grantSlots(
     )
     const first = firstOf(due, comparePools)
     if (first === undefined) return undefined
+    if (first.teams !== undefined) return chooseGrant(first.teams)
     const grants = first.demands.flatMap((demand) =>
       demand.claims.filter(isWaiting).map((run) => ({ demand, run })),
     )

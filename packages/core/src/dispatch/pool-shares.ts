@@ -18,12 +18,13 @@ export interface ResourceClass {
 }
 
 /**
- * One scheduler's operators in one pool, executor and resource class. Schedulers send demands to each other as they are,
- * so the field names are part of the message format.
+ * One scheduler's operators in one pool, team, executor and resource class. Schedulers send demands to each other as they
+ * are, so the field names are part of the message format.
  */
 export interface Demand {
   readonly executor: string
   readonly pool: string
+  readonly team?: string | undefined
   /** Null for operators that any slot will do for. */
   readonly kind: ResourceClass | null
   /** Operators in flight: they were sent and have not ended. */
@@ -45,6 +46,8 @@ export interface PoolUsage extends Pick<Demand, 'running' | 'started' | 'waiting
   readonly wanted: number
   /** How many slots are due to it, which need not be a whole number. */
   readonly share: number
+  /** Several teams share the pool's slots as equal pools share an executor's. Each entry is named after its team. */
+  readonly teams?: ExecutorUsage
 }
 
 export interface ExecutorUsage {
@@ -89,27 +92,55 @@ export function measureUsage(
       toldSlotsOf(executor),
       sumOf(ofExecutor, ({ started }) => started),
     )
-    const pools = groupsOf(ofExecutor, ({ pool }) => pool).map(([name, demands]) => {
-      const pool = poolOf(name)
-      return {
-        pool,
-        demands,
-        running: sumOf(demands, ({ running }) => running),
-        started: sumOf(demands, ({ started }) => started),
-        waiting: sumOf(demands, ({ waiting }) => waiting),
-        wanted: Math.min(countUsable(demands), pool.maxRunning ?? Infinity),
-        share: 0,
-      }
-    })
-    const ceded = cededResources(slots, pools)
-    const wantOf = ({ pool, wanted, demands }: PoolUsage): Want => {
-      const count = ceded.get(pool)
-      return { pool, wanted: count === undefined ? wanted : Math.min(wanted, countUsable(demands) - count) }
-    }
-    const shareOf = divide(slots, pools.map(wantOf))
-    for (const usage of pools) usage.share = shareOf(wantOf(usage))
-    return { executor, slots, pools }
+    const pools = shareSlots(
+      slots,
+      groupsOf(ofExecutor, ({ pool }) => pool),
+      poolOf,
+    )
+    return { executor, slots, pools: pools.map((usage) => addTeams(executor, usage)) }
   })
+}
+
+function addTeams(executor: string, usage: PoolUsage): PoolUsage {
+  const { pool, demands, share, started } = usage
+  // An older scheduler reports no teams. If the others ranked by team, each could leave a slot to the other for ever.
+  if (demands.some(({ team }) => team === undefined)) return usage
+  if (demands.every(({ team }) => team === demands[0]?.team)) return usage
+  const slots = Math.max(share, started)
+  const poolOf = (name: string): Pool => ({ ...pool, name, weight: 1, minShare: 0 })
+  const pools = shareSlots(
+    slots,
+    groupsOf(demands, ({ team = '' }) => team),
+    poolOf,
+  )
+  return { ...usage, teams: { executor: surplusKey(executor, pool.name), slots, pools } }
+}
+
+function shareSlots(
+  slots: number,
+  groups: readonly [string, Demand[]][],
+  poolOf: (name: string) => Pool,
+): PoolUsage[] {
+  const pools = groups.map(([name, demands]) => {
+    const pool = poolOf(name)
+    return {
+      pool,
+      demands,
+      running: sumOf(demands, ({ running }) => running),
+      started: sumOf(demands, ({ started }) => started),
+      waiting: sumOf(demands, ({ waiting }) => waiting),
+      wanted: Math.min(countUsable(demands), pool.maxRunning ?? Infinity),
+      share: 0,
+    }
+  })
+  const ceded = cededResources(slots, pools)
+  const wantOf = ({ pool, wanted, demands }: PoolUsage): Want => {
+    const count = ceded.get(pool)
+    return { pool, wanted: count === undefined ? wanted : Math.min(wanted, countUsable(demands) - count) }
+  }
+  const shareOf = divide(slots, pools.map(wantOf))
+  for (const usage of pools) usage.share = shareOf(wantOf(usage))
+  return pools
 }
 
 type Want = Pick<PoolUsage, 'pool' | 'wanted'>
@@ -168,7 +199,8 @@ export function accrueSurpluses(
   elapsedMs: number,
 ): Surpluses {
   const carried = new Map<string, number>()
-  for (const { executor, slots, pools } of usage) {
+  const withinPools = usage.flatMap(({ pools }) => pools.flatMap(({ teams }) => teams ?? []))
+  for (const { executor, slots, pools } of [...usage, ...withinPools]) {
     const shared = sumOf(pools, ({ share }) => share)
     if (slots === 0 || shared === 0 || pools.length < 2) continue
     const allStarted = sumOf(pools, ({ started }) => started)

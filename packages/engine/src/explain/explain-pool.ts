@@ -54,12 +54,14 @@ function shareOfPool({ executor, slots, pools }: ExecutorUsage, own: PoolUsage):
   )
 }
 
-function orderInPool({ operator, facts }: Subject, { pool, waiting }: PoolUsage): Reason {
+function orderInPool({ operator, facts }: Subject, { pool, waiting, teams }: PoolUsage): Reason {
   const priority = priorityOf(facts.run, operator)
   const first = pool.mode === 'fifo' ? 'the oldest run' : 'the run with the fewest operators in flight'
+  const loads = teams?.pools.map((team) => `${team.pool.name} has ${team.running} in flight`)
+  const turns = loads === undefined ? '' : ` within each team; the teams take turns (${listed(loads)})`
   return reason(
     'pool_order',
-    `the pool is holding ${counted(waiting, 'operator')} and serves ${first} first; this one has a head start of ${priority} s`,
+    `the pool is holding ${counted(waiting, 'operator')} and serves ${first} first${turns}; this one has a head start of ${priority} s`,
     { pool: pool.name, mode: pool.mode, waiting, priority },
   )
 }

@@ -58,6 +58,21 @@ test('a head start overtakes all but the reserve, and a cancelled run is never s
   await expect.poll(() => counts(engine), patience).toEqual([0, 0])
 })
 
+test('a second team takes turns with a backlog, although nobody has defined a pool', async () => {
+  const { harness, depth } = await setup()
+  await harness.store.createTeam('risk')
+  harness.hasTeams = true
+  const { engine } = await harness.startEngine('one')
+  const early = await harness.submit(wide(20))
+  await expect.poll(depth, patience).toBe(8)
+  const late = await harness.submit(wide(1), { team: 'risk' })
+  await expect.poll(() => counts(engine), patience).toEqual([8, 13])
+  const { executor } = await harness.startWorker(undefined, 1)
+  await harness.waitFor(early, 'succeeded')
+  await harness.waitFor(late, 'succeeded')
+  expect(executor.attempts.findIndex(({ runId }) => runId === late)).toBeLessThan(10)
+})
+
 test('the next owner holds what its predecessor held, and counts what that one sent', async () => {
   const { harness } = await setup('rabbit')
   harness.pools.set('warehouse', aPool('warehouse', { maxRunning: 2 }))

@@ -8,20 +8,27 @@ export class Capacity {
   readonly offers: Offers
   readonly #deps: EngineDeps
   #slots: Readonly<Record<string, SlotCounts>> = {}
-  #queuesOfWorkers: readonly (readonly string[])[] = []
+  readonly #workersByQueue = new Map<string, number>()
+  #hasStockWorkers = false
 
   constructor(deps: EngineDeps, offers: Offers) {
     this.#deps = deps
     this.offers = offers
   }
 
-  get hasPools(): boolean {
-    return (this.#deps.poolSources?.defined().size ?? 0) > 0
+  /** Whether pools or teams compete for the slots. A backlog must be held before a rival arrives, or it cannot be overtaken. */
+  get isShared(): boolean {
+    const { poolSources } = this.#deps
+    return (poolSources?.defined().size ?? 0) > 0 || poolSources?.hasTeams?.() === true
   }
 
   refresh(): void {
     this.#slots = this.#deps.poolSources?.slots() ?? {}
-    this.#queuesOfWorkers = this.#deps.workers?.live().map(({ queues }) => queues) ?? []
+    const workers = this.#deps.workers?.live() ?? []
+    this.#hasStockWorkers = workers.some(({ queues }) => queues.length === 0)
+    this.#workersByQueue.clear()
+    for (const { queues } of workers)
+      for (const queue of queues) this.#workersByQueue.set(queue, (this.#workersByQueue.get(queue) ?? 0) + 1)
   }
 
   readonly poolOf = (name: string): Pool => this.#deps.poolSources?.defined().get(name) ?? poolDefaults(name)
@@ -36,7 +43,6 @@ export class Capacity {
   workersOf(executor: string): number {
     if (!this.#deps.topology.executors.includes(executor)) return 0
     const queue = this.#deps.topology.executorQueue(executor)
-    const { length } = this.#queuesOfWorkers.filter((queues) => queues.includes(queue))
-    return length + Number(this.#queuesOfWorkers.some((queues) => queues.length === 0))
+    return (this.#workersByQueue.get(queue) ?? 0) + Number(this.#hasStockWorkers)
   }
 }

@@ -1,5 +1,5 @@
 import type { PoolReport } from '@celeriac/contracts'
-import { accrueSurpluses, grantSlots, measureUsage } from '@celeriac/core'
+import { accrueSurpluses, defaultTeam, grantSlots, measureUsage } from '@celeriac/core'
 import type { Demand, ExecutorUsage, Instant, Surpluses } from '@celeriac/core'
 import type { DispatchDeps } from '../ready-attempt.ts'
 import type { Capacity } from './capacity.ts'
@@ -114,6 +114,7 @@ export class FairShare {
     return {
       executor: operator.executor,
       pool,
+      team: queue.owner?.team ?? defaultTeam,
       kind: resourceClass,
       running: entries.sent.size + entries.started.size,
       started: entries.started.size,

@@ -50,7 +50,7 @@ export class PoolQueues implements CacheWatcher {
     const pool = poolNameOf(run, operator)
     if (operator.task !== undefined && this.#capacity.poolOf(pool).maxRunning === null) return
     // Resources separate the queues even while no worker declares any, because one may do so later.
-    const key = `${pool}/${queueKey(attempt)}`
+    const key = `${pool}/${attempt.owner?.team ?? ''}/${queueKey(attempt)}`
     const queue = this.#queues.get(key) ?? new PoolQueue(pool, attempt, this.all())
     this.#queues.set(key, queue)
     const rank = acceptedAt - 1_000 * priorityOf(run, operator)
@@ -90,7 +90,7 @@ export class PoolQueues implements CacheWatcher {
   }
 }
 
-/** This scheduler's attempts in one pool and resource class. */
+/** This scheduler's attempts in one pool, team and resource class. */
 export class PoolQueue {
   readonly pool: string
   /** Any operator of the queue. It stands for the executor and the resources of all of them. */

@@ -13,7 +13,7 @@ const tickMs = 250
 const reportMs = { shortest: 5, longest: 750 } as const
 
 /**
- * The pool stage. It holds attempts until their pool is granted a slot, and keeps nothing until pools are in use.
+ * The pool stage. It holds attempts until their pool is granted a slot, and keeps nothing until pools or teams are in use.
  *
  * Schedulers exchange reports and run the same policy on them. Reports are hints: schedulers that disagree for a moment
  * send a little too much or too little, and the workers' slots remain the hard limit.
@@ -50,7 +50,7 @@ export class Pools {
 
   /** Returns the attempts that may be sent now, including those held earlier whose turn has come. */
   admit(ready: readonly ReadyAttempt[]): readonly ReadyAttempt[] {
-    if (this.#fairShare === null && !this.#capacity.hasPools && !ready.some(namesPool))
+    if (this.#fairShare === null && !this.#capacity.isShared && !ready.some(namesPool))
       return chooseDispatch(ready)
     const { queues } = this.#activate()
     const passing = ready.filter((attempt) => {
@@ -65,7 +65,7 @@ export class Pools {
 
   /** Is given every broadcast among the schedulers, which includes this one's own beat once a second. */
   heard(delivery: Delivery): void {
-    if (this.#capacity.hasPools) this.#activate()
+    if (this.#capacity.isShared) this.#activate()
     const report = decodePoolReport(delivery)
     if (report === null || report.name === this.#deps.name) return
     // A scheduler that went on sending everything would crowd out those that hold their operators back.
@@ -108,7 +108,7 @@ export class Pools {
       this.#release()
       return tickMs
     })
-    logger.info({}, 'pools are in use; operators are sent as slots become free')
+    logger.info({}, 'pools or teams are in use; operators are sent as slots become free')
     return fairShare
   }
 
