@@ -10,7 +10,13 @@ import pandas as pd
 
 from celeriac import Client, Model, dag, operator, ops, script
 
-ROWS = pd.DataFrame({"amount": np.arange(60) * 1.5, "age": np.arange(60) % 7 * 1.0, "late": np.arange(60) // 30})
+ROWS = pd.DataFrame(
+    {
+        "amount": np.arange(60) * 1.5,
+        "age": np.arange(60) % 7 * 1.0,
+        "late": np.arange(60) // 30,
+    }
+)
 FEATURES = ROWS[["amount", "age"]]
 CLIENT = ["mlflow-skinny==3.19.0"]
 client = Client()
@@ -18,7 +24,11 @@ client = Client()
 
 def ask_mlflow(expression):
     setup = f"import json, mlflow, pandas; rows = pandas.DataFrame({FEATURES.to_dict('list')})"
-    command = [os.environ["TEST_MLFLOW_PYTHON"], "-c", f"{setup}; print(json.dumps({expression}))"]
+    command = [
+        os.environ["TEST_MLFLOW_PYTHON"],
+        "-c",
+        f"{setup}; print(json.dumps({expression}))",
+    ]
     return json.loads(subprocess.check_output(command).splitlines()[-1])
 
 
@@ -27,8 +37,16 @@ def train(args, output="model", requirements=CLIENT, mlflow="tracking"):
 
     @dag
     def training():
-        options = {"mlflow": mlflow, "requirements": requirements, "target": "late", "retries": 0}
-        ops.deploy(script("train.py", [data, *args], outputs={output: Model}, **options), name="orders")
+        options = {
+            "mlflow": mlflow,
+            "requirements": requirements,
+            "target": "late",
+            "retries": 0,
+        }
+        ops.deploy(
+            script("train.py", [data, *args], outputs={output: Model}, **options),
+            name="orders",
+        )
 
     return client.run(training).wait(progress=False, check=False)
 
@@ -56,9 +74,13 @@ def logged():
     (link,) = run.links("train").values()
     assert link.endswith(f"/#/experiments/1/runs/{run_id}"), link
     log = run.logs("train")
-    assert "MLFLOW_TRACKING_TOKEN" in log and "canary" not in log and "USERNAME" not in log, log
+    assert (
+        "MLFLOW_TRACKING_TOKEN" in log and "canary" not in log and "USERNAME" not in log
+    ), log
     registered = train([], "models:/late/1", mlflow="basic")
-    np.testing.assert_allclose(predict(registered)["predict_probability"], own, rtol=1e-9)
+    np.testing.assert_allclose(
+        predict(registered)["predict_probability"], own, rtol=1e-9
+    )
     assert "canary" not in registered.logs("train")
     assert run.warnings == [], run.warnings
 
@@ -76,13 +98,24 @@ def older_client():
 
 def mistakes():
     expect_failure(train([]), "logged no model")
-    expect_failure(train(["--log", "first", "second"]), "first (models:/", "second (models:/", "name the output")
-    expect_failure(train([], "models:/missing@champion"), "could not download models:/missing@champion")
+    expect_failure(
+        train(["--log", "first", "second"]),
+        "first (models:/",
+        "second (models:/",
+        "name the output",
+    )
+    expect_failure(
+        train([], "models:/missing@champion"),
+        "could not download models:/missing@champion",
+    )
     expect_failure(train([], requirements=[]), "add mlflow-skinny to requirements")
     expect_failure(train([], mlflow="expired"), "train.py, line", "401")
     expect_failure(run := train(["--log", "crash"]), "exited with code 3")
     (link,) = run.links("train").values()
-    assert ask_mlflow(f"mlflow.get_run('{link.rpartition('/')[2]}').info.status") == "FAILED"
+    assert (
+        ask_mlflow(f"mlflow.get_run('{link.rpartition('/')[2]}').info.status")
+        == "FAILED"
+    )
 
 
 @operator(mlflow="tracking", requirements=CLIENT)
@@ -95,7 +128,37 @@ def double(rows: pd.DataFrame) -> Model:
 
     mlflow.log_metric("seen", len(rows))
     return mlflow.pyfunc.log_model(
-        name="model", python_model=Twice(), input_example=rows[["amount", "age"]], pip_requirements=CLIENT
+        name="model",
+        python_model=Twice(),
+        input_example=rows[["amount", "age"]],
+        pip_requirements=CLIENT,
+    )
+
+
+@operator(mlflow="tracking", requirements=CLIENT)
+def trace() -> None:
+    import mlflow
+
+    mlflow.set_experiment("traced")
+    for number in range(150):
+        mlflow.trace(twice)(number)
+
+
+def traces():
+    client.run(dag(name="tracing")(lambda: trace())).wait(progress=False)
+    assert (
+        ask_mlflow(
+            "mlflow.set_experiment('traced') and len(mlflow.search_traces(include_spans=False))"
+        )
+        == 150
+    )
+
+
+def many_experiments():
+    ask_mlflow("[mlflow.create_experiment(f'other {number}') for number in range(25)]")
+    assert (
+        train(["--log", "classifier"]).wait(progress=False).metrics["train"]["loss"]
+        == 0.25
     )
 
 

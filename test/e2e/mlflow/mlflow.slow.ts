@@ -3,6 +3,7 @@ import { execFile, spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, request, type Server } from 'node:http'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, test, vi } from 'vitest'
 import { ensureSideEnvironment } from '../../../scripts/side-environment.mjs'
@@ -32,15 +33,28 @@ beforeAll(async () => {
       detached: true,
     },
   )
-  proxy = createServer((incoming, outgoing) => {
+  const forward = async (incoming, outgoing) => {
     const { method, headers } = incoming
     if (![`Bearer ${token}`, `Basic ${btoa(login)}`].includes(headers.authorization ?? ''))
       return void outgoing.writeHead(401).end()
+    const body = await buffer(incoming)
+    // Databricks caps the experiments in one search, as mlflow/mlflow#13590 reports.
+    if (
+      method === 'POST' &&
+      incoming.url.endsWith('/search') &&
+      JSON.parse(body.toString()).experiment_ids?.length > 10
+    )
+      return void outgoing
+        .writeHead(400)
+        .end('{"error_code":"INVALID_PARAMETER_VALUE","message":"Too many experiment_ids"}')
     const passed = request(direct + incoming.url, { method, headers, agent: false }, (answer) =>
       answer.pipe(outgoing.writeHead(answer.statusCode!, answer.headers)),
     )
-    incoming.pipe(passed.on('error', () => outgoing.destroy()))
-  }).listen(proxyPort, '127.0.0.1')
+    passed.on('error', () => outgoing.destroy()).end(body)
+  }
+  proxy = createServer(
+    (incoming, outgoing) => void forward(incoming, outgoing).catch(() => outgoing.destroy()),
+  ).listen(proxyPort, '127.0.0.1')
   Object.assign(platform.env, quiet, {
     CELERIAC_CONNECTION_TRACKING: JSON.stringify({ url, token }),
     CELERIAC_CONNECTION_EXPIRED: JSON.stringify({ url, token: 'canary-0b1d5e92aa' }),
@@ -79,6 +93,8 @@ test.each([
   ['a function logs a model that loads elsewhere, and the next step has none of its credentials', 'function'],
   ['the client of MLflow 2 works too', 'older_client'],
   ['each mistake gets its message, and a crash ends the MLflow run', 'mistakes'],
+  ['all traces reach the server before the attempt ends', 'traces'],
+  ['a server that searches only 10 experiments at once is asked in parts', 'many_experiments'],
 ])(
   '%s',
   async (_title, check) => {

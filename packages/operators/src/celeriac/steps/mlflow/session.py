@@ -21,7 +21,7 @@ from ...errors import InvalidParams, OperatorError
 from ..step_context import StepContext
 
 TAG = "celeriac.execution"
-MOST_LINKS, MOST_METRICS, EXPERIMENTS_PER_SEARCH = 10, 100, 500
+MOST_LINKS, MOST_METRICS, EXPERIMENTS_PER_SEARCH = 10, 100, 100
 # The worker's own values belong to another server.
 _INHERITED = [
     *(f"MLFLOW_TRACKING_{name}" for name in ("TOKEN", "USERNAME", "PASSWORD", "AUTH", "AWS_SIGV4")),
@@ -93,12 +93,24 @@ class Session:
     def search(self, method: Callable[..., Any]) -> list[Any]:
         """Finds what has this attempt's tag. The code may have chosen any experiment."""
         ids = [each.experiment_id for each in _read_pages(self.client.search_experiments)]
-        batches = [ids[start : start + EXPERIMENTS_PER_SEARCH] for start in range(0, len(ids), EXPERIMENTS_PER_SEARCH)]
-        return [each for batch in batches for each in _read_pages(functools.partial(method, batch, self._filter))]
+        found, size = [], EXPERIMENTS_PER_SEARCH
+        while batch := ids[:size]:
+            try:
+                found += list(_read_pages(functools.partial(method, batch, self._filter)))
+                ids = ids[size:]
+            except self.mlflow.MlflowException as problem:
+                # Databricks caps the experiments in one search, and has changed that cap over time.
+                if len(batch) == 1 or problem.get_http_status_code() != 400:
+                    raise
+                size = len(batch) // 2
+        return found
 
     def end_runs(self, ctx: StepContext, status: str) -> None:
         """Ends the runs that the code has left open, and links to them."""
         with self.explain_errors("end the step's runs"):
+            # MLflow 3 sends traces in the background, and its exit handler would not get the time to finish.
+            if int(self.mlflow.__version__.partition(".")[0]) >= 3:
+                self.mlflow.flush_trace_async_logging()
             while (run := self.mlflow.active_run()) is not None and TAG in run.data.tags:
                 self.mlflow.end_run(status)
             for run in self.runs:
