@@ -47,6 +47,7 @@ test('the code of the guide works as written', async () => {
 test.each([
   ['a DataFrame comes back with its types, and its text is escaped for Jupyter', 'types'],
   ['a large frame is scored in chunks, and a bad row is named by its index', 'predictions'],
+  ['a notebook gets its runs with their commit, and its model as an object', 'experiments'],
   ["failures and refusals name the user's line", 'errors'],
 ])('%s', (_title, name) => runPython(checks, name))
 

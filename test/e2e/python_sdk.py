@@ -2,12 +2,15 @@
 
 import datetime
 import decimal
+import subprocess
 import sys
+import tempfile
+from pathlib import Path
 
 import pandas as pd
 import pytest
 
-from celeriac import ApiError, Client, RunFailed, dag, operator, ops
+from celeriac import ApiError, CeleriacError, Client, RunFailed, dag, operator, ops
 
 client = Client()
 
@@ -20,12 +23,16 @@ def types():
             "flag": pd.array([True, None], dtype="boolean"),
             "price": [decimal.Decimal("1.10"), None],
             "day": [datetime.date(2026, 1, 31), None],
-            "at": pd.to_datetime(["2026-01-31 12:00", None]).tz_localize("Europe/Berlin"),
+            "at": pd.to_datetime(["2026-01-31 12:00", None]).tz_localize(
+                "Europe/Berlin"
+            ),
         },
         index=pd.Index(["a", "b"], name="key"),
     )
     data = client.upload(frame, "<b>types")
-    run = client.run(dag(name="<b>copy")(lambda: ops.pass_through(data, id="<b>x")), cache=False).wait()
+    run = client.run(
+        dag(name="<b>copy")(lambda: ops.pass_through(data, id="<b>x")), cache=False
+    ).wait()
     output = run.output("<b>x")
     pd.testing.assert_frame_equal(output.to_pandas().set_index("key"), frame)
     for shown in (data, run, output):
@@ -33,9 +40,14 @@ def types():
 
 
 def predictions():
-    frame = pd.DataFrame({"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250}, index=range(5000, 0, -2))
+    frame = pd.DataFrame(
+        {"x": [n + 0.5 for n in range(2500)], "city": ["a", "b"] * 1250},
+        index=range(5000, 0, -2),
+    )
     labelled = frame.assign(y=frame.x > 1200)
-    run = client.train("logistic_regression", labelled, target="y", deploy="line", threshold=0.4).wait()
+    run = client.train(
+        "logistic_regression", labelled, target="y", deploy="line", threshold=0.4
+    ).wait()
     assert run.model.info["threshold"] == 0.4
     assert "<polyline" in run.report()._repr_html_()
     scores = run.model.predict(frame)
@@ -43,6 +55,103 @@ def predictions():
     assert (scores["predict_result"] == (frame.x > 1200)).mean() > 0.95
     with pytest.raises(ApiError, match="row 2, column 'x'"):
         run.model.predict(frame.assign(x=[*range(2499), "many"]))
+    with pytest.raises(CeleriacError, match="allow_pickle=True"):
+        run.model.load()
+    fitted = run.model.load(allow_pickle=True)
+    assert (fitted.coef_ == run.output("train").load(allow_pickle=True).coef_).all()
+    local = score_locally(fitted, frame.reset_index(drop=True))
+    assert list(local["predict_probability"]) == pytest.approx(
+        list(scores["predict_probability"])
+    )
+    assert list(local["predict_result"]) == list(scores["predict_result"])
+
+
+def score_locally(model, rows):
+    scoring = dag(name="scoring")(
+        lambda: ops.predict(ops.read_file(data_id=1), ops.load_model(model="any"))
+    )
+    return (
+        scoring.test(inputs={1: rows, "load_model": model})
+        .output("predict")
+        .to_pandas()
+    )
+
+
+SCALING = """
+import pandas as pd
+from celeriac import Model, StepContext, dag, operator, ops
+
+class Scale:
+    def __init__(self, factor):
+        self.factor = factor
+
+    def predict(self, rows):
+        return rows["x"] * self.factor
+
+@operator
+def make_rows() -> pd.DataFrame:
+    return pd.DataFrame({"x": [1.5, 2.5]})
+
+@operator
+def fit(rows: pd.DataFrame, factor: int, ctx: StepContext) -> Model:
+    ctx.metric("loss", 1 / factor)
+    return Scale(factor)
+
+@dag
+def scaling(factor: int = 2):
+    ops.deploy(fit(make_rows(), factor), name="scale")
+"""
+
+
+def experiments():
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "scaling.py").write_text(SCALING)
+        git = [
+            "git",
+            "-C",
+            folder,
+            "-c",
+            "user.name=test",
+            "-c",
+            "user.email=test@example.org",
+        ]
+        for command in (
+            "init -q",
+            "add .",
+            "commit --no-gpg-sign -m first",
+            "rev-parse HEAD",
+        ):
+            commit = subprocess.check_output(
+                [*git, *command.split()], text=True
+            ).strip()
+        sys.path.append(folder)
+        from scaling import scaling
+
+        first = client.run(scaling).wait()
+        second = client.run(scaling, {"factor": 0}).wait(check=False)
+    assert (first.parameters, first.tags, first.model.info["commit"]) == (
+        {"factor": 2},
+        [],
+        commit,
+    )
+    table = client.experiments("scaling")
+    assert list(table.index) == [second.id, first.id] and list(
+        table["params.factor"]
+    ) == [0, 2]
+    assert list(table.loc[first.id, ["commit", "models", "metrics.loss"]]) == [
+        commit,
+        ["scale/1"],
+        0.5,
+    ]
+    assert list(client.experiments("scaling", limit=1).filter(like="params.")) == [
+        "params.factor"
+    ]
+    assert client.experiments("nothing").empty
+    model = client.model("scale").load(allow_pickle=True)
+    assert model.factor == 2
+    assert list(score_locally(model, pd.DataFrame({"x": [4.0]}))["predict_result"]) == [
+        8
+    ]
 
 
 @operator
@@ -52,7 +161,9 @@ def divide(n: int = 0) -> dict:
 
 def errors():
     line = divide.__wrapped__.__code__.co_firstlineno + 2
-    with pytest.raises(RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError") as caught:
+    with pytest.raises(
+        RunFailed, match=rf"python_sdk.py, line {line} .*ZeroDivisionError"
+    ) as caught:
         client.run(dag(name="division")(lambda: divide())).wait()
     assert f'python_sdk.py", line {line}, in divide' in caught.value.traceback
     assert "On the worker" in str(caught.value)
@@ -60,7 +171,9 @@ def errors():
     data = client.upload(pd.DataFrame({"x": [1, 2]}))
     with pytest.raises(RunFailed, match="nope") as caught:
         client.run(dag(name="refused")(lambda: ops.split(data, group="nope"))).wait()
-    assert "Traceback" in caught.value.traceback and "Traceback" not in str(caught.value)
+    assert "Traceback" in caught.value.traceback and "Traceback" not in str(
+        caught.value
+    )
 
     @dag
     def misspelt():

@@ -320,7 +320,7 @@ def test_a_refused_hint_names_the_one_to_write(function, advice):
         dag(name="hinted")(lambda: operator(function)()).compile()
 
 
-def test_loading_a_model_says_how_to_get_the_object():
+def test_a_model_output_loads_as_its_object_after_consent():
     @operator
     def fit() -> Model:
         return Model.from_object(Doubler(), sample=pd.DataFrame({"x": [1.0, 2.0]}))
@@ -330,6 +330,7 @@ def test_loading_a_model_says_how_to_get_the_object():
         return model.unwrap()
 
     run = dag(name="unwrapped")(lambda: unwrap(fit())).test()
-    with pytest.raises(CeleriacError, match=r"return model.unwrap\(\) as an Object"):
+    with pytest.raises(CeleriacError, match="allow_pickle=True"):
         run.output("fit").load()
+    assert run.output("fit").load(allow_pickle=True).predict({"x": 2}) == 4
     assert run.output("unwrap").load(allow_pickle=True).predict({"x": 2}) == 4

@@ -56,6 +56,7 @@ export function modelLines(model: ModelView): readonly string[] {
       `${localTime(model.created_at)}${model.created_by === null ? '' : ` by ${model.created_by}`}`,
     ],
     ['by', `operator ${model.operator_id} of run ${model.run_id}, attempt ${model.attempt}`],
+    ...(model.commit === undefined ? [] : [['commit', model.commit] as const]),
     ['algorithm', readPlainName(textOf(deployment['algorithm']))],
     ['parameters', pairs(deployment['params'])],
     ['threshold', textOf(model.threshold)],

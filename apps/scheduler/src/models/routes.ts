@@ -7,6 +7,7 @@ import {
   modelSchema,
   pageQuerySchema,
   modelsQuerySchema,
+  type ModelView,
 } from '@celeriac/contracts'
 import {
   AppError,
@@ -50,7 +51,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     answers: { 200: { description: 'The model version', schema: modelSchema } },
     errors: ['NOT_FOUND_MODEL'],
     async handle({ params, query }, { store }) {
-      return { status: 200, body: modelView(await findModelVersion({ ...params, ...query }, store)) }
+      return { status: 200, body: await describeVersion({ ...params, ...query }, store) }
     },
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}', {
@@ -62,7 +63,7 @@ export const modelRoutes: readonly Route<ModelDeps>[] = [
     answers: { 200: { description: 'The model version', schema: modelSchema } },
     errors: ['NOT_FOUND_MODEL'],
     async handle({ params }, { store }) {
-      return { status: 200, body: modelView(await findModelVersion(params, store)) }
+      return { status: 200, body: await describeVersion(params, store) }
     },
   }),
   defineRoute('GET /api/v1/models/{name}/versions/{version}/download', {
@@ -133,6 +134,13 @@ export async function findModelVersion(
   throw new AppError('NOT_FOUND_MODEL', 'there is no such model or model version', {
     details: { name, version: version ?? null, alias: alias ?? null },
   })
+}
+
+async function describeVersion(name: ModelVersionName, store: Store): Promise<ModelView> {
+  const model = await findModelVersion(name, store)
+  const outcomes = await store.findRunOutcomes({ runIds: [model.runId], maxOperators: 0 })
+  const commit = outcomes.get(model.runId)?.commit
+  return { ...modelView(model), ...(commit !== undefined && { commit }) }
 }
 
 async function requireModel(name: string, store: Store): Promise<ModelSummary> {

@@ -115,7 +115,7 @@ export const outputRoutes: readonly Route<OutputDeps>[] = [
     operationId: 'downloadOutput',
     summary: 'A table as a Parquet, CSV or Excel file, optionally sorted and filtered.',
     description:
-      'A table that was written as several Parquet files comes as one. For a Files or an Object output, set `format=file`.',
+      'A table that was written as several Parquet files comes as one. For a Files, an Object or a Model output, set `format=file`.',
     access: 'viewer',
     params: outputParams,
     query: downloadQuerySchema,

@@ -50,6 +50,7 @@ export type ExperimentsQuery = z.output<typeof experimentsQuerySchema>
 const experimentSchema = runSummarySchema.omit({ operator_counts: true, cached_operators: true }).extend({
   is_training: z.literal(true).optional().describe('Present for a run of the DAG of a training.'),
   note: z.string().nullable(),
+  commit: z.string().optional().describe('The git commit that its DAG version was published from.'),
   models: z
     .array(z.object({ name: z.string(), version: z.int() }))
     .readonly()

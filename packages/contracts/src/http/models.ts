@@ -61,6 +61,10 @@ export const modelSchema = named(
       .describe(
         'How it is served, as determined at deployment: `runtime`, the `reason` if it is Python, and `max_difference` between the two on `rows` rows. Null if it was not determined.',
       ),
+    commit: z
+      .string()
+      .optional()
+      .describe('The git commit of the DAG that made it, while its run is kept. Absent in lists.'),
     serving_check: servingCheckSchema
       .optional()
       .describe('Whether raw rows get the same scores as in the DAG. Absent if the version was not checked.'),

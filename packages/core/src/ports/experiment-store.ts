@@ -28,6 +28,8 @@ export interface RunOutcome {
     readonly positiveLabel?: string
   }[]
   readonly operatorCount: number
+  /** The git commit that its DAG version was published from. */
+  readonly commit?: string
   /** The model versions that the run has registered. */
   readonly models: readonly { readonly name: string; readonly version: number }[]
 }

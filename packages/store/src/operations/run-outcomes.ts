@@ -18,7 +18,7 @@ export const countCacheHits: Operation<'countCacheHits'> = async (database, runI
 const outcomes: Statement = {
   name: 'find_run_outcomes',
   text: `
-    select ${runHeadColumns}, v.operator_count,
+    select ${runHeadColumns}, v.operator_count, v.origin ->> 'commit' as git_commit,
       (
         select coalesce(jsonb_object_agg(t.ordinal, jsonb_build_array(
           t.result -> 'metrics', t.result -> 'values' ->> 'positive_label'
@@ -31,13 +31,14 @@ const outcomes: Statement = {
         from model_versions m where m.run_id = r.id
       ) as models
     from runs r cross join lateral (
-      select operator_count from dag_versions where dag_id = r.dag_id and version = r.dag_version limit 1
+      select operator_count, origin from dag_versions where dag_id = r.dag_id and version = r.dag_version limit 1
     ) v
     where r.id = any($1::uuid[])`,
 }
 
 interface OutcomeRow extends RunHeadRow, Pick<RunOutcome, 'models'> {
   readonly operator_count: number
+  readonly git_commit: string | null
   readonly metrics: Readonly<
     Record<string, readonly [metrics: JsonObject | null, positiveLabel: string | null]>
   >
@@ -79,6 +80,7 @@ export const findRunOutcomes: Operation<'findRunOutcomes'> = async (database, { 
       return { operator, metrics: metrics ?? {}, ...(positiveLabel !== null && { positiveLabel }) }
     }),
     operatorCount: row.operator_count,
+    ...(row.git_commit !== null && { commit: row.git_commit }),
     models: row.models,
   })
   return new Map(rows.map((row) => [row.id, toOutcome(row)]))

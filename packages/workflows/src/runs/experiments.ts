@@ -70,6 +70,7 @@ async function readBatch(query: ExperimentsQuery, store: Store) {
       ...(isTraining(run.dagName, outcome) && { is_training: true as const }),
       note: annotations.get(run.id)?.note?.text ?? null,
       models: outcome.models,
+      ...(outcome.commit !== undefined && { commit: outcome.commit }),
       ...(leftOut > 0 && { operators_left_out: leftOut }),
     }
     return [{ view, outcome }]

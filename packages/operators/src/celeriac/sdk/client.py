@@ -5,6 +5,7 @@ from __future__ import annotations
 import datetime
 import os
 import re
+import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -248,6 +249,17 @@ class Client:
                 break
         return runs
 
+    def experiments(
+        self, dag: str | None = None, *, tag: str | None = None, state: str | None = None, limit: int = 1_000
+    ) -> pd.DataFrame:
+        """The latest runs, newest first, with their commits, models, and columns `params.…` and `metrics.…`.
+
+        `dag` is a part of the DAG's name. An operator's parameter has a column only if it differs between the runs.
+        """
+        from .experiments import read_experiments
+
+        return read_experiments(self._transport, limit, dag_search=dag, tag=tag, state=state)
+
     def approvals(self) -> list[Approval]:
         """The pending approvals of all runs, oldest first."""
         return list_approvals(self._transport)
@@ -321,7 +333,24 @@ def _describe_origin(document: Document) -> Json:
     # The file name of a notebook's cell is made up.
     is_file = document.filename is not None and os.access(document.filename, os.F_OK)
     project = document.project.describe() if document.project else {}
-    return {"kind": "sdk", **project, **({"file": Path(str(document.filename)).name} if is_file else {})}
+    file = Path(str(document.filename)) if is_file else None
+    return omit_none({"kind": "sdk", **project, "file": file and file.name, "commit": _read_commit(file)})
+
+
+def _read_commit(file: Path | None) -> str | None:
+    """The commit of the file, or of a notebook's folder. It ends in `-dirty` unless it holds the code as it is."""
+    git = ["git", "--no-optional-locks", "-c", "core.fsmonitor=false", "-C", str(file.parent if file else ".")]
+
+    def ask(*arguments: str) -> bytes:
+        return subprocess.run([*git, *arguments], capture_output=True, check=True, timeout=10).stdout.strip()
+
+    try:
+        commit = ask("rev-parse", "--verify", "HEAD").decode()
+        # The DAG may import any tracked module, and git knows nothing of a notebook's unsaved cells.
+        is_clean = file and ask("ls-files", "--", file.name) and not ask("status", "--porcelain", "-uno")
+    except (OSError, subprocess.SubprocessError):
+        return None
+    return commit if is_clean else f"{commit}-dirty"
 
 
 @contextmanager

@@ -71,3 +71,10 @@ def _describe_field(field: Mapping[str, Any]) -> str:
 def legible(text: str) -> str:
     """Escapes control characters, so that names and messages from other users cannot drive a terminal."""
     return re.sub(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]", lambda found: f"\\x{ord(found[0]):02x}", text)
+
+
+def require_pickle_consent(subject: str, allow_pickle: bool) -> None:
+    if not allow_pickle:
+        raise CeleriacError(
+            f"{subject} is a pickle, which can run any code; if you trust its author, call load(allow_pickle=True)"
+        )

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, ParamSpec
 from ..steps.models import from_object
 from . import frames
 from .display import Card, Displayed, notify
-from .errors import ApiError, CeleriacError, Json
+from .errors import ApiError, CeleriacError, Json, require_pickle_consent
 from .transport import Transport, route
 
 if TYPE_CHECKING:
@@ -94,7 +94,15 @@ class Model(Displayed):
 
     def unwrap(self) -> Any:
         """In an operator that takes a Model, the object that the training step has returned."""
-        raise CeleriacError("only the Model input of an operator can be unwrapped; use predict here")
+        raise CeleriacError("only the Model input of an operator can be unwrapped; use load(allow_pickle=True) here")
+
+    def load(self, *, allow_pickle: bool = False) -> Any:
+        """The fitted object of this version. Loading runs its author's code on your machine, so it needs consent."""
+        from .loaded_models import ModelCopy
+
+        require_pickle_consent(f"the model {self.name}", allow_pickle)
+        path = route("models", self.name, "versions", self.version, "download")
+        return ModelCopy().load_version(lambda file: self._transport.download(path, file))
 
     def set_alias(self, alias: str) -> Model:
         """Moves an alias to this version."""

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, cast
 from ..errors import InvalidInput, OperatorError
 from . import frames
 from .display import Card, Displayed
-from .errors import CeleriacError, Json
+from .errors import CeleriacError, Json, require_pickle_consent
 from .figures import draw_curve
 from .transport import Transport
 
@@ -55,19 +55,20 @@ class Output(Displayed):
     def load(self, *, allow_pickle: bool = False) -> Any:
         """The table, path or object as the operator returned it. A path is deleted when this process ends.
 
-        An Object needs `allow_pickle=True`, because loading it runs its author's code on your machine.
+        An Object or a Model needs `allow_pickle=True`, because loading it runs its author's code on your machine.
         """
         if self.type == "Files":
             atexit.register(shutil.rmtree, folder := tempfile.mkdtemp(prefix="celeriac-output-"), ignore_errors=True)
             return self.download(Path(folder, Path(self.sidecar["name"]).name))
-        if self.type != "Object":
+        if self.type not in ("Object", "Model"):
             return self._build_table(None)
         name = self._view["operator_id"]
-        if not allow_pickle:
-            raise CeleriacError(
-                f"this output of {name} is a pickle, which can run any code; "
-                "if you trust its author, call load(allow_pickle=True)"
-            )
+        require_pickle_consent(f"this output of {name}", allow_pickle)
+        if self.type == "Model":
+            from .loaded_models import ModelCopy
+
+            url = f"{self._path}/download?format=file"
+            return ModelCopy().load_output(lambda file: self._transport.download(url, file), self.sidecar)
         from ..steps.objects import Pickled, load_object
 
         with tempfile.TemporaryDirectory() as folder:
@@ -141,9 +142,7 @@ class Output(Displayed):
                 raise CeleriacError(f"this output of {name} is not a table; use load() or download(path)")
             advice = "read its .metrics, or its description in .sidecar"
             if self.type == "Model":
-                advice = "deploy it and call run.model.predict, or pass it to an operator that takes a Model"
-                if self.sidecar.get("imported", {}).get("is_object"):
-                    advice += ". To load the object here, have that operator return model.unwrap() as an Object[…]"
+                advice = "deploy it and call run.model.predict, or get its object with load(allow_pickle=True)"
             raise CeleriacError(f"this output of {name} is a {self.type}, not a table; {advice}")
         return f"{self._path}/download"
 

@@ -41,6 +41,16 @@ class Run(Displayed):
         return str(self._read()["state"])
 
     @property
+    def parameters(self) -> dict[str, Any]:
+        """The values that the run was started with, including defaults."""
+        context = (self._view or self._read()).get("context") or {}
+        return dict(decode(context.get("parameters", {}), context.get("form")))
+
+    @property
+    def tags(self) -> list[str]:
+        return list(self._transport.get(route("runs", self.id, "annotations"))["tags"])
+
+    @property
     def operators(self) -> dict[str, Json]:
         """Each operator as the HTTP API describes it, by id."""
         return {operator["id"]: operator for operator in self._read()["operators"]}

@@ -60,7 +60,7 @@ class StoredAnswers(Transport):
         # Outputs are read from its folder, which exists for as long as it does.
         self._workspace = workspace
         has_failed = any(each.state == "failed" and not each.facts.get("allow_failure") for each in outcomes)
-        self._run: Json = {"id": RUN_ID, "dag_name": name, "dag_version": 0}
+        self._run: Json = {"id": RUN_ID, "dag_name": name, "dag_version": 0, "context": workspace.context}
         self._run |= {"state": "failed" if has_failed else "succeeded", "operators": [*map(Outcome.describe, outcomes)]}
 
     def get(self, path: str, **query: object) -> Json:
@@ -69,6 +69,8 @@ class StoredAnswers(Transport):
                 return {"items": [], "next_cursor": None}
             case ["runs", _]:
                 return self._run
+            case ["runs", _, "annotations"]:
+                return {"tags": []}
             case ["runs", _, "operators", name]:
                 if name not in self.outcomes:
                     raise CeleriacError(f"there is no item {name}; list them with items()")
@@ -98,12 +100,14 @@ class StoredAnswers(Transport):
             record = StoredRecord(self._workspace.folders[unquote(operator.rpartition("/")[2])])
             storage.download(str(record.find_file(parse_qs(query)["name"][0])), file)
             return
-        uri = self.get(path.rpartition("/")[0])["uri"]
+        output = self.get(path.rpartition("/")[0])
+        uri = output["uri"]
         if path.endswith("format=frame"):
             with storage.open_read(uris.join(uri, frame_notes.FILE)) as stored:
                 shutil.copyfileobj(stored, file)
         elif path.endswith("format=file"):
-            storage.download(uris.join(uri, folders.CONTENT_FILE), file)
+            name = output["sidecar"]["files"][0] if output["type"] == "Model" else folders.CONTENT_FILE
+            storage.download(uris.join(uri, name), file)
         else:
             pq.write_table(TableArtifact(uri).read(), file)
         file.seek(0)

@@ -18,6 +18,7 @@ from ...values.forms import decode, encode
 from ..errors import CeleriacError, Json
 from ..frames import Dataset
 from ..graph import Node, Port
+from ..loaded_models import find_copy
 from ..outputs import Output
 from .local_run import StoredAnswers
 from .run_values import RUN_ID
@@ -66,7 +67,7 @@ class Inputs:
 def suggest_result(node: Node) -> str:
     if "task" in node.details:
         return "its_result"
-    kinds = {"Table": "frame", "Report": "metrics", "Files": "path", "Object": "an_object"}
+    kinds = {"Table": "frame", "Report": "metrics", "Files": "path", "Object": "an_object", "Model": "loaded_model"}
     parts = [kinds.get(port.types[0], "output_of_another_test") for port in _list_ports(node, 1)]
     return f"({', '.join(parts)})" if len(parts) > 1 else parts[0] if parts else "{}"
 
@@ -85,7 +86,8 @@ def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames
             f'inputs has a {type(given).__name__} for {name}; write {{"{name}": {suggest_result(node)}}}'
         )
     result: Json = {"outputs": {}}
-    if own := [index for index, part in enumerate(parts) if not isinstance(part, Output)]:
+    copies = {at: copy for at, part in enumerate(parts) if "Model" in ports[at].types and (copy := find_copy(part))}
+    if own := [index for index, part in enumerate(parts) if not isinstance(part, Output) and index not in copies]:
         returned = [Path(parts[at]).absolute() if "Files" in ports[at].types else parts[at] for at in own]
         (path := workspace.create_path()).write_bytes(cloudpickle.dumps(returned if own[1:] else returned[0]))
         outputs = [{"name": ports[index].name, "type": ports[index].types[0]} for index in own]
@@ -95,6 +97,8 @@ def store_result(name: str, node: Node, given: Any, workspace: Workspace, frames
     for index, part in enumerate(parts):
         if isinstance(part, Output):
             result["outputs"][str(index)] = {"type": part.type, "uri": part._view["uri"]}
+    for index, copy in copies.items():
+        result["outputs"][str(index)] = {"type": "Model", "uri": copy.store(workspace.create_path())}
     return add_values(result, _check_values({**values, **({"run_id": RUN_ID} if "run" in node.details else {})}))
 
 
@@ -121,6 +125,8 @@ def _list_ports(node: Node, tables: int) -> list[Port]:
 def _fits(part: object, port: Port) -> bool:
     if isinstance(part, Output):
         return part.type in port.types and isinstance(part._transport, StoredAnswers)
+    if "Model" in port.types and find_copy(part):
+        return True
     kinds: Json = {"Table": pd.DataFrame | pd.Series | np.ndarray, "Report": Mapping, "Files": str | os.PathLike}
     kind = port.types[0]
     return kind == "Object" or isinstance(part, kinds.get(kind, ())) or (kind == "Table" and is_polars(part))

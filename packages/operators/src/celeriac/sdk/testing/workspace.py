@@ -29,7 +29,7 @@ class Workspace:
         folder = Path(tempfile.mkdtemp(prefix="celeriac-test-")).resolve()
         weakref.finalize(self, _delete_folder, folder, os.getpid())
         self._root, self._scratch = folder / "artifacts", folder / "scratch"
-        self._bundles, self._context = bundles, context
+        self._bundles, self.context = bundles, context
         self._datasets: dict[str, Json] = {}
         self.folders: dict[str, Path] = {}  # Of each operator that has run.
         self._numbers = itertools.count()
@@ -68,7 +68,7 @@ class Workspace:
             "output_prefix": uris.from_path(self.folders[name] / "1"),
             "artifact_root": uris.from_path(self._root),
             "datasets": self._datasets,
-            "context": self._context,
+            "context": self.context,
             "connections": connections,
         }
         variables = {
