@@ -58,7 +58,8 @@ export class Faults {
   }
 
   #strike(machine: Machine): void {
-    const { random } = this.#world
+    const { random, badHosts, workers } = this.#world
+    if (badHosts !== null && workers.includes(machine)) return
     const draw = random.next() * (this.#kinds.at(-1)?.upTo ?? 0)
     const kind = this.#kinds.find(({ upTo }) => draw < upTo)?.kind
     if (kind === undefined) return

@@ -33,6 +33,8 @@ export interface ScriptedExecutorOptions {
   readonly runName: (runId: string) => string
   readonly now: () => number
   readonly poisonChance: number
+  /** Overrides the drawn end of an operator on this worker, unless it returns undefined. */
+  readonly fails: (operatorId: string) => boolean | undefined
   readonly held: () => Pick<ArtifactRef, 'held'>
   /** An attempt kills the process that it runs in. */
   readonly onPoisoned: () => void
@@ -75,7 +77,7 @@ export class ScriptedExecutor implements Executor {
     const { runId, operatorId, attempt: number, attemptId, timeLimitS } = attempt
     const { process, executions, now, onPoisoned } = this.#options
     const name = `${this.#options.runName(runId)}/${operatorId}/${number}`
-    const script = this.#script(name)
+    const script = this.#script(name, this.#options.fails(operatorId))
     const { notYet, values } = drawFlowScript(attempt, this.#chance(name, 4))
     const execution = executions.begin(attempt, process.name, now())
     const cached = cachedExecution(execution, executions.all)
@@ -113,7 +115,7 @@ export class ScriptedExecutor implements Executor {
     })
   }
 
-  #script(of: string): Script {
+  #script(of: string, fails: boolean | undefined): Script {
     const random = this.#chance(of, 3)
     const end = random.next()
     return {
@@ -122,6 +124,8 @@ export class ScriptedExecutor implements Executor {
       progresses: random.chance(0.2),
       cancelMs: random.pick(cancelMs),
       isPoison: random.chance(this.#options.poisonChance),
+      ...(fails === true && { end: 'failed', durationMs: 5 }),
+      ...(fails === false && { end: 'succeeded', durationMs: random.between(500, 3_000) }),
     }
   }
 

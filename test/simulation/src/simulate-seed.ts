@@ -36,7 +36,7 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   const { loop, watch, weather, database, executions } = world
   const users = new Users(
     world,
-    world.sites.withDemands(intoPools(withReuse(withFlows(drawWorkload(seed), seed), seed), seed)),
+    world.badHosts?.drawWorkload() ?? world.sites.withDemands(intoPools(withReuse(withFlows(drawWorkload(seed), seed), seed), seed)),
   )
   const events = new EventStarts(world, dagNameOf(runIdOf(seed, 0)))
   const faults = new Faults(world)
@@ -45,6 +45,7 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   for (const machine of world.machines) machine.start(world.random.between(0, 500))
   users.start()
   faults.start()
+  world.badHosts?.start(world)
   // This is asked after every step, so it builds no lists.
   const isOver = (): boolean => {
     if (!users.isDone || world.isFaulty) return false
@@ -63,6 +64,7 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   })
   judgeEnd(world, users, overAt !== null)
   events.judge(true)
+  world.badHosts?.judgeEnd(world)
   for (const line of world.standings()) world.tell(() => line)
   const { steps, digest, now } = loop
   const { violation } = watch

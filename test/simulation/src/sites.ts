@@ -21,9 +21,9 @@ export class Sites {
   readonly #random: Random
   readonly #byMachine = new Map<string, PlacementOptions>()
 
-  constructor(seed: number) {
+  constructor(seed: number, isWanted: boolean) {
     const random = (this.#random = new Random(seed, 24))
-    if (!random.chance(1 / 3)) return
+    if (!isWanted || !random.chance(1 / 3)) return
     // Every demand fits on the first worker, so every run can end.
     this.#byMachine.set('worker1', { host: 'a', zone: 'east', resources: large })
     for (const machine of ['worker2', 'worker3']) {

@@ -2,6 +2,7 @@
 import { buildTopology, createMemoryServer, type Topology } from '@celeriac/broker'
 import { AppError, type Pool, type Store } from '@celeriac/core'
 import type { EngineMetrics } from '@celeriac/engine'
+import { drawBadHosts, type BadHosts } from './bad-hosts.ts'
 import { EventLoop } from './event-loop.ts'
 import { Executions } from './executions.ts'
 import { hasEventStarts, hasLittleMemory } from './flows/draw-flows.ts'
@@ -33,6 +34,7 @@ export class World {
   readonly weather: Weather
   readonly pools: ReadonlyMap<string, Pool>
   readonly sites: Sites
+  readonly badHosts: BadHosts | null
   readonly loop: EventLoop
   readonly database: MemoryDatabase
   readonly executions = new Executions()
@@ -56,9 +58,11 @@ export class World {
     this.seed = seed
     this.random = new Random(seed, 1)
     this.#attemptIds = new Random(seed, 97)
-    this.weather = drawWeather(new Random(seed, 2))
+    this.badHosts = drawBadHosts(seed)
+    const weather = drawWeather(new Random(seed, 2))
+    this.weather = this.badHosts?.temper(weather) ?? weather
     this.pools = drawPools(seed)
-    this.sites = new Sites(seed)
+    this.sites = new Sites(seed, this.badHosts === null)
     this.loop = new EventLoop(this.random)
     this.isFaulty = this.weather.faultyMs > 0
     this.tell = isTold ? (what) => story(this.loop.now, what()) : () => {}
@@ -105,7 +109,7 @@ export class World {
       handOverAfterMs: random.pick([300, 1_000, 3_000, 600_000]),
       keepsName: random.chance(0.5),
     }
-    this.workers = machines('worker', 1 + random.below(3), (process, machine) =>
+    this.workers = machines('worker', this.badHosts ? 3 : 1 + random.below(3), (process, machine) =>
       this.#worker(process, machine, settings),
     )
   }
@@ -204,7 +208,7 @@ export class World {
     settings: { readonly keepsName: boolean } & FleetSettings,
   ): Parts {
     const { keepsName, ...rest } = settings
-    const nodeName = `${keepsName ? machine.name : process.name}@sim`
+    const nodeName = `${keepsName ? machine.name : process.name}@${this.badHosts ? machine.name : 'sim'}`
     const broker = this.connect(process)
     const program = createWorker({
       process,
@@ -218,10 +222,11 @@ export class World {
         runName: (runId) => this.database.runs.get(runId)?.name ?? runId,
         now: () => this.loop.now,
         held: () => this.sites.heldBy(machine.name, nodeName),
+        fails: (operatorId) => this.badHosts?.fails(machine.name, operatorId),
         poisonChance: this.weather.poisonChance,
         onPoisoned: () => machine.crash(this.random.between(50, 300)),
       }),
-      settings: { ...rest, nodeName, ...this.sites.placementOf(machine.name) },
+      settings: { ...rest, nodeName, ...(this.badHosts ?? this.sites).placementOf(machine.name) },
     })
     return { broker, program }
   }

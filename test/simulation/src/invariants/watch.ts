@@ -63,6 +63,7 @@ export class Watch implements BrokerWatch, StoreWatch {
   readonly requests = new Requests()
   /** Are told of each commit once it has been checked. */
   readonly listeners: ((change: Change, process: SimProcess) => void)[] = []
+  onBroadcast?: (message: OutgoingMessage) => void
   /** The reruns that happened, by run. */
   readonly #restarts = new Map<string, number>()
   /** The version at which each run last began to be cancelled. */
@@ -157,7 +158,7 @@ export class Watch implements BrokerWatch, StoreWatch {
 
   onPublished(message: OutgoingMessage, process: SimProcess): void {
     const { exchange, routingKey, correlationId } = message
-    if (exchange !== '') return
+    if (exchange !== '') return this.onBroadcast?.(message)
     if (routingKey === this.#deps.topology.deadLetter)
       this.fail('no_defects', `${process.name} parks a message: ${JSON.stringify(message.headers)}`)
     if (correlationId === undefined) return
