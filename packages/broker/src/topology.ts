@@ -243,6 +243,10 @@ export const parkedReadersQueue = ({ deadLetter }: Pick<Topology, 'deadLetter'>)
 export const workerQueue = ({ prefix }: Topology, worker: string): string =>
   `${prefix}celeriac.worker.${worker}`
 
+/** Names the private queue in which a worker receives remote control. */
+export const controlQueue = ({ prefix }: Pick<Topology, 'prefix'>, worker: string): string =>
+  `${prefix}${worker}.celery.pidbox`
+
 /** A queue that every service asserts cannot be deleted. */
 export const fixedQueue = (queue: string): AppError =>
   new AppError('CONFIG_INVALID', 'the queue belongs to the fixed topology and cannot be deleted', {

@@ -1,4 +1,5 @@
 /** Messages of kombu's pidbox, from the asking side. */
+import { controlQueue, type Topology } from '@celeriac/broker'
 import {
   createSerializers,
   isTaskObject,
@@ -61,6 +62,21 @@ export function encodeControlRequest(
     ...encode(body, serializer),
   }
 }
+
+/**
+ * Encodes a command for the control queue of one worker, so that no other worker receives it. It is unroutable while that
+ * worker does not listen. Workers on Redis read only broadcasts. @internal
+ */
+export const encodeWorkerCommand = (
+  topology: Pick<Topology, 'prefix'>,
+  worker: string,
+  method: string,
+  given: TaskObject = {},
+): OutgoingMessage => ({
+  ...encodeControlRequest('', { method, arguments: given, clock: 0 }),
+  routingKey: controlQueue(topology, worker),
+  mandatory: true,
+})
 
 export interface ControlReply {
   readonly ticket: string

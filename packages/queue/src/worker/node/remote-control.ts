@@ -1,4 +1,4 @@
-import { parkMalformed } from '@celeriac/broker'
+import { controlQueue, parkMalformed } from '@celeriac/broker'
 import { decodeControlMessage, encodeControlReply, type ControlMessage } from '@celeriac/contracts/messages'
 import { isAppError, type Delivery, type JsonObject, type JsonValue } from '@celeriac/core'
 import { listenPrivately, type StopListening } from '../../control/private-queue.ts'
@@ -21,7 +21,7 @@ export function listenToControl(
 ): Promise<StopListening> {
   const { broker, topology, worker } = node
   return listenPrivately(broker, {
-    name: `${topology.prefix}${worker}.celery.pidbox`,
+    name: controlQueue(topology, worker),
     bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
     messageTtlMs,
     onActive: () => onListening(true),
