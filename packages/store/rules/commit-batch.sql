@@ -113,12 +113,13 @@ BEGIN
 			item = u.item,
 			-- Earlier schedulers do not send it, and must not clear it.
 			sensitivity = coalesce(u.sensitivity, t.sensitivity),
-			call_version = u.call_version
+			call_version = u.call_version,
+			failed_on = u.failed_on
 		FROM json_to_recordset(p_tasks) AS u(
 			run_id uuid, ordinal int, from_state text, from_attempt int, state text, attempt int, attempt_id text,
 			retries int, ready_at float8, started_at float8, finished_at float8, retry_at float8,
 			worker text, error jsonb, result jsonb, progress jsonb, losses int, is_leased boolean, wait jsonb, item jsonb,
-			sensitivity text, call_version int
+			sensitivity text, call_version int, failed_on jsonb
 		)
 		WHERE t.run_id = u.run_id AND t.ordinal = u.ordinal AND t.state = u.from_state AND t.attempt = u.from_attempt;
 		GET DIAGNOSTICS v_count = ROW_COUNT;

@@ -69,6 +69,11 @@ export const connectionCheckMarginS = 10
 export const connectionCheckReplySchema = z.array(z.object({ name, ok: z.boolean(), message: z.string() }))
 export type ConnectionCheckReply = z.output<typeof connectionCheckReplySchema>
 
+/** The control command that keeps a worker off the shared queues of operators for `for_ms`. Zero ends that. */
+export const setAsideCommand = 'celeriac_set_aside'
+/** Names the workers that should leave a retry in the shared queue to others. */
+export const avoidHeader = 'x-celeriac-avoid'
+
 const assignmentHeader = 'x-celeriac-assignment'
 const termsSchema = z.object({ id: name, executor: name, wait_ms: amount.max(60_000) })
 export type AssignmentTerms = z.output<typeof termsSchema>

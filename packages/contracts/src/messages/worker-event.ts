@@ -20,7 +20,7 @@ const workerEventSchema = z.looseObject({
   /** Ours: what the worker consumes and how much it runs at a time. */
   queues: z.array(z.string()).optional(),
   concurrency: z.number().int().optional(),
-  /** Ours: present when the worker declares resources or keeps local copies. */
+  /** Ours: present when the worker takes assignments of operators. */
   offer: workerOfferSchema.optional(),
   /** Ours: true if its operators can read tables that are views. */
   reads_views: z.boolean().optional(),
@@ -28,6 +28,8 @@ const workerEventSchema = z.looseObject({
   queries_tables: z.boolean().optional(),
   /** Ours: why it takes no operators, such as a full disk. It is left out while it takes them. */
   paused: z.string().optional(),
+  /** Ours: true while a scheduler has set it aside. `paused` gives the reason. */
+  set_aside: z.boolean().optional(),
   /** Ours: executor → attempts that run, and attempts that could run besides; none while the worker stops. */
   slots: z
     .record(z.string(), z.object({ busy: z.int().nonnegative(), free: z.int().nonnegative() }))

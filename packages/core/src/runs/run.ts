@@ -151,6 +151,8 @@ export interface OperatorTask {
   readonly retries: number
   /** Attempts lost with their workers, or to a full one, since the run started or was last rerun; they cost no retry. */
   readonly losses: number
+  /** The workers on which earlier attempts have failed since then, the latest last. Retries avoid them. */
+  readonly failedOn?: readonly string[]
   readonly readyAt: Instant | null
   readonly startedAt: Instant | null
   readonly finishedAt: Instant | null

@@ -206,7 +206,14 @@ export class RunDraft {
       this.archive({ ...task, error })
       const retryAt =
         this.ctx.now + Math.max(retryDelayMs(retry, retries, this.ctx.draw), askedDelayMs(error.details))
-      this.move(task, { state: 'retry_wait', error, retries, retryAt, progress: null })
+      this.move(task, {
+        state: 'retry_wait',
+        error,
+        retries,
+        retryAt,
+        progress: null,
+        ...noteFailedWorker(task),
+      })
     } else this.finish(task, 'failed', { error })
   }
 
@@ -262,6 +269,13 @@ export class RunDraft {
     if (!canRunMove(this.head.state, state)) this.illegal ??= { from: this.head.state, to: state }
     this.head = { ...this.head, ...change, state, version: this.head.version + 1 }
   }
+}
+
+const mostAvoidedWorkers = 8
+
+function noteFailedWorker({ worker, failedOn = [] }: OperatorTask): Pick<OperatorTask, 'failedOn'> {
+  if (worker === null) return {}
+  return { failedOn: [...failedOn.filter((each) => each !== worker), worker].slice(-mostAvoidedWorkers) }
 }
 
 /** Outcome of an attempt as its history keeps it; null for a task that never ran. */

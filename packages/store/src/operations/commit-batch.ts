@@ -138,6 +138,7 @@ const taskRow = ({ runId, fromState, fromAttempt, isNew, task }: TaskWrite): obj
   wait: task.wait,
   item: task.item,
   call_version: task.callVersion,
+  failed_on: task.failedOn,
   sensitivity: task.sensitivity,
   is_new: isNew,
 })

@@ -25,7 +25,8 @@ const selectTask = (result: string): string => `
     round(date_part('epoch', t.started_at) * 1000),
     round(date_part('epoch', t.finished_at) * 1000),
     round(date_part('epoch', t.retry_at) * 1000),
-    t.worker, t.error, ${result}, t.progress, t.losses, t.is_leased, t.wait, t.item, t.sensitivity, t.call_version
+    t.worker, t.error, ${result}, t.progress, t.losses, t.is_leased, t.wait, t.item, t.sensitivity, t.call_version,
+    t.failed_on
   ) end`
 
 export const taskArray = selectTask('t.result')
@@ -58,6 +59,7 @@ type FullRow = readonly [
   item: TaskItem | null,
   sensitivity: Sensitivity | null,
   callVersion: number | null,
+  failedOn: readonly string[] | null,
 ]
 
 export const toTask = (row: TaskRow): OperatorTask =>
@@ -83,4 +85,5 @@ const fromFullRow = (row: FullRow): OperatorTask => ({
   ...(row[16] !== null && { item: row[16] }),
   ...(row[17] !== null && { sensitivity: row[17] }),
   ...(row[18] !== null && { callVersion: row[18] }),
+  ...(row[19] !== null && { failedOn: row[19] }),
 })

@@ -11,7 +11,7 @@ export { driftCounts, modelAliases, modelChanges, models, modelTraffic, modelVer
 export { approvalSteps, notificationDefaults, notifications, runDeadlines } from './notifications.ts'
 export { operatorTasks } from './operator-tasks.ts'
 export { partitionLayout, partitions } from './partitions.ts'
-export { resourceDeclarations } from './placement.ts'
+export { resourceDeclarations, workerPauses } from './placement.ts'
 export { pools } from './pools.ts'
 export { teamQueues, teams } from './teams.ts'
 export { deletedDueSpans, fileRemovals, retention, retentionMarks } from './retention.ts'

@@ -42,6 +42,7 @@ export const operatorTasks = pgTable(
     progress: jsonb('progress').$type<TaskProgress>(),
     wait: jsonb('wait').$type<TaskWait>(),
     callVersion: integer('call_version'),
+    failedOn: jsonb('failed_on').$type<readonly string[]>(),
     /** Set for an item of a `for_each`, whose ordinal lies past those of the plan. */
     item: jsonb('item').$type<TaskItem>(),
     sensitivity: text('sensitivity').$type<Sensitivity>(),

@@ -84,6 +84,27 @@ export const runHistoryCases = (dagId: string, runId: string) => ({
       scans: { resource_declarations: 'one row per executor' },
     },
   ],
+  listWorkerPauses: [
+    {
+      what: 'all of them',
+      run: (store: Store) => store.listWorkerPauses(),
+      scans: { worker_pauses: 'admins write each row' },
+    },
+  ],
+  saveWorkerPause: [
+    {
+      what: 'one',
+      run: (store: Store) =>
+        store.saveWorkerPause({ kind: 'host', name: 'a', reason: null, pausedBy: 'ada', pausedAt: 0 }),
+    },
+  ],
+  deleteWorkerPause: [
+    {
+      what: 'one',
+      run: (store: Store) => store.deleteWorkerPause({ kind: 'host', name: 'a' }),
+      scans: { worker_pauses: 'admins write each row' },
+    },
+  ],
   saveResourceDeclaration: [
     { what: 'one', run: (store: Store) => store.saveResourceDeclaration(declaration) },
   ],
