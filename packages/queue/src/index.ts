@@ -128,7 +128,7 @@ export {
 } from './control/control-client.ts'
 export { encodeControlRequest, encodeWorkerCommand, type ControlTarget } from './control/control-message.ts'
 export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
-export { QueueHandle, type QueueCounts } from './control/queue-handle.ts'
+export { declareMarker, pauseMarker, QueueHandle, type QueueCounts } from './control/queue-handle.ts'
 export * from './control/inspect-replies.ts'
 export type { Inspect } from './control/inspect.ts'
 export {

@@ -31,7 +31,7 @@ export interface QueueHandleDeps {
 
 const longestName = 255
 
-/** A queue is paused while an empty queue of this name exists, which every broker keeps across restarts. */
+/** A queue is paused while an empty queue of this name exists, which every broker keeps across restarts. @internal */
 export function pauseMarker(queue: string, prefix: string): string {
   const start = `${prefix}celeriac.paused.`
   const isShort = Buffer.byteLength(start + queue) <= longestName
@@ -43,6 +43,13 @@ const heldSchema = z.object({ running: count, waiting: count, delayed: count, li
 const purgedSchema = z.object({ purged: count.nullable() })
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, each) => total + each, 0)
+
+/** Creates the marker of a pause, unless it exists. @internal */
+export async function declareMarker(broker: Broker, name: string): Promise<void> {
+  await declareMissing(broker, { queues: [{ name, type: 'classic' }] })
+  // Otherwise a reconnect of this process would undo another's `resume`.
+  broker.undeclare({ queues: [name] })
+}
 
 /** Counts, pauses and resumes one queue of plain tasks, and removes calls from it. It needs no scheduler. */
 export class QueueHandle {
@@ -85,10 +92,7 @@ export class QueueHandle {
 
   /** No worker starts a call of this queue until `resume`, not even one that starts later. Running calls finish. */
   async pause(): Promise<void> {
-    const broker = await this.#deps.broker()
-    await declareMissing(broker, { queues: [{ name: this.#marker, type: 'classic' }] })
-    // Otherwise a reconnect of this process would undo another's `resume`.
-    broker.undeclare({ queues: [this.#marker] })
+    await declareMarker(await this.#deps.broker(), this.#marker)
     await this.#ask('read_pause', z.unknown())
   }
 

@@ -22,6 +22,8 @@ export class Consumers {
   readonly extensions: readonly WorkerExtension[]
   readonly extensionQueues: readonly string[]
   readonly withSlots: readonly AnySlotConsumer[]
+  /** The reason while an admin has paused the worker. */
+  pausedFor: string | undefined
   readonly #all: readonly Omit<ExtensionConsumer, 'queue'>[]
   readonly #concurrency: number
   readonly #revoked: WorkerNode['revoked']

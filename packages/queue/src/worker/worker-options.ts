@@ -20,6 +20,11 @@ export interface WorkerOptions {
   readonly commands?: Readonly<Record<string, ControlCommand>>
   /** It must be unique in the fleet, as Celery's node names are: `celeriac-1@host`. */
   readonly nodeName: string
+  /** An admin can also pause the worker by these. @internal */
+  readonly site?: {
+    readonly host: string | undefined
+    readonly labels: Readonly<Record<string, string>> | undefined
+  }
   readonly logger: Logger
   readonly clock?: Clock
   readonly metrics?: MetricsRegistry

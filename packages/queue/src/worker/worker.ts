@@ -1,5 +1,6 @@
-import { AppError } from '@celeriac/core'
+import { AppError, listPauseKeys } from '@celeriac/core'
 import { systemClock } from '@celeriac/runtime'
+import { hostname } from 'node:os'
 import { LamportClock } from '../control/lamport-clock.ts'
 import type { StopListening } from '../control/private-queue.ts'
 import { Consumers } from './consumers.ts'
@@ -45,6 +46,7 @@ export class Worker {
   readonly #greetings: Greetings
   readonly #heartbeat: Heartbeat
   readonly #pauses: QueuePauses
+  #blockedFor: string | undefined
   #stopControl?: StopListening
   #starting: Promise<void> | null = null
   #stopping: Promise<void> | null = null
@@ -56,7 +58,8 @@ export class Worker {
     this.#node = node
     this.#consumers = new Consumers(this.#node, options, extensions)
     this.#heartbeat = new Heartbeat(this.#node, this.#consumers)
-    this.#pauses = new QueuePauses(node, this.#consumers.plain)
+    const keys = listPauseKeys(node.worker, options.site?.host ?? hostname(), options.site?.labels)
+    this.#pauses = new QueuePauses(node, this.#consumers, keys, () => this.setBlocked(this.#blockedFor))
     this.#mingle = new Mingle(this.#node)
     this.#greetings = new Greetings(this.#node)
   }
@@ -74,7 +77,9 @@ export class Worker {
   }
 
   setBlocked(reason: string | undefined): void {
-    for (const extension of this.#consumers.extensions) extension.setBlocked(reason)
+    this.#blockedFor = reason
+    for (const extension of this.#consumers.extensions)
+      extension.setBlocked(this.#consumers.pausedFor ?? reason)
     if (this.state === 'running') void this.#heartbeat.tell('worker-heartbeat')
   }
 

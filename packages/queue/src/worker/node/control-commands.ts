@@ -142,6 +142,7 @@ function poolCommands({ consumers: { plain }, pauses }: ControlledNode): Command
       const range = autoscaler.update(defined({ max, min }))
       return ok(`autoscale now max=${range.max} min=${range.min}`)
     },
+    read_worker_pause: ({ key }) => pauses.readWorkerPause(key),
     add_consumer: async (given) => {
       const { queue } = queueSchema.parse(given)
       await pauses.read([queue])

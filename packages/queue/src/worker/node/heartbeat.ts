@@ -84,8 +84,8 @@ export class Heartbeat {
 
   /** Every change in here is news that causes a heartbeat. Values that drift, such as the load, belong in `tell`. */
   #report(): Partial<WorkerEvent> {
-    const { extensions, queues, concurrency, counts } = this.#consumers
-    const report = { queues, concurrency, ...counts }
+    const { extensions, queues, concurrency, counts, pausedFor } = this.#consumers
+    const report = { queues, concurrency, paused: pausedFor, ...counts }
     for (const extension of extensions) Object.assign(report, extension.report?.())
     return report
   }

@@ -1,6 +1,6 @@
 import { messageOf } from '@celeriac/core'
 import { pauseMarker } from '../../control/queue-handle.ts'
-import type { PlainWorker } from '../plain/plain-worker.ts'
+import type { Consumers } from '../consumers.ts'
 import type { WorkerNode } from './worker-node.ts'
 
 /** Covers a process that died between changing a marker and telling the workers. */
@@ -10,26 +10,36 @@ const pollsPerFullRead = 15
 /** A policy or another program may have given a paused queue an expiry, whose length a client cannot ask for. */
 const renewalMs = 1_000
 
-/** Keeps a worker's paused queues in step with the markers in the broker. Commands only prompt it to read them. */
+/**
+ * Keeps the pauses of a worker and of its queues in step with the markers in the broker. Commands only prompt it to read
+ * them. The keys of the worker's own pauses have markers as if they were queues.
+ */
 export class QueuePauses {
   readonly #node: WorkerNode
-  readonly #plain: PlainWorker | undefined
+  readonly #consumers: Consumers
+  readonly #keys: readonly string[]
+  readonly #onChange: () => void
+  readonly #marked = new Set<string>()
   readonly #paused = new Set<string>()
   #last: Promise<unknown> = Promise.resolve()
   #timer: NodeJS.Timeout | undefined
   #renewalTimer: NodeJS.Timeout | undefined
   #isRenewing = false
+  #hasStarted = false
 
-  constructor(node: WorkerNode, plain: PlainWorker | undefined) {
+  constructor(node: WorkerNode, consumers: Consumers, keys: readonly string[], onChange: () => void) {
     this.#node = node
-    this.#plain = plain
+    this.#consumers = consumers
+    this.#keys = keys
+    this.#onChange = onChange
   }
 
   /** Call it after remote control listens and before the queues are consumed. */
   async start(queues: readonly string[]): Promise<void> {
-    await this.read(queues)
+    this.#hasStarted = true
+    await this.read([...this.#keys, ...queues])
     let polls = 0
-    const poll = (): void => this.refresh(++polls % pollsPerFullRead === 0 ? undefined : [...this.#paused])
+    const poll = (): void => this.refresh(++polls % pollsPerFullRead === 0 ? undefined : [...this.#marked])
     this.#timer = setInterval(poll, pollMs).unref()
     this.#renewalTimer = setInterval(() => void this.#renew(), renewalMs).unref()
   }
@@ -46,8 +56,16 @@ export class QueuePauses {
     return reading
   }
 
+  /** Gives no answer if the pause is meant for other workers. */
+  async readWorkerPause(key: unknown): Promise<{ is_paused: boolean } | null> {
+    if (!this.#keys.some((own) => own === key)) return null
+    await this.read(this.#keys)
+    return { is_paused: this.#consumers.pausedFor !== undefined }
+  }
+
   /** Catches up on commands that the worker may have missed. */
-  refresh(queues: readonly string[] = this.#plain?.queues ?? []): void {
+  refresh(queues: readonly string[] = [...this.#keys, ...(this.#consumers.plain?.queues ?? [])]): void {
+    if (!this.#hasStarted) return
     this.read(queues).catch((error: unknown) =>
       this.#node.logger.warn({ reason: messageOf(error) }, 'cannot read which queues are paused'),
     )
@@ -62,18 +80,31 @@ export class QueuePauses {
     this.#isRenewing = false
   }
 
-  async #read(queues: readonly string[]): Promise<void> {
+  async #read(names: readonly string[]): Promise<void> {
     const { broker, topology, logger } = this.#node
-    if (this.#plain === undefined || queues.length === 0) return
-    const markers = await broker.depths(queues.map((queue) => pauseMarker(queue, topology.prefix)))
-    for (const queue of queues) {
-      const isPaused = markers.some((marker) => marker.queue === pauseMarker(queue, topology.prefix))
-      if (isPaused === this.#paused.has(queue)) continue
-      await this.#plain.setPaused(queue, isPaused)
+    const { plain, pausedFor } = this.#consumers
+    if (names.length === 0) return
+    const markers = await broker.depths(names.map((name) => pauseMarker(name, topology.prefix)))
+    for (const name of names)
+      if (markers.some(({ queue }) => queue === pauseMarker(name, topology.prefix))) this.#marked.add(name)
+      else this.#marked.delete(name)
+    const key = this.#keys.find((each) => this.#marked.has(each))
+    const reason = key && `an admin has paused the ${key}`
+    if (reason !== pausedFor) {
+      this.#consumers.pausedFor = reason
+      this.#onChange()
+      logger.warn({ reason }, `the worker is ${reason ? 'paused' : 'resumed'}`)
+    }
+    if (plain === undefined) return
+    for (const queue of new Set([...names, ...plain.queues, ...this.#paused])) {
+      const isPaused = key !== undefined || this.#marked.has(queue)
+      if (isPaused === this.#paused.has(queue) || this.#keys.includes(queue)) continue
+      await plain.setPaused(queue, isPaused)
       if (isPaused) this.#paused.add(queue)
       else this.#paused.delete(queue)
-      if (isPaused) logger.warn({ queue }, 'the queue is paused; its calls wait until it is resumed')
-      else logger.info({ queue }, 'the queue is resumed')
+      if (!isPaused) logger.info({ queue }, 'the queue is resumed')
+      else if (key === undefined)
+        logger.warn({ queue }, 'the queue is paused; its calls wait until it is resumed')
     }
   }
 }
