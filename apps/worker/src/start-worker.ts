@@ -21,6 +21,7 @@ import {
 } from '@celeriac/runtime'
 import { containHandlerErrors, createTaskWorker, reportReadiness, loadTaskApp } from '@celeriac/tasks'
 import { requireOperatorSystem } from '@celeriac/runtime/system'
+import { hostname } from 'node:os'
 import { createArtifactLogs } from './artifact-logs.ts'
 import type { WorkerConfig } from './config.ts'
 import { watchDisk, type DiskSettings } from './disk.ts'
@@ -116,7 +117,8 @@ export async function startWorker(parts: WorkerParts): Promise<RunningWorker> {
     executors: operators.byQueue,
     ...(operators.predict === null ? {} : { predict: operators.predict }),
     ...(plain === null ? {} : { plain }),
-    ...(placement === null ? {} : { placement: placement.options }),
+    // A worker that declares nothing still takes assignments, so that retries can be sent to it.
+    placement: placement?.options ?? { host: settings.localHost ?? hostname(), zone: null, resources: null },
     ...(parts.onShutdown === undefined ? {} : { onShutdown: parts.onShutdown }),
     concurrency: settings.concurrency,
     nodeName,

@@ -19,6 +19,7 @@ import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import { countDemand, type ClassDemand } from './demand/count-demand.ts'
 import { Dispatcher } from './dispatch/dispatcher.ts'
+import type { WorkerHealth } from './dispatch/placement/worker-health.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
@@ -72,6 +73,10 @@ export class Engine {
     return this.#state.dispatcher.offers
   }
 
+  get workerHealth(): Pick<WorkerHealth, 'listSetAside' | 'createRanking'> {
+    return this.#state.dispatcher.placement.health
+  }
+
   /** The partitions that need an owner, as far as this scheduler knows. */
   get servedPartitions(): readonly number[] {
     return this.#state.ownership.served
@@ -121,7 +126,7 @@ export class Engine {
     this.#runs.leases.heard(event)
     const { offers, placement } = this.#state.dispatcher
     offers.heard(event)
-    if (event.offer !== undefined) placement.wake()
+    placement.heard(event)
   }
 
   /**

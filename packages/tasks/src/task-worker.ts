@@ -39,7 +39,9 @@ export function createTaskWorker(options: TaskWorkerOptions): TaskWorker {
   const metrics = options.metrics ?? createMetrics({ processMetrics: false })
   const operators = new OperatorExtension(node, options, metrics)
   const predictions = options.predict ? [createPredictExtension(node, options.predict)] : []
-  return Object.assign(new Worker(node, options, [operators, ...predictions]), {
+  const commands = { ...operators.commands, ...options.commands }
+  const site = { host: options.placement?.host, labels: options.placement?.resources?.labels }
+  return Object.assign(new Worker(node, { ...options, commands, site }, [operators, ...predictions]), {
     pauseOperators: (reason = 'it was asked to pause') => operators.setPaused(reason),
     resumeOperators: () => operators.setPaused(undefined),
   })

@@ -17,7 +17,14 @@ const stories = [
 ] as const
 type Story = (typeof stories)[number]
 
-const schedulerFaults: readonly FaultKind[] = ['crash', 'stop', 'freeze', 'cut', 'database_cut', 'repartition']
+const schedulerFaults: readonly FaultKind[] = [
+  'crash',
+  'stop',
+  'freeze',
+  'cut',
+  'database_cut',
+  'repartition',
+]
 const labels = { licence: 'solver' }
 const leavesAtMs = 45_000
 /** This is far less than the term of a worker that is set aside. */
@@ -53,7 +60,9 @@ export class BadHosts {
 
   placementOf(machine: string): Pick<TaskWorkerOptions, 'placement'> {
     const isBad = this.#bad.includes(machine)
-    const without: Story = isBad ? 'the bad worker takes no assignments' : 'the sound workers take no assignments'
+    const without: Story = isBad
+      ? 'the bad worker takes no assignments'
+      : 'the sound workers take no assignments'
     if (this.story === without) return {}
     const host = isBad && this.story === 'two bad workers on one host' ? 'shared' : machine
     const hasLabel = isBad && this.story === 'only the bad worker has a label'

@@ -36,7 +36,8 @@ export async function simulateSeed(seed: number, { story }: SeedOptions = {}): P
   const { loop, watch, weather, database, executions } = world
   const users = new Users(
     world,
-    world.badHosts?.drawWorkload() ?? world.sites.withDemands(intoPools(withReuse(withFlows(drawWorkload(seed), seed), seed), seed)),
+    world.badHosts?.drawWorkload() ??
+      world.sites.withDemands(intoPools(withReuse(withFlows(drawWorkload(seed), seed), seed), seed)),
   )
   const events = new EventStarts(world, dagNameOf(runIdOf(seed, 0)))
   const faults = new Faults(world)

@@ -115,6 +115,7 @@ export class BatchLoop {
     announceCommitted(draft, changed, this.#deps)
     const { effects, unreadable } = draft
     runs.committed(changed, effects)
+    dispatcher.placement.health.committed(draft.moves)
     dispatcher.dispatch(effects, () => this.#acknowledge(deliveries, unreadable))
     reportCommitted(draft, this.#deps)
     metrics.batch(items.length, clock.now() - startedAt)

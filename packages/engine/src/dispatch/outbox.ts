@@ -1,5 +1,5 @@
 import { refusalOf, declareMissingQueues } from '@celeriac/broker'
-import { encodeRevoke } from '@celeriac/contracts'
+import { avoidHeader, encodeRevoke } from '@celeriac/contracts'
 import { isAppError, messageOf, plainTaskExecutor } from '@celeriac/core'
 import type { TaskFailure } from '@celeriac/core'
 import { failedForGood } from '../batch/incoming.ts'
@@ -118,7 +118,12 @@ export class Outbox {
   #encode(task: ReadyAttempt): Encoded | null {
     try {
       const message = attemptMessage(task.run, task.ordinal, this.#deps)
-      return message === null ? null : { task, message }
+      if (message === null) return null
+      if (task.avoids === undefined) return { task, message }
+      return {
+        task,
+        message: { ...message, headers: { ...message.headers, [avoidHeader]: [...task.avoids] } },
+      }
     } catch (error) {
       this.#fail(task, failureOf(error))
       return null

@@ -1,5 +1,10 @@
-import { operatorTaskName, type SlotCounts, type WorkerEvent } from '@celeriac/contracts/messages'
-import type { Executor } from '@celeriac/core'
+import {
+  operatorTaskName,
+  setAsideCommand,
+  type SlotCounts,
+  type WorkerEvent,
+} from '@celeriac/contracts/messages'
+import type { Executor, JsonObject } from '@celeriac/core'
 import type { WorkerExtension, WorkerNode } from '@celeriac/queue/worker'
 import type { MetricsRegistry } from '@celeriac/runtime'
 import { AssignmentQueue, type PlacementOptions } from './assignment-queue.ts'
@@ -30,21 +35,28 @@ const defaultPrefetchSurplus = 2
 const defaultHandOverAfterMs = 600_000
 /** So many leases fit into a message. */
 const maxLeases = 2_048
+const longestTermMs = 3_600_000
 
 /** Makes a worker run operators: one consumer per executor queue, and the worker's own queue for assignments. */
 export class OperatorExtension implements WorkerExtension {
   readonly consumers: readonly OperatorWorker[]
   readonly services: readonly Executor[]
   readonly taskNames: readonly string[]
+  readonly commands: Readonly<Record<string, (given: JsonObject) => null>> = {}
+  readonly #node: WorkerNode
   readonly #assignments: AssignmentQueue | undefined
   #pausedFor: string | undefined
   #blockedFor: string | undefined
+  #term: { readonly reason: string; readonly cancel: () => void } | undefined
 
   constructor(node: WorkerNode, options: OperatorOptions, registry: MetricsRegistry) {
     const { executors, concurrency } = options
     const metrics = registry.register(taskWorkerMetricTable)
-    if (options.placement && executors.size > 0)
+    if (options.placement && executors.size > 0) {
       this.#assignments = new AssignmentQueue(node, options.placement)
+      this.commands = { [setAsideCommand]: (given) => this.#setAside(given) }
+    }
+    this.#node = node
     this.consumers = [...executors].map(
       ([queue, executor]) =>
         new OperatorWorker({
@@ -86,6 +98,7 @@ export class OperatorExtension implements WorkerExtension {
   }
 
   async stop(): Promise<void> {
+    this.#term?.cancel()
     await this.#assignments?.stop()
   }
 
@@ -95,17 +108,33 @@ export class OperatorExtension implements WorkerExtension {
     const slots: Record<string, SlotCounts> = {}
     for (const { executor, offered } of this.consumers) {
       const { busy = 0, free = 0 } = slots[executor] ?? {}
-      slots[executor] = { busy: busy + offered.busy, free: free + offered.free }
+      slots[executor] = { busy: busy + offered.busy, free: free + (this.#term ? 0 : offered.free) }
     }
     return {
       slots,
       ...(this.consumers.length > 0 && { reads_views: true, queries_tables: true }),
       offer: this.#assignments?.offer,
-      paused: this.#pauseReason,
+      paused: this.#pauseReason ?? this.#term?.reason,
+      ...(this.#term && this.#pauseReason === undefined && { set_aside: true }),
       leases: leases.map(({ id }) => id),
       lease_runs: leases.map(({ attempt }) => attempt.runId),
       handed_over: leases.filter(({ isLeased }) => isLeased).map(({ id }) => id),
     }
+  }
+
+  /** The worker ends its term itself, so it returns even if the scheduler that set it aside is gone. */
+  #setAside({ for_ms: forMs, reason }: JsonObject): null {
+    const { clock, logger } = this.#node
+    const earlier = this.#term
+    earlier?.cancel()
+    this.#term = undefined
+    if (typeof forMs === 'number' && forMs > 0 && typeof reason === 'string') {
+      this.#term = { reason, cancel: clock.after(Math.min(forMs, longestTermMs), () => this.#setAside({})) }
+      logger.warn({ reason }, 'this worker is set aside')
+    } else if (earlier) logger.info('this worker is tried again')
+    for (const operators of this.consumers) operators.setAside(this.#term !== undefined)
+    this.#assignments?.onChange?.()
+    return null
   }
 
   /** Why no operators are taken, or undefined while they are. */

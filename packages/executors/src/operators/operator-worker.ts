@@ -1,7 +1,12 @@
-import { assignmentTermsOf, isUnknownVersion, type SlotCounts } from '@celeriac/contracts/messages'
+import {
+  assignmentTermsOf,
+  avoidHeader,
+  isUnknownVersion,
+  type SlotCounts,
+} from '@celeriac/contracts/messages'
 import type { AppError, AttemptOutcome, Delivery } from '@celeriac/core'
 import { type Room, returnUnspent, Reservations, SlotConsumer } from '@celeriac/queue/worker'
-import { every, type Logger } from '@celeriac/runtime'
+import { every, RecentMap, type Logger } from '@celeriac/runtime'
 import { FreezeWatch } from './freeze-watch.ts'
 import { createQueueMeters, type TaskWorkerMetrics } from './metrics.ts'
 import { endOf, outcomeMessage } from './outcome-message.ts'
@@ -31,6 +36,8 @@ const reservedForHandOvers = 1.5
 const rememberedOutcomes = 256
 /** An attempt from the shared queue waits this long for its resources. By then its engine has heard the worker's offer. */
 const unassignedWaitMs = 500
+/** A worker leaves a retry that it has failed to others for about a minute. After that they may be gone. */
+const passing = { afterMs: 500, times: 120 }
 
 /**
  * Runs the operators of one executor queue.
@@ -50,6 +57,8 @@ export class OperatorWorker extends SlotConsumer<
   readonly executor = this.options.executor.name
   readonly queue = this.options.queue
   readonly #meters = createQueueMeters(this.options.metrics, this.executor)
+  readonly #passes = new RecentMap<string, number>(10_000)
+  #isSetAside = false
   #freezes?: FreezeWatch
   /** The last attempt to end, or one that runs, was handed over. */
   #hasLongAttempts = false
@@ -124,6 +133,14 @@ export class OperatorWorker extends SlotConsumer<
     })
   }
 
+  /** A worker that is set aside leaves the shared queue. Engines still assign it operators that fit no other worker. */
+  setAside(isSetAside: boolean): void {
+    this.#isSetAside = isSetAside
+    void this.adjusted().then(() => {
+      if (this.#isSetAside) this.giveBackWaiting(({ state }) => state === 'reserved')
+    })
+  }
+
   /** The acks that follow a lease would let the broker send more than there are slots for. */
   onLeased(): void {
     this.#meters.delivery('handed_over')
@@ -152,6 +169,7 @@ export class OperatorWorker extends SlotConsumer<
 
   protected room(): Room {
     const { concurrency, prefetchSurplus } = this.options
+    if (this.#isSetAside) return null
     if (!this.#hasLongAttempts) return { kind: 'steady', prefetch: concurrency + prefetchSurplus }
     const free = concurrency - this.executing.size - this.held.reserved
     return free > 0 ? { kind: 'exact', prefetch: free } : null
@@ -222,8 +240,22 @@ export class OperatorWorker extends SlotConsumer<
     if (placed === undefined || !call.isLeasable || call.answer === null) return this.reserve(running)
     const terms = assignmentTermsOf(delivery)
     if (terms !== null) placed.add(running, this, terms.wait_ms)
+    else if (this.#shouldPass(running)) this.#passOn(running)
     else if (placed.capacity && call.attempt.resources) placed.add(running, this, unassignedWaitMs)
     else this.reserve(running)
+  }
+
+  #shouldPass({ id, worker, deliveries: [{ headers }] }: RunningAttempt): boolean {
+    const avoided = headers?.[avoidHeader]
+    return Array.isArray(avoided) && avoided.includes(worker) && (this.#passes.get(id) ?? 0) < passing.times
+  }
+
+  /** The delay keeps the message from circling while the other workers are busy. */
+  #passOn(running: RunningAttempt): void {
+    this.#passes.set(running.id, (this.#passes.get(running.id) ?? 0) + 1)
+    running.cancelTimer = this.options.clock.after(passing.afterMs, () =>
+      this.giveBackWaiting((task) => task === running),
+    )
   }
 
   get #leases(): number {

@@ -6,6 +6,7 @@ import { queueKey } from './offers.ts'
 export interface PlacementEntry extends ReadyAttempt {
   run: Run
   readonly resourceClass: string
+  readonly failedOn: readonly string[]
   readonly home: HeldCopy | null
   /** When its pool let it go. */
   readonly since: Instant
@@ -27,7 +28,8 @@ export class PlacementQueues {
 
   /** A new attempt goes to the end, and one that was declined gets its old place. */
   add(entry: PlacementEntry): void {
-    const key = queueKey(entry)
+    // A retry that waits for another worker must not hold up the attempts that accept any.
+    const key = queueKey(entry) + entry.failedOn.toSorted().join()
     const queue = this.#queues.get(key) ?? []
     const index = entry.declines === 0 ? -1 : queue.findIndex(({ since }) => since >= entry.since)
     queue.splice(index === -1 ? queue.length : index, 0, entry)

@@ -1,18 +1,38 @@
-import { chooseWorker, homeOf, localityWaitMs, workerDemandOf, type Instant } from '@celeriac/core'
+import type { WorkerEvent } from '@celeriac/contracts'
+import {
+  chooseWorker,
+  homeOf,
+  localityWaitMs,
+  plainTaskExecutor,
+  timesItFits,
+  workerDemandOf,
+  workerRanks,
+  type Instant,
+  type Resources,
+} from '@celeriac/core'
 import type { Pools } from '../pools/pools.ts'
 import { taskOf, type DispatchDeps, type PassOn, type ReadyAttempt } from '../ready-attempt.ts'
 import { Assignments } from './assignments.ts'
-import { hasConnections, resourceClassKey, type Offers } from './offers.ts'
+import { hasConnections, resourceClassKey, type Offer, type Offers } from './offers.ts'
 import { PlacementQueues, type PlacementEntry } from './placement-queues.ts'
+import { WorkerHealth } from './worker-health.ts'
 
 const roundMs = 100
 const sweepMs = 5_000
 /** A scheduler that has just started listens this long before it believes that no worker declares resources. */
 const listenMs = 1_500
+/** A fleet sends a heartbeat about every second, so after this much silence the scheduler has missed some. */
+const silenceMs = 3_000
+
+interface Selection extends Pick<ReadyAttempt, 'avoids'> {
+  readonly offers: readonly Offer[]
+  /** The shared queue is no option. */
+  readonly isRestricted: boolean
+}
 
 /**
- * The place stage. It finds workers for the attempts that ask for resources or connections, or whose inputs a host
- * holds.
+ * The place stage. It finds workers for retries, and for the attempts that ask for resources or connections, or whose
+ * inputs a host holds.
  *
  *   queue ── chooseWorker ─┬─▶ assigned ─┬─▶ the worker leases and starts it
  *     ▲                    │             └─▶ declined, or the worker is gone ─┐
@@ -20,6 +40,7 @@ const listenMs = 1_500
  *     └───────────────────────────────────────────────────────────────────────┘
  */
 export class Placement {
+  readonly health: WorkerHealth
   readonly #deps: DispatchDeps
   readonly #offers: Offers
   readonly #pools: Pools
@@ -29,6 +50,8 @@ export class Placement {
   readonly #warnedOfEntries = new WeakSet<PlacementEntry>()
   readonly #warnedOfExecutors = new Set<string>()
   #listenedAt: Instant = Infinity
+  #heardAt: Instant = Infinity
+  #silenceEndedAt: Instant = -Infinity
   #sweptAt: Instant = 0
   #next: { readonly delayMs: number; readonly cancel: () => void } | null = null
   #isStopped = false
@@ -37,6 +60,7 @@ export class Placement {
     this.#deps = deps
     this.#offers = offers
     this.#pools = pools
+    this.health = new WorkerHealth(deps, offers)
     this.#onShared = onShared
     this.#assignments = new Assignments(deps, offers, onShared)
   }
@@ -47,12 +71,20 @@ export class Placement {
 
   stop(): void {
     this.#isStopped = true
+    this.health.stop()
     this.#next?.cancel()
+  }
+
+  heard(event: WorkerEvent): void {
+    const now = this.#deps.clock.now()
+    if (now - this.#heardAt > silenceMs) this.#silenceEndedAt = now
+    this.#heardAt = now
+    this.health.heard(event)
+    if (event.offer !== undefined) this.wake()
   }
 
   /** Keeps the attempts that need a certain worker, and returns those that belong in the shared queue. */
   place(attempts: readonly ReadyAttempt[]): readonly ReadyAttempt[] {
-    if (this.#offers.isEmpty && !attempts.some(isDemanding)) return attempts
     return attempts.filter((attempt) => !this.#tryEnqueue(attempt))
   }
 
@@ -71,15 +103,17 @@ export class Placement {
 
   #tryEnqueue(attempt: ReadyAttempt): boolean {
     const { run, ordinal, connections, executor, attemptId } = attempt
-    if (!isDemanding(attempt) && this.#offers.isEmpty) return false
+    const failedOn = executor === plainTaskExecutor ? undefined : run.tasks[ordinal]?.failedOn
+    if (this.#offers.isEmpty && !isDemanding(attempt) && !(failedOn && this.#mayMissWorkers)) return false
     const needsResources = this.#needsResources(attempt)
     if (asksForResources(attempt) && !needsResources) this.#warnOfUndeclared(attempt)
     if (this.#queues.has(attemptId) || this.#assignments.isOpen(attemptId)) return true
     // A job on a compute platform reads from the store, wherever its worker is.
     const home = executor === 'dc' ? null : homeOf(run, ordinal)
-    if (home === null && !needsResources && connections.length === 0) return false
+    if (home === null && !needsResources && connections.length === 0 && !failedOn) return false
     const since = this.#deps.clock.now()
-    this.#queues.add({ ...attempt, resourceClass: resourceClassKey(attempt), home, since, declines: 0 })
+    const resourceClass = resourceClassKey(attempt) + (failedOn ? ' retry' : '')
+    this.#queues.add({ ...attempt, resourceClass, failedOn: failedOn ?? [], home, since, declines: 0 })
     this.wake()
     return true
   }
@@ -91,6 +125,16 @@ export class Placement {
 
   get #isNew(): boolean {
     return this.#deps.clock.now() < this.#listenedAt
+  }
+
+  /** Whether the scheduler has just started, thawed or reconnected, and may not have heard every worker yet. */
+  get #mayMissWorkers(): boolean {
+    const { broker, clock } = this.#deps
+    const now = clock.now()
+    return (
+      broker.isDurable &&
+      (this.#isNew || now - this.#heardAt > silenceMs || now - this.#silenceEndedAt < listenMs)
+    )
   }
 
   #round(): void {
@@ -123,25 +167,54 @@ export class Placement {
     // An attempt that its pool has taken back comes again with its next turn.
     if (taskOf(entry, cache)?.state !== 'ready' || this.#pools.holds(runId, ordinal)) return true
     entry.run = cache.get(runId)?.run ?? entry.run
-    const offers = this.#offers
-      .serving(operator.executor)
-      .filter((offer) => hasConnections(offer, connections, entry.owner))
     // The previous owner of the run may have assigned it.
-    const holder = offers.find(({ attempts }) => attempts.has(attemptId))
+    const holder = this.#offers.serving(operator.executor).find(({ attempts }) => attempts.has(attemptId))
     if (holder !== undefined) {
       this.#assignments.send(entry, { worker: holder.worker, isInLine: true, waitMs: roundMs })
       return true
     }
     const demand = this.#needsResources(entry) ? (operator.resources ?? null) : null
-    const isRestricted = connections.length > 0
-    if ((demand !== null || isRestricted) && this.#assignments.isStalled(resourceClass)) return false
+    if ((demand !== null || connections.length > 0) && this.#assignments.isStalled(resourceClass))
+      return false
+    const selection = this.#selectWorkers(entry, demand)
+    if (selection === null) return false
+    const { offers, isRestricted, avoids } = selection
     const levelWaitMs = home === null ? 0 : localityWaitMs(home.bytes, this.#assignments.usualMs(entry))
     const request = { demand, isRestricted, home, levelWaitMs, waitedMs: clock.now() - since, declines }
     const choice = chooseWorker(request, this.#assignments.candidates(offers, entry))
     if (choice.kind === 'assigned') this.#assignments.send(entry, choice)
-    else if (choice.kind === 'shared') shared.push(entry)
+    else if (choice.kind === 'shared') shared.push(avoids ? { ...entry, avoids } : entry)
     else if (choice.kind === 'fits_nowhere') this.#warnOfUnfitting(entry)
     return choice.kind === 'assigned' || choice.kind === 'shared'
+  }
+
+  /** Finds the fitting workers of the best rank. Returns null if better ones may be heard in a moment. */
+  #selectWorkers(entry: PlacementEntry, demand: Resources | null): Selection | null {
+    const { executor, connections, failedOn, since } = entry
+    const waitedMs = this.#deps.clock.now() - since
+    const rankOf = this.health.createRanking(failedOn, waitedMs)
+    const isRetry = failedOn.length > 0
+    const mayShare = demand === null && connections.length === 0
+    for (const rank of isRetry ? workerRanks : (['preferred', 'set_aside'] as const)) {
+      if (rank === 'set_aside' && mayShare) break
+      const accepts = (worker: string): boolean => rankOf(worker) === rank
+      const offers = this.#offers
+        .serving(executor)
+        .filter(
+          (offer) =>
+            hasConnections(offer, connections, entry.owner) &&
+            (demand === null || timesItFits(demand, offer.capacity) > 0) &&
+            accepts(offer.worker),
+        )
+      const isUntried = isRetry && (rank === 'preferred' || rank === 'same_host')
+      // The shared queue could also bring a retry to a worker that is on trial.
+      const isSteered = isUntried || (rank === 'failed_it' && this.health.hasSuspects)
+      if (offers.length > 0) return { offers, isRestricted: !mayShare || isSteered }
+      if (isUntried && mayShare && this.health.hasUnassignable(executor, accepts))
+        return { offers, isRestricted: false, avoids: failedOn }
+      if (isRetry && this.#mayMissWorkers && (this.#isNew || waitedMs < silenceMs)) return null
+    }
+    return { offers: [], isRestricted: !mayShare }
   }
 
   #warnOfUnfitting(entry: PlacementEntry): void {
