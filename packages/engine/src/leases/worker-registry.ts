@@ -6,6 +6,7 @@ import {
   type WorkerEvent,
 } from '@celeriac/contracts'
 import { isAppError, type Broker, type Clock, type Delivery, type Instant } from '@celeriac/core'
+import { FleetScan } from './fleet-scan.ts'
 import { leaseTtlMs } from './leases.ts'
 
 /** A worker that missed this many beats counts as lost. */
@@ -29,6 +30,8 @@ export interface WorkerInfo {
   readonly software: string | null
   /** Why it takes no operators, such as a full disk. */
   readonly paused?: string | undefined
+  /** It is paused because it failed operators that other workers completed. */
+  readonly isSetAside?: boolean | undefined
   readonly offer?: WorkerEvent['offer']
   readonly readsViews?: boolean | undefined
   readonly queriesTables?: boolean | undefined
@@ -50,7 +53,7 @@ export interface WorkerRegistryDeps {
   readonly name: string
   /** Is told of each heartbeat that lists attempts, before anybody else can ask. It must not throw. */
   readonly onLeases?: (event: WorkerEvent) => void
-  /** Called when a worker starts or is first heard of. It must not throw. */
+  /** Called when a worker starts, is first heard of, or returns after it was lost. It must not throw. */
   readonly onJoined?: (worker: WorkerInfo) => void
 }
 
@@ -75,12 +78,18 @@ export interface FleetCounts {
 export class WorkerRegistry {
   readonly #deps: WorkerRegistryDeps
   readonly #workers = new Map<string, KnownWorker>()
+  /** The workers whose last heartbeat listed an attempt, by the attempt's id. */
+  readonly #holders = new Map<string, Set<KnownWorker>>()
+  readonly #census: FleetScan<{ live: WorkerInfo[]; lost: WorkerInfo[]; counts: FleetCounts }>
+  /** It is null after a worker has joined. */
+  #sortedNames: readonly string[] | null = null
   #isListening = false
   #hasHeardViewReader = false
   #noViewsUntil: Instant = 0
 
   constructor(deps: WorkerRegistryDeps) {
     this.#deps = deps
+    this.#census = new FleetScan(deps.clock, this.#workers, () => this.#takeCensus())
   }
 
   /** False while no heartbeat could arrive: the silence of a worker says nothing then. */
@@ -111,38 +120,32 @@ export class WorkerRegistry {
     })
   }
 
-  /** Lists the live workers in the order of their names. */
+  /** Lists the live workers in the order of their names. Callers share the list, and must not change it. */
   live(): WorkerInfo[] {
-    return this.#alive()
-      .map(({ info }) => info)
-      .toSorted((a, b) => a.name.localeCompare(b.name))
+    return this.#census.read().live
+  }
+
+  /** Finds a live worker. */
+  find(name: string): WorkerInfo | undefined {
+    const worker = this.#workers.get(name)
+    return worker !== undefined && worker.lostAt > this.#deps.clock.now() ? worker.info : undefined
   }
 
   /** Lists the workers that fell silent without a farewell within the last ten minutes. */
   lost(): WorkerInfo[] {
-    const alive = new Set(this.#alive())
-    return [...this.#workers.values()].flatMap((worker) =>
-      alive.has(worker) ? [] : [{ ...worker.info, alive: false }],
-    )
+    return this.#census.read().lost
   }
 
   counts(): FleetCounts {
-    const alive = this.#alive()
-    const slots: Record<string, SlotCounts> = {}
-    for (const worker of alive)
-      for (const [executor, { busy, free }] of Object.entries(worker.slots)) {
-        const sum = slots[executor] ?? { busy: 0, free: 0 }
-        slots[executor] = { busy: sum.busy + busy, free: sum.free + free }
-      }
-    return { alive: alive.length, lost: this.#workers.size - alive.length, slots }
+    return this.#census.read().counts
   }
 
   /** Finds the live worker that listed the attempt last, or returns null if none lists it. */
   leaseOf(attemptId: string): LeaseView | null {
     let holder: KnownWorker | null = null
-    for (const worker of this.#alive())
+    for (const worker of this.#holders.get(attemptId) ?? [])
       if (
-        worker.leases.includes(attemptId) &&
+        worker.lostAt > this.#deps.clock.now() &&
         (holder === null || worker.info.lastSeenAt >= holder.info.lastSeenAt)
       )
         holder = worker
@@ -180,23 +183,52 @@ export class WorkerRegistry {
     else if (serves('local') || serves('dc')) this.#forbidViews(forgetAfterMs)
   }
 
-  #alive(): KnownWorker[] {
+  #takeCensus() {
     const now = this.#deps.clock.now()
-    for (const [name, { lostAt }] of this.#workers)
-      if (lostAt + forgetAfterMs <= now) this.#workers.delete(name)
-    return [...this.#workers.values()].filter(({ lostAt }) => lostAt > now)
+    const live: WorkerInfo[] = []
+    const lost: WorkerInfo[] = []
+    const slots: Record<string, SlotCounts> = {}
+    this.#sortedNames ??= [...this.#workers.keys()].toSorted((a, b) => a.localeCompare(b))
+    for (const name of this.#sortedNames) {
+      const worker = this.#workers.get(name)
+      if (worker === undefined || worker.lostAt + forgetAfterMs <= now) this.#replace(name, null)
+      else if (worker.lostAt <= now) lost.push({ ...worker.info, alive: false })
+      else {
+        live.push(worker.info)
+        for (const [executor, { busy, free }] of Object.entries(worker.slots)) {
+          const sum = slots[executor] ?? { busy: 0, free: 0 }
+          slots[executor] = { busy: sum.busy + busy, free: sum.free + free }
+        }
+      }
+    }
+    return { live, lost, counts: { alive: live.length, lost: lost.length, slots } }
+  }
+
+  #replace(name: string, worker: KnownWorker | null): void {
+    const previous = this.#workers.get(name)
+    if (previous !== undefined)
+      for (const attemptId of previous.leases) {
+        const holders = this.#holders.get(attemptId)
+        holders?.delete(previous)
+        if (holders?.size === 0) this.#holders.delete(attemptId)
+      }
+    if (worker === null) return void this.#workers.delete(name)
+    if (previous === undefined) this.#sortedNames = null
+    this.#workers.set(name, worker)
+    for (const attemptId of worker.leases)
+      this.#holders.set(attemptId, (this.#holders.get(attemptId) ?? new Set<KnownWorker>()).add(worker))
   }
 
   #onEvent(delivery: Delivery): void {
     try {
       const event = decodeWorkerEvent(delivery)
       this.#noteViewSupport(event)
-      if (event.type === 'worker-offline') this.#workers.delete(event.hostname)
+      if (event.type === 'worker-offline') this.#replace(event.hostname, null)
       else {
         // The receiver's clock counts: a worker's own may be off.
         const worker = knownWorker(event, this.#deps.clock.now())
-        const isNew = event.type === 'worker-online' || !this.#workers.has(event.hostname)
-        this.#workers.set(event.hostname, worker)
+        const isNew = event.type === 'worker-online' || this.find(event.hostname) === undefined
+        this.#replace(event.hostname, worker)
         if (isNew) this.#deps.onJoined?.(worker.info)
         if (event.leases !== undefined) this.#deps.onLeases?.(event)
       }
@@ -220,6 +252,7 @@ const knownWorker = (event: WorkerEvent, now: Instant): KnownWorker => ({
     active: event.active ?? null,
     processed: event.processed ?? null,
     paused: event.paused,
+    isSetAside: event['set_aside'] === true || undefined,
     offer: event.offer,
     readsViews: event.reads_views,
     queriesTables: event.queries_tables,
