@@ -124,6 +124,18 @@ export const mutations = [
     points: { 'cache-never-bypassed': { before: () => 'return false' } },
   },
   {
+    name: 'blamed-without-witness',
+    what: 'failures alone set a worker aside',
+    seed: 82,
+    points: { 'blamed-without-witness': { before: (isFailing) => `return ${isFailing}` } },
+  },
+  {
+    name: 'last-worker-set-aside',
+    what: 'workers stay set aside when no other is left',
+    seed: 79,
+    points: { 'last-worker-set-aside': { before: () => 'return false' } },
+  },
+  {
     name: 'lost-lease-keeps-attempt',
     what: 'a lease that expires leads to the same attempt once more',
     seed: 122,

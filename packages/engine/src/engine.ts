@@ -19,7 +19,7 @@ import { BatchLoop } from './batch/batch-loop.ts'
 import { Inbox } from './batch/inbox.ts'
 import { countDemand, type ClassDemand } from './demand/count-demand.ts'
 import { Dispatcher } from './dispatch/dispatcher.ts'
-import type { WorkerHealth } from './dispatch/placement/worker-health.ts'
+import type { SetAsideWorker } from './dispatch/placement/worker-health.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
@@ -73,9 +73,8 @@ export class Engine {
     return this.#state.dispatcher.offers
   }
 
-  get workerHealth(): Pick<WorkerHealth, 'listSetAside' | 'createRanking'> {
-    return this.#state.dispatcher.placement.health
-  }
+  readonly listSetAsideWorkers = (): SetAsideWorker[] =>
+    this.#state.dispatcher.placement.health.listSetAside()
 
   /** The partitions that need an owner, as far as this scheduler knows. */
   get servedPartitions(): readonly number[] {

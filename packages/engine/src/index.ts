@@ -1,6 +1,11 @@
 export type { ChildCreation, ChildRequest, CreateChildren } from './children/child-request.ts'
 export { demandMetricTable, reportDemand } from './demand/demand-metrics.ts'
 export { DeclarationRecorder } from './dispatch/placement/declaration-recorder.ts'
+export {
+  reportSetAside,
+  type SetAsideWorker,
+  workerHealthMetricTable,
+} from './dispatch/placement/worker-health.ts'
 export { changeOf, poolView, poolViews, shownShare } from './dispatch/pools/views.ts'
 export type { EngineDeps } from './engine-deps.ts'
 export { Engine } from './engine.ts'

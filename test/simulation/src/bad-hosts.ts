@@ -14,6 +14,7 @@ const stories = [
   'only the bad worker has a label',
   'the sound worker leaves',
   'broken code',
+  'the bad host is repaired',
 ] as const
 type Story = (typeof stories)[number]
 
@@ -26,6 +27,8 @@ const schedulerFaults: readonly FaultKind[] = [
   'repartition',
 ]
 const labels = { licence: 'solver' }
+/** The first term is over by then, and a second one has not begun. */
+const afterTermMs = 170_000
 const leavesAtMs = 45_000
 /** This is far less than the term of a worker that is set aside. */
 const reactionMs = 30_000
@@ -71,6 +74,7 @@ export class BadHosts {
   }
 
   fails(machine: string, operatorId: string): boolean {
+    if (operatorId.startsWith('repaired')) return false
     return operatorId.startsWith('broken') || (this.#bad.includes(machine) && operatorId !== 'labelled')
   }
 
@@ -101,6 +105,15 @@ export class BadHosts {
       runs: [
         { ...usual, atMs: 5_000, plan: { operators: ids.map(toOperator) } },
         { ...usual, atMs: leavesAtMs, plan: { operators: later.map(toOperator) } },
+        ...(story === 'the bad host is repaired'
+          ? [
+              {
+                ...usual,
+                atMs: afterTermMs,
+                plan: { operators: ids.map((id) => `repaired-${id}`).map(toOperator) },
+              },
+            ]
+          : []),
       ],
     }
   }
@@ -124,6 +137,11 @@ export class BadHosts {
     if (this.story === 'broken code' || this.story === 'the sound worker leaves') return
     for (const { name, head } of database.runs.values())
       if (head.state === 'failed') watch.fail('bad_hosts_avoided', `${name} failed, with ${this.story}`)
+    const isBack = executions.all.some(
+      ({ process, end }) => process.startsWith('worker3') && end === 'succeeded',
+    )
+    if (this.story === 'the bad host is repaired' && !isBack)
+      watch.fail('sound_workers_stay', 'a repaired worker is not tried again')
     // A scheduler that crashes forgets its evidence.
     if (weather.faults.size > 0 || this.story === 'the bad worker takes no assignments') return
     const failures = executions.all.filter(({ end }) => end === 'failed').length

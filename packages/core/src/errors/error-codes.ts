@@ -89,6 +89,7 @@ export const errorCodes = {
   NOT_FOUND_TEAM: code(404, false, 'No such team.'),
   NOT_FOUND_POOL: code(404, false, 'No scheduling pool of this name is defined.'),
   NOT_FOUND_CONNECTION: code(404, false, 'No live worker has a connection of this name.'),
+  NOT_FOUND_PAUSE: code(404, false, 'This worker, host or label is not paused.'),
   NOT_FOUND_QUEUE: code(404, false, 'No such queue on this broker.'),
   NOT_FOUND_USER: code(404, false, 'No such user.'),
   NOT_FOUND_NOTIFICATION: code(404, false, 'No such notification, or no such target.'),

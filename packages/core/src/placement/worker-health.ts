@@ -38,6 +38,7 @@ export const recordStrike = (record: WorkerRecord, witness: WorkerRecord | undef
 export function shouldSetAside(record: WorkerRecord, isOnTrial: boolean): boolean {
   const failures = countFailures(record)
   const isFailing = failures >= strikesToSetAside && 3 * failures >= record.outcomes.length
+  // mutation point: blamed-without-witness (isFailing)
   return isFailing && (isOnTrial || record.strikes >= strikesToSetAside)
 }
 

@@ -17,6 +17,10 @@ export const hostInName = (worker: string): string => worker.slice(worker.lastIn
 
 export const pauseKey = ({ kind, name }: PauseTarget): string => `${kind} ${name}`
 
+/** A paused worker reports this, followed by the key of the pause. */
+export const adminPausePrefix = 'an admin has paused the '
+export const isAdminPause = (reason: string): boolean => reason.startsWith(adminPausePrefix)
+
 /** Lists the keys of all pauses that would apply to the worker. */
 export const listPauseKeys = (
   worker: string,

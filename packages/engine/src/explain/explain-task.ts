@@ -14,6 +14,7 @@ import { explainMissing } from './explain-missing.ts'
 import { nextOf, runReasons } from './explain-run.ts'
 import { explainRunning } from './explain-running.ts'
 import { explainPendingItem, explainWaiting } from './explain-wait.ts'
+import { explainAvoidance, withPausedWorkers } from './explain-workers.ts'
 import { reason, type Reason, type TaskExplanation } from './explanation.ts'
 import type { Facts, Subject, Told } from './facts.ts'
 import { counted, isoOf, lasting, listed, ruleInWords } from './wording.ts'
@@ -239,31 +240,10 @@ const byState: Readonly<
   Record<Exclude<OperatorTaskState, FinalOperatorTaskState>, (subject: Subject) => Told>
 > = {
   pending: (subject) => withMisfit(explainPendingItem(subject) ?? explainPending(subject), subject),
-  ready: (subject) => explainPlacement(subject) ?? explainPool(subject) ?? explainReady(subject),
+  ready: (subject) =>
+    explainPlacement(subject) ?? explainPool(subject) ?? explainAvoidance(subject) ?? explainReady(subject),
   queued: explainQueued,
   running: explainRunning,
   retry_wait: explainRetryWait,
   waiting: explainWaiting,
-}
-
-/** To the broker a worker with a full disk looks like no worker at all. Only its heartbeats tell the cause. */
-function withPausedWorkers(told: Told, { operator, task, facts }: Subject): Told {
-  if (task.state !== 'ready' && task.state !== 'queued') return told
-  const queue = facts.queueOf(operator)
-  // A paused worker still takes plain tasks.
-  const paused = operator.task === undefined ? (facts.pausedOn?.(queue) ?? []) : []
-  const [first] = paused
-  if (first === undefined) return told
-  const workers = paused.map(({ name }) => name)
-  const message =
-    workers.length === 1
-      ? `${first.name} is not accepting operators because ${first.cause}`
-      : `${listed(workers)} are not accepting operators; on ${first.name} ${first.cause}`
-  const why = reason('workers_paused', message, { queue, workers, cause: first.cause })
-  const others = facts.depthOf(queue)?.consumers ?? facts.consumersOf(queue).length - paused.length
-  if (others > 0) return { reasons: [...told.reasons, why], next: told.next }
-  return {
-    reasons: [why, ...told.reasons],
-    next: 'fix the cause; the workers then resume automatically',
-  }
 }

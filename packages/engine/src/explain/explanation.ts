@@ -24,6 +24,7 @@ export const reasonCodes = {
   no_connection: 'No worker that accepts operators has the connection that it names.',
   waits_for_connection: 'All workers with its connection are busy.',
   waits_for_resources: 'All workers with the requested resources are busy.',
+  waits_for_other_worker: 'Its retry waits for a worker on which it has not failed.',
   waits_for_locality: 'It waits a short time for a worker near its inputs.',
   broker_unreachable: 'The engine has no connection to the broker.',
   broker_blocked: 'The broker is blocking messages: it is low on memory or disk.',

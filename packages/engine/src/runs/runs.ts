@@ -94,6 +94,7 @@ export class Runs {
       // mutation point: no-wakes-at-takeover
       this.#wakes.add(runId, wakesOfRun(cached.run))
       this.leases.loaded(cached)
+      this.#state.dispatcher.placement.health.loaded(cached.run)
       for (const event of events) inbox.send(runId, event)
       return cached
     } catch (error) {

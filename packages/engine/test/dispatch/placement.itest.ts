@@ -106,7 +106,7 @@ test('an operator that fits nowhere says what is missing, and runs when such a w
   expect((await harness.waitFor(runId, 'succeeded')).tasks).toMatchObject([{ worker: 'gpu', attempt: 1 }])
 })
 
-test('workers that declare nothing have no queue of their own, and run whatever an operator asks for', async () => {
+test('workers without a placement have no queue of their own, and run whatever an operator asks for', async () => {
   const { harness } = await setup()
   const { worker } = await harness.startWorker()
   await harness.waitFor(await harness.submit(planOf({ a: [] }, asks({ gpu: 8 }))), 'succeeded')

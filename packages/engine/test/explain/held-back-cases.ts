@@ -97,6 +97,17 @@ export function heldBackCases(): void {
     },
   )
 
+  test.each([
+    ['w2', 'waits_for_other_worker'],
+    ['w1', 'message_not_confirmed'],
+  ])('an operator that failed on w1, while only %s lives, is explained by %s', (worker, code) => {
+    const harness = underWay(one())
+    const run = { ...recordOf(harness), tasks: [{ ...harness.task('fit'), failedOn: ['w1'] }] }
+    const offer = { worker, attempts: new Set() }
+    const offers = { of: () => offer, serving: () => [offer], isDeclared: () => false }
+    expect(codes(explain(harness, 'fit', { run, offers }))).toEqual([code])
+  })
+
   test('a ready operator tells whether resources or its data keep it', () => {
     const site = { worker: 'w1', host: 'a', zone: null }
     const harness = underWay(chain)

@@ -12,6 +12,7 @@ import {
   type TaskHistoryStore,
   type WorkerGroup,
 } from '@celeriac/core'
+import type { SetAsideWorker } from '@celeriac/engine'
 import { isoOf, isoOrNull } from '@celeriac/runtime'
 import { type Fleet, listQueues, listWorkers } from '@celeriac/fleet'
 import type { Recorder } from '@celeriac/task-history'
@@ -25,6 +26,7 @@ export interface SourceDeps {
   readonly history: Pick<TaskHistoryStore, 'findCalls'> | null
   readonly recorder?: Pick<Recorder, 'unreadQueues'>
   readonly fleet: Fleet
+  readonly listSetAside?: () => readonly SetAsideWorker[]
   readonly poolUsage: () => readonly ExecutorUsage[] | null
   /** Workers that an autoscaler starts on demand. With any, having no worker is normal. */
   readonly workerGroups?: readonly WorkerGroup[]
@@ -89,6 +91,22 @@ const workers: Source = async ({ fleet, workerGroups = [] }) => {
       .toSorted()
       .at(-1) ?? null
   return { items: [{ kind: 'no_worker', subject: null, count: 1, since }] }
+}
+
+/** Workers that are set aside come first, so that a large pause cannot push them off the list. */
+const workersWithSetAside: Source = async (deps, window) => {
+  const found = await workers(deps, window)
+  const setAside = (deps.listSetAside?.() ?? []).map(({ name, reason, isConfirmed }): AttentionItem => ({
+    kind: 'worker_paused',
+    subject: name,
+    count: 1,
+    since: null,
+    message: isConfirmed
+      ? reason
+      : `${reason}; it still consumes the shared queue, so stop it if it runs 0.4.0 or older`,
+  }))
+  const names = new Set(setAside.map(({ subject }) => subject))
+  return { ...found, items: [...setAside, ...found.items.filter(({ subject }) => !names.has(subject))] }
 }
 
 const queues: Source = async ({ fleet, recorder }) => {
@@ -236,7 +254,7 @@ const approvals: Source = async ({ store }) => {
 
 /** The most urgent first. */
 export const sources: Readonly<Record<AttentionSource, Source>> = {
-  workers,
+  workers: workersWithSetAside,
   queues,
   runs,
   tasks,

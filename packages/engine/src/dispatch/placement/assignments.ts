@@ -31,6 +31,9 @@ export class Assignments {
   readonly #offers: Offers
   readonly #onUnsendable: PassOn
   readonly #sent = new Map<string, Sent>()
+  readonly #byWorker = new Map<string, Set<Sent>>()
+  /** The assignments that were declined before, and now wait in line at a worker. */
+  readonly #stalled = new Set<Sent>()
   readonly #durations = new RecentMap<string, number>(rememberedDurations)
 
   constructor(deps: DispatchDeps, offers: Offers, onUnsendable: PassOn) {
@@ -60,9 +63,7 @@ export class Assignments {
 
   /** Whether an attempt of the resource class was declined and waits at a worker again. Later ones must not keep passing it. */
   isStalled(resourceClass: string): boolean {
-    for (const { entry, isInLine, message } of this.#sent.values())
-      if (isInLine && message !== null && entry.declines > 0 && entry.resourceClass === resourceClass)
-        return true
+    for (const { entry } of this.#stalled) if (entry.resourceClass === resourceClass) return true
     return false
   }
 
@@ -74,7 +75,9 @@ export class Assignments {
         { freeSlots: offer.slots.get(executor)?.free ?? 0, hasLine: false, ...offer },
       ]),
     )
-    for (const { worker, entry, message, isInLine } of this.#sent.values()) {
+    for (const { worker, entry, message, isInLine } of offers.flatMap((offer) => [
+      ...(this.#byWorker.get(offer.worker) ?? []),
+    ])) {
       const candidate = byWorker.get(worker)
       if (candidate === undefined) continue
       candidate.hasLine ||= isInLine && message !== null && entry.resourceClass === resourceClass
@@ -97,7 +100,10 @@ export class Assignments {
       wait_ms: Math.ceil(waitMs),
     })
     const sent = { id, entry, worker, isInLine, message, assignedAt: clock.now(), sentAt: clock.now() }
+    this.#remove(entry)
     this.#sent.set(entry.attemptId, sent)
+    this.#byWorker.set(worker, (this.#byWorker.get(worker) ?? new Set<Sent>()).add(sent))
+    if (isInLine && entry.declines > 0) this.#stalled.add(sent)
     if (entry.declines === 0) metrics.published(executor)
     void this.#publish(sent, message)
   }
@@ -108,14 +114,16 @@ export class Assignments {
     const returned: PlacementEntry[] = []
     for (const sent of this.#sent.values()) {
       const state = taskOf(sent.entry, this.#deps.cache)?.state
-      if (state === 'running') sent.message = null
-      else if (state !== 'ready' || sent.message === null) this.#end(sent.entry)
+      if (state === 'running') {
+        sent.message = null
+        this.#stalled.delete(sent)
+      } else if (state !== 'ready' || sent.message === null) this.#end(sent.entry)
       else {
         const offer = this.#offers.of(sent.worker)
         const isSilent = offer === undefined || now - Math.max(offer.heardAt, sent.assignedAt) > leaseTtlMs
         if (isSilent) this.#offers.forget(sent.worker)
         if (isSilent || offer.declined.has(sent.id)) {
-          this.#sent.delete(sent.entry.attemptId)
+          this.#remove(sent.entry)
           returned.push(sent.entry)
         } else if (now - sent.sentAt >= repeatAfterMs) void this.#publish(sent, sent.message)
       }
@@ -123,8 +131,18 @@ export class Assignments {
     return returned
   }
 
+  #remove({ attemptId }: ReadyAttempt): boolean {
+    const sent = this.#sent.get(attemptId)
+    if (sent === undefined) return false
+    const ofWorker = this.#byWorker.get(sent.worker)
+    ofWorker?.delete(sent)
+    if (ofWorker?.size === 0) this.#byWorker.delete(sent.worker)
+    this.#stalled.delete(sent)
+    return this.#sent.delete(attemptId)
+  }
+
   #end(entry: ReadyAttempt): void {
-    this.#sent.delete(entry.attemptId)
+    this.#remove(entry)
     const task = entry.run.tasks[entry.ordinal]
     if (task?.state !== 'succeeded' || task.startedAt === null || task.finishedAt === null) return
     // A hit of the cache says nothing about how long the work takes.
@@ -144,7 +162,7 @@ export class Assignments {
     const [outcome] = await broker.publish([message])
     if (outcome === 'unroutable') this.#offers.forget(sent.worker)
     const isRefused = outcome === 'rejected' && refusalOf(message) !== null
-    if (isRefused && this.#sent.delete(sent.entry.attemptId)) this.#onUnsendable([sent.entry])
+    if (isRefused && this.#remove(sent.entry)) this.#onUnsendable([sent.entry])
   }
 
   #messageOf({ run, ordinal }: ReadyAttempt): OutgoingMessage | null {

@@ -80,7 +80,8 @@ export class Placement {
     if (now - this.#heardAt > silenceMs) this.#silenceEndedAt = now
     this.#heardAt = now
     this.health.heard(event)
-    if (event.offer !== undefined) this.wake()
+    // Otherwise each heartbeat of the fleet would cause a review of all assignments.
+    if (event.offer && this.#queues.size + event.offer.declined.length > 0) this.wake()
   }
 
   /** Keeps the attempts that need a certain worker, and returns those that belong in the shared queue. */
@@ -168,7 +169,7 @@ export class Placement {
     if (taskOf(entry, cache)?.state !== 'ready' || this.#pools.holds(runId, ordinal)) return true
     entry.run = cache.get(runId)?.run ?? entry.run
     // The previous owner of the run may have assigned it.
-    const holder = this.#offers.serving(operator.executor).find(({ attempts }) => attempts.has(attemptId))
+    const holder = this.#offers.shortlist(entry).find(({ attempts }) => attempts.has(attemptId))
     if (holder !== undefined) {
       this.#assignments.send(entry, { worker: holder.worker, isInLine: true, waitMs: roundMs })
       return true
@@ -197,14 +198,14 @@ export class Placement {
     const mayShare = demand === null && connections.length === 0
     for (const rank of isRetry ? workerRanks : (['preferred', 'set_aside'] as const)) {
       if (rank === 'set_aside' && mayShare) break
-      const accepts = (worker: string): boolean => rankOf(worker) === rank
+      const accepts = (worker: string): boolean =>
+        workerRanks.indexOf(rankOf(worker)) <= workerRanks.indexOf(rank)
       const offers = this.#offers
-        .serving(executor)
+        .shortlist(entry, ({ worker }) => accepts(worker))
         .filter(
           (offer) =>
             hasConnections(offer, connections, entry.owner) &&
-            (demand === null || timesItFits(demand, offer.capacity) > 0) &&
-            accepts(offer.worker),
+            (demand === null || timesItFits(demand, offer.capacity) > 0),
         )
       const isUntried = isRetry && (rank === 'preferred' || rank === 'same_host')
       // The shared queue could also bring a retry to a worker that is on trial.

@@ -8,16 +8,18 @@ import {
   setAsideTermMs,
   shouldSetAside,
   type Instant,
+  type Run,
   type WorkerRank,
   type WorkerRecord,
 } from '@celeriac/core'
 import { encodeWorkerCommand } from '@celeriac/queue'
-import { every, RecentMap } from '@celeriac/runtime'
+import { every, RecentMap, type MetricsRegistry, type MetricTable } from '@celeriac/runtime'
 import type { TaskMove } from '../../batch/batch-draft.ts'
 import type { EngineDeps } from '../../engine-deps.ts'
 import type { Offers } from './offers.ts'
 
 const rememberedWorkers = 20_000
+const mostSeries = 100
 const reviewMs = 1_000
 const longestTrialMs = 3_600_000
 const missedBeats = 4
@@ -36,6 +38,23 @@ export interface SetAsideWorker {
   readonly reason: string
   /** False if the worker still consumes the shared queue. */
   readonly isConfirmed: boolean
+}
+
+export const workerHealthMetricTable = {
+  setAside: {
+    type: 'gauge',
+    name: 'worker_set_aside',
+    help: '1 for each worker that is set aside because it fails operators that others complete. Use max over schedulers.',
+    labels: { worker: 'open' },
+  },
+} as const satisfies MetricTable
+
+export function reportSetAside(registry: MetricsRegistry, list: () => readonly SetAsideWorker[]): void {
+  const { setAside } = registry.register(workerHealthMetricTable)
+  registry.onExpose(() => {
+    setAside.reset()
+    for (const { name } of list().slice(0, mostSeries)) setAside.set({ worker: name }, 1)
+  })
 }
 
 /**
@@ -104,6 +123,17 @@ export class WorkerHealth {
       const terms = (suspect?.terms ?? 1) + Number(suspect?.state === 'on_trial')
       this.#watch(worker, { state: 'confirmed', until: lapsesAt, terms, reason: paused ?? '' })
     } else if (suspect?.state === 'confirmed') this.#beginTrial(suspect)
+  }
+
+  /** Counts the failures that the previous owner of the run has seen, if their retries are still open. */
+  loaded({ tasks }: Run): void {
+    for (const { failedOn, finishedAt } of tasks) {
+      if (failedOn === undefined || finishedAt !== null) continue
+      for (const worker of failedOn) {
+        const record = recordOutcome(this.#records.get(worker), 'failed')
+        if (record !== undefined && !this.#suspects.has(worker)) this.#records.set(worker, record)
+      }
+    }
   }
 
   /** Takes the evidence from a committed batch. */
@@ -189,11 +219,13 @@ export class WorkerHealth {
 
   /** Whether one of its executors has no other worker in service. */
   #isLast(worker: string): boolean {
+    // mutation point: last-worker-set-aside
     const isOther = (name: string): boolean => name !== worker && this.#standingOf(name) !== 'set_aside'
     return this.#listExecutors(worker).some(
       (executor) =>
         !this.hasUnassignable(executor, isOther) &&
-        !this.#offers.serving(executor).some((offer) => isOther(offer.worker)),
+        this.#offers.shortlist({ executor, attemptId: '', home: null }, (offer) => isOther(offer.worker))
+          .length === 0,
     )
   }
 

@@ -1,4 +1,4 @@
-import { messageOf } from '@celeriac/core'
+import { adminPausePrefix, messageOf } from '@celeriac/core'
 import { pauseMarker } from '../../control/queue-handle.ts'
 import type { Consumers } from '../consumers.ts'
 import type { WorkerNode } from './worker-node.ts'
@@ -89,7 +89,7 @@ export class QueuePauses {
       if (markers.some(({ queue }) => queue === pauseMarker(name, topology.prefix))) this.#marked.add(name)
       else this.#marked.delete(name)
     const key = this.#keys.find((each) => this.#marked.has(each))
-    const reason = key && `an admin has paused the ${key}`
+    const reason = key && adminPausePrefix + key
     if (reason !== pausedFor) {
       this.#consumers.pausedFor = reason
       this.#onChange()
