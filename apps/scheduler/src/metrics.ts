@@ -1,5 +1,5 @@
 import { brokerMetricTable } from '@celeriac/broker'
-import { demandMetricTable, engineMetricTable } from '@celeriac/engine'
+import { demandMetricTable, engineMetricTable, workerHealthMetricTable } from '@celeriac/engine'
 import { backlogMetricTable } from '@celeriac/queue'
 import {
   clockMetricTable,
@@ -23,6 +23,7 @@ import { platformMetricTable } from './platform-metrics.ts'
 export const schedulerMetrics: readonly MetricDefinition[] = [
   engineMetricTable,
   demandMetricTable,
+  workerHealthMetricTable,
   beatMetricTable,
   historyMetricTable,
   platformMetricTable,

@@ -6,6 +6,7 @@ import {
   createEngineMetrics,
   reportDemand,
   reportEngine,
+  reportSetAside,
   UndeliveredConsumer,
   WorkerRegistry,
   explainView,
@@ -27,7 +28,7 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts } from '@celeriac/serving'
-import { Fleet, reportTaskBacklog } from '@celeriac/fleet'
+import { Fleet, keepWorkerPauses, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
   historyMetricTable,
@@ -201,6 +202,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     metrics: metrics.register(historyMetricTable),
   })
   reportPlatform(metrics, { servedPartitions, store, broker, topology, clock, fleet, checkTaskBroker })
+  reportSetAside(metrics, engine.listSetAsideWorkers)
   reportTaskBacklog(metrics, fleetView)
   const retention = new Retention({
     ...parts,
@@ -300,6 +302,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...fleetView.deps,
         fleet: fleetView,
         recorder,
+        listSetAside: engine.listSetAsideWorkers,
         poolUsage: engine.poolUsage,
         ...parts,
         history,
@@ -342,6 +345,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ]),
     announcer,
     fleetView,
+    keepWorkerPauses(fleetView),
     { name: 'workers', start: () => workers.start(), stop: async () => {} },
     { name: 'undelivered', start: () => undelivered.start(), stop: () => undelivered.stop() },
     predictions,

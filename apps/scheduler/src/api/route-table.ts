@@ -15,6 +15,7 @@ import { datasetRoutes } from '../datasets/routes.ts'
 import { datasetTableRoutes } from '../datasets/table-routes.ts'
 import { experimentRoutes } from '../runs/experiment-routes.ts'
 import { explainRoutes } from '../runs/explain-routes.ts'
+import { pauseRoutes } from '../fleet/pause-routes.ts'
 import { fleetRoutes } from '../fleet/routes.ts'
 import { gridRoutes } from '../runs/grid-routes.ts'
 import { healthRoutes, openApiRoute } from './health-routes.ts'
@@ -89,7 +90,7 @@ const features = {
   // The repository comes first: `/v2/models/stats` is no model.
   inference: withTag('inference', [...inferenceRepositoryRoutes, ...inferenceRoutes]),
   mlflow: withTag('inference', mlflowRoutes),
-  fleet: withTag('fleet', fleetRoutes),
+  fleet: withTag('fleet', fleetRoutes.concat(pauseRoutes)),
   attention: withTag('service', attentionRoutes),
   retention: withTag('service', retentionRoutes),
   notifications: withTag('notifications', notificationRoutes),

@@ -26,6 +26,19 @@ export const fleetRouteCases: Readonly<Record<string, RouteCase>> = {
       ["the engine's queue", 409, command({ method: 'add_consumer', queue: 'celeriac.events.0' })],
     ],
   },
+  listWorkerPauses: { good: () => ({ path: '/api/v1/worker-pauses', status: 200 }) },
+  pauseWorkers: {
+    good: () => ({ path: '/api/v1/worker-pauses', status: 200, options: json({ kind: 'host', name: 'b' }) }),
+    bad: [...notJson, ['a line break in the name', 400, json({ kind: 'host', name: 'a\nb' })]],
+  },
+  resumeWorkers: {
+    good: () => ({
+      path: '/api/v1/worker-pauses/resume',
+      status: 200,
+      options: json({ kind: 'host', name: 'b' }),
+    }),
+    bad: [...notJson, ['a host that is not paused', 404, json({ kind: 'host', name: 'nowhere' })]],
+  },
   purgeQueue: {
     good: () => ({ path: '/api/v1/queues/purge', status: 200, options: json({ queue: 'celery' }) }),
     bad: [

@@ -179,6 +179,7 @@ export const writtenInFull = {
       ...heartbeat,
       reads_views: true,
       queries_tables: true,
+      set_aside: true,
       offer: {
         ...(heartbeat.offer as object),
         queue: 'w',
