@@ -155,6 +155,9 @@ export const listCases = (
   ['pools list', () => ['pools', 'list']],
   ['pools remove', () => ['pools', 'remove', 'night']],
   ['workers', () => ['workers']],
+  ['workers pause', () => ['workers', 'pause', '--host', 'retired']],
+  ['workers pauses', () => ['workers', 'pauses']],
+  ['workers resume', () => ['workers', 'resume', '--host', 'retired']],
   ['queues', () => ['queues']],
   ['connections list', () => ['connections', 'list']],
   // No worker has a connection, so nothing passes.

@@ -7,6 +7,7 @@ import { localTime } from '../output/duration.ts'
 import { legible } from '../output/legible.ts'
 import { offerLines } from '../output/offer-table.ts'
 import { renderTable } from '../output/table.ts'
+import { addPauseCommands } from './worker-pauses.ts'
 
 const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
   paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
@@ -28,7 +29,7 @@ function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView
 }
 
 export const fleetCommands: AddCommands = (program, { io }) => {
-  defineClientCommand(program, 'workers', { group: 'Fleet', json: 'workerList' })
+  const workers = defineClientCommand(program, 'workers', { group: 'Fleet', json: 'workerList' })
     .description('list live workers')
     .examples('celeriac workers')
     .action(async (flags: RemoteFlags) => {
@@ -55,6 +56,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
         ...list.items.flatMap(pauseNotice),
       ])
     })
+  addPauseCommands(workers, io)
 
   defineClientCommand(program, 'queues', { group: 'Fleet', json: 'queueList' })
     .description('show depth and consumers of the queues that workers, DAGs, schedules and calls name')
