@@ -89,6 +89,7 @@ export type Resource =
   | 'tasks'
   | 'tokens'
   | 'users'
+  | 'worker-pauses'
   | 'workers'
 
 /** Reads everything below these resources again. */

@@ -17,6 +17,7 @@ import { Tabs } from '../../ui/tabs.tsx'
 import { CommandDialog } from '../workers/command-dialog.tsx'
 import type { CommandDraft } from '../workers/command-form.ts'
 import { WorkerState } from '../workers/fleet-parts.tsx'
+import { PauseButton } from '../workers/worker-pauses.tsx'
 import styles from '../workers/workers.module.css'
 import { RegisteredTasks, WorkerSettings } from './worker-configuration.tsx'
 import { WorkerOverview, type Control } from './worker-overview.tsx'
@@ -60,6 +61,8 @@ function Worker({ name, query }: { readonly name: string; readonly query: { read
           <Button icon={SlidersHorizontal} whyNot={whyNot} onPress={() => setDraft({ method: 'pool_grow' })}>
             {t('control.open')}
           </Button>
+          <PauseButton action="pause" kind="worker" name={name} />
+          <PauseButton action="resume" kind="worker" name={name} isHidden={worker?.paused === undefined} />
           <Button icon={Power} whyNot={whyNot} onPress={() => setDraft({ method: 'shutdown' })}>
             {t('commands.shutdown.name')}
           </Button>

@@ -29,7 +29,7 @@ export function ReportingDialog<Answer>(props: ReportingDialogProps<Answer>) {
   const change = useMutation({
     mutationFn: (send: () => Promise<Answer>) => send(),
     onError: () => void (isSent.current = false),
-    onSettled: () => void refresh('workers', 'queues', 'parked-messages'),
+    onSettled: () => void refresh('workers', 'worker-pauses', 'queues', 'parked-messages'),
   })
   const send = (): void => {
     if (act === null || isSent.current) return

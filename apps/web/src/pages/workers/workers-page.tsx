@@ -9,20 +9,22 @@ import { Page, Stack, StatTiles } from '../../ui/page.tsx'
 import { Table } from '../../ui/table.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { WorkerList } from './worker-list.tsx'
+import { WorkerPauses } from './worker-pauses.tsx'
 import styles from './workers.module.css'
 
 export function WorkersPage() {
   const { t } = useTranslation('fleet')
-  const [tab, setTab] = useSearchState<'workers' | 'schedulers'>('tab', 'workers')
+  const [tab, setTab] = useSearchState<'workers' | 'pauses' | 'schedulers'>('tab', 'workers')
   return (
     <Page title={t('workers.title')}>
       <Tabs
         label={t('workers.title')}
-        value={tab === 'schedulers' ? tab : 'workers'}
+        value={tab === 'schedulers' || tab === 'pauses' ? tab : 'workers'}
         onChange={setTab}
         tabs={[
           { id: 'workers', title: t('workers.title'), content: () => <Workers /> },
           { id: 'schedulers', title: t('schedulers.title'), content: () => <Schedulers /> },
+          { id: 'pauses', title: t('pauses.title'), content: () => <WorkerPauses /> },
         ]}
       />
     </Page>
