@@ -57,6 +57,26 @@ test('a queue without a consumer is flagged, and is drained by adding it to a wo
   expect(await console.findings()).toEqual([])
 })
 
+test('a host is paused and resumed, and a worker that ignores its pause is named', async () => {
+  const console = await open()
+  const page = await console.goto('/workers?tab=pauses')
+  for (const [host, report] of [
+    ['test', 'Workers paused: 1'],
+    ['mail.example.com', `No answer from ${python}`],
+  ] as const) {
+    await button(page, 'Pause').click()
+    await page.getByRole('textbox', { name: 'Name' }).fill(host)
+    await button(page.getByRole('dialog'), 'Pause').click()
+    await closeReport(page, report)
+    await row(page, host).waitFor()
+    expect(await console.findings()).toEqual([])
+    await button(row(page, host), 'Resume').click()
+    await button(page.getByRole('dialog'), 'Resume').click()
+    await closeReport(page, 'Held by another pause: 0')
+    await page.getByText('No worker, host or label is paused.').waitFor()
+  }
+})
+
 test('a queue can be counted and paused; purging confirms with the count, and is refused for the queue of operators', async () => {
   const queue = `${fleet.prefix}junk`
   await Promise.all([send('junk'), send('junk'), send('junk')])

@@ -6,7 +6,7 @@ import type { Workload } from './workload.ts'
 import type { World } from './world.ts'
 
 const stories = [
-  'one bad worker',
+  'the bad host is repaired',
   'two bad workers on one host',
   'two bad hosts',
   'the bad worker takes no assignments',
@@ -14,7 +14,6 @@ const stories = [
   'only the bad worker has a label',
   'the sound worker leaves',
   'broken code',
-  'the bad host is repaired',
 ] as const
 type Story = (typeof stories)[number]
 

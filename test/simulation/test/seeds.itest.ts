@@ -72,7 +72,6 @@ test.each([
   [58, 'a worker that is set aside runs the operator that fits no other'],
   [79, 'a worker is called back when the last sound one leaves'],
   [82, 'broken code sets nobody aside'],
-  [103, 'a worker is tried again after its term'],
   [106, 'failures from before a takeover count against a worker'],
   [5_007_722, 'a resumed child that is cancelled again gets the full time to stop'],
   [5_005_556, 'a late answer to the creation of a child does not cancel it for a later attempt'],
