@@ -24,7 +24,11 @@ export async function cliPage({
     signal: () => new AbortController().signal,
     end() {},
   })
-  const commands = [...commandsOf(program)].filter(([, command]) => command.commands.length === 0)
+  // A parent with output of its own is listed too, unless its subcommand `list` does the same.
+  const commands = [...commandsOf(program)].filter(
+    ([name, command]) =>
+      command.commands.length === 0 || (name in jsonOutputs && !(`${name} list` in jsonOutputs)),
+  )
   const groups = [...new Set(commands.map(([name]) => commandHelp[name].group))]
   const index = groups.map((group) => {
     const own = commands.filter(([name]) => commandHelp[name].group === group)
