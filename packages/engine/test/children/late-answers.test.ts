@@ -52,6 +52,7 @@ class Family {
       database: { whileThere: (call) => call() },
       broker: { isDurable: true },
       metrics: { event() {} },
+      dispatcher: { placement: { health: { loaded() {} } } },
       random: () => 0,
       newAttemptId: () => `attempt-${++attempts}`,
       store: {
