@@ -16,6 +16,7 @@ const programs = [
   'compare',
   'engine',
   'fairness',
+  'fleet',
   'tasks',
   'predict',
   'overload',
@@ -38,6 +39,7 @@ const fromSource = {
   storage: 'storage/main.ts',
   locality: 'storage/locality.ts',
   masking: 'masking/main.ts',
+  fleet: 'fleet/main.ts',
   growth: 'growth/main.ts',
   compute: 'compute/overhead.ts',
   'label-encoding': 'python/label_encoding.py',
@@ -55,7 +57,7 @@ build()
 if (name === 'compute' || name === 'label-encoding') runOnClusters()
 const python = await ensurePython({ root, log: console.error })
 const { ensureServices, isGiven, openServers } = await import('./services.mjs')
-const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking'].includes(name)
+const isEmbedded = ['apply', 'training', 'start', 'steps', 'masking', 'fleet'].includes(name)
 const services = name === 'start' ? await ensureRedis() : isEmbedded ? {} : await ensureServices()
 // Celery leaves exchanges and queues behind under names of its own: they go with the virtual host.
 const vhost =
