@@ -11,6 +11,7 @@ import { nearestName } from '@celeriac/dag/names'
 import type { WorkerInfo } from '@celeriac/engine'
 import { ControlRequests, type Replies } from '@celeriac/queue'
 import type { Logger } from '@celeriac/runtime'
+import { directControlOptions } from './direct-control.ts'
 
 export interface ConnectionCheckDeps {
   readonly broker: Broker
@@ -53,7 +54,7 @@ export function requireConnection(connections: readonly ConnectionView[], name: 
 export async function checkConnections(
   connections: readonly ConnectionView[],
   timeoutS: number,
-  { broker, topology, clock, logger }: ConnectionCheckDeps,
+  deps: ConnectionCheckDeps,
   teams?: readonly string[],
 ): Promise<ConnectionCheckView[]> {
   // A command without a destination would go to all workers.
@@ -65,14 +66,7 @@ export async function checkConnections(
     ...(teams && { teams: [...teams] }),
   }
   const timeout = timeoutS + connectionCheckMarginS + transitS
-  const { prefix } = topology
-  const requests = new ControlRequests({
-    broker: async () => broker,
-    prefix,
-    serializer: 'json',
-    clock,
-    logger,
-  })
+  const requests = new ControlRequests(directControlOptions(deps))
   let replies: Replies
   try {
     replies = await requests.request(checkConnectionsCommand, given, { destination, timeout })

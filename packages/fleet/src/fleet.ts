@@ -4,6 +4,7 @@ import type { Broker, Clock, QueueUses, Store, TaskHistoryStore } from '@celeria
 import { WorkerRegistry, type WorkerInfo } from '@celeriac/engine'
 import { ControlClient } from '@celeriac/queue'
 import { CachedReading, Loop, type Logger, type Service } from '@celeriac/runtime'
+import { directControlOptions, hasControlQueues } from './direct-control.ts'
 import { ParkedQueue } from './parked-queue.ts'
 import { QueueProbe } from './queue-probe.ts'
 import { WorkerSurvey, type Heartbeats } from './worker-survey.ts'
@@ -34,6 +35,8 @@ export interface Site {
   readonly kind: BrokerView['kind']
   readonly broker: Broker
   readonly control: ControlClient
+  /** Never broadcasts a command that has a destination. It is absent on Redis, which can only broadcast. */
+  readonly direct: ControlClient | undefined
   readonly survey: WorkerSurvey
   readonly queues: QueueProbe
   readonly parked: ParkedQueue
@@ -113,7 +116,7 @@ export class Fleet implements Service {
   async stop(): Promise<void> {
     // A pass may wait for the broker, which is stopped after this service.
     void this.#loop.stop()
-    await Promise.all(this.reachableSites.map(({ control }) => control.stop()))
+    await Promise.all(this.reachableSites.flatMap(({ control, direct = control }) => [control.stop(), direct.stop()]))
   }
 }
 
@@ -123,19 +126,17 @@ const isReachable = ({ broker }: Site): boolean => broker.state === 'open' || br
 function createSite(role: BrokerRole, kind: Site['kind'], heartbeats: Heartbeats, deps: FleetDeps): Site {
   const { topology, clock, logger } = deps
   const broker = role === 'engine' ? deps.broker : deps.taskBroker
-  const control = new ControlClient({
-    broker: async () => broker,
-    prefix: topology.prefix,
-    expiryMarginS: clockSkewS,
-    clock,
-    logger,
-  })
+  const createClient = (whenUnreached: 'broadcast' | 'skip'): ControlClient =>
+    new ControlClient({ ...directControlOptions({ ...deps, broker }, whenUnreached), expiryMarginS: clockSkewS })
+  const control = createClient('broadcast')
+  const direct = hasControlQueues(broker) ? createClient('skip') : undefined
   return {
     role,
     kind,
     broker,
     control,
-    survey: new WorkerSurvey({ broker, control, heartbeats, clock, logger }),
+    direct,
+    survey: new WorkerSurvey({ broker, control, direct, heartbeats, clock, logger }),
     queues: new QueueProbe(broker, clock),
     parked: new ParkedQueue(broker, topology, clock),
   }

@@ -4,6 +4,7 @@ export {
   requireConnection,
   type ConnectionCheckDeps,
 } from './connections.ts'
+export { directControlOptions, hasControlQueues, sendToWorkers } from './direct-control.ts'
 export { Fleet, type Site } from './fleet.ts'
 export { inspectWorker, readWorkerSettings } from './inspect-worker.ts'
 export { listParked, replayParked } from './parked-messages.ts'

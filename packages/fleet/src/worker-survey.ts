@@ -1,6 +1,6 @@
 import type { Broker, Clock, Instant } from '@celeriac/core'
 import type { WorkerInfo, WorkerRegistry } from '@celeriac/engine'
-import { queueInfoSchema, type ControlClient } from '@celeriac/queue'
+import { queueInfoSchema, type ControlClient, type Replies } from '@celeriac/queue'
 import { within, type Logger } from '@celeriac/runtime'
 import { z } from 'zod'
 import { readStats } from './worker-stats.ts'
@@ -10,6 +10,7 @@ export type Heartbeats = Pick<WorkerRegistry, 'live' | 'lost'>
 interface SurveyDeps {
   readonly broker: Broker
   readonly control: ControlClient
+  readonly direct: ControlClient | undefined
   readonly heartbeats: Heartbeats
   readonly clock: Clock
   readonly logger: Logger
@@ -28,6 +29,10 @@ const longestWaitMs = 2_000
 /** An answer this long after the last heartbeat shows that the worker lives without sending any. */
 const heartbeatGapMs = 4_000
 const forgetAfterMs = 600_000
+/** Beyond this many workers of ours, their needless answers would be most of a survey. */
+const largeFleet = 100
+const searchEveryMs = 300_000
+const searchTimeoutS = 10
 const queuesSchema = z.array(queueInfoSchema)
 
 /**
@@ -40,6 +45,9 @@ export class WorkerSurvey {
   /** The Python processes that had heartbeats when the last survey began. */
   #asked: ReadonlySet<string> = new Set()
   #askedAt: Instant = Number.NEGATIVE_INFINITY
+  /** The workers without heartbeats that answered the last search of a large fleet. */
+  #quiet: readonly string[] = []
+  #searchedAt: Instant = Number.NEGATIVE_INFINITY
   #isInvalid = false
   #asking: Promise<void> | null = null
 
@@ -122,11 +130,11 @@ export class WorkerSurvey {
   }
 
   async #ask(processes: readonly string[]): Promise<void> {
-    const { control, heartbeats, clock, logger } = this.#deps
+    const { heartbeats, clock, logger } = this.#deps
     const startedAt = clock.now()
     this.#isInvalid = false
     try {
-      const [queues, stats] = await Promise.all([control.request('active_queues'), control.request('stats')])
+      const [queues, stats] = await Promise.all([this.#request('active_queues'), this.#request('stats')])
       const beating = new Set(heartbeats.live().map(({ name }) => name))
       for (const [name, { at }] of this.#answers)
         if (at + forgetAfterMs < startedAt) this.#answers.delete(name)
@@ -147,6 +155,26 @@ export class WorkerSurvey {
     }
     this.#asked = new Set(processes)
     this.#askedAt = startedAt
+  }
+
+  async #request(method: string): Promise<Replies> {
+    const { control, direct, heartbeats, clock, logger } = this.#deps
+    const live = heartbeats.live()
+    const python = live.filter(isPython).map(({ name }) => name)
+    if (direct === undefined || live.length - python.length <= largeFleet) return control.request(method)
+    if (clock.now() - this.#searchedAt > searchEveryMs)
+      this.#findQuiet().catch((err: unknown) => logger.warn({ err }, 'workers could not be pinged'))
+    const destination = [...new Set([...python, ...this.#answers.keys(), ...this.#quiet])]
+    return destination.length === 0 ? new Map() : direct.request(method, {}, { destination })
+  }
+
+  async #findQuiet(): Promise<void> {
+    const { control, heartbeats, clock } = this.#deps
+    this.#searchedAt = clock.now()
+    const answered = await control.ping({ timeout: searchTimeoutS })
+    const beating = new Set(heartbeats.live().map(({ name }) => name))
+    this.#quiet = answered.filter((name) => !beating.has(name))
+    if (this.#quiet.length > 0) this.invalidate()
   }
 }
 

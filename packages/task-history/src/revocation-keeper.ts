@@ -1,41 +1,26 @@
-import { listenToBroadcasts, type Topology } from '@celeriac/broker'
-import { decodeControlMessage, encodeControlReply, schedulerHelloKey } from '@celeriac/celery'
-import {
-  isAppError,
-  maxTaskBytes,
-  type Broker,
-  type Clock,
-  type Delivery,
-  type TaskHistoryStore,
-} from '@celeriac/core'
-import { encodeControlRequest } from '@celeriac/queue'
-import { every, within, type Logger, type Service } from '@celeriac/runtime'
+import { listenToBroadcasts } from '@celeriac/broker'
+import { decodeControlMessage, encodeControlReply, isTaskObject, schedulerHelloKey, type ControlMessage } from '@celeriac/celery'
+import { isAppError, type Delivery } from '@celeriac/core'
+import { decodeControlReply, encodeControlRequest } from '@celeriac/queue'
+import { every, newId, RecentMap, type Service } from '@celeriac/runtime'
+import { RevocationSender, type RevocationSenderDeps } from './revocation-sender.ts'
 import type { Revocation } from './revoked-operators.ts'
+import { StoredRevocations, type StoredRevocationsDeps } from './stored-revocations.ts'
 
-export interface RevocationKeeperDeps {
-  readonly history: Pick<TaskHistoryStore, 'listRevocations'>
-  readonly taskBroker: Broker
-  readonly topology: Topology
-  readonly clock: Clock
-  readonly logger: Logger
-  /** Unique among the schedulers. */
-  readonly name: string
-  /** Gets every revocation that is broadcast to all workers, and the stored ones whenever they are repeated. */
+export interface RevocationKeeperDeps extends RevocationSenderDeps, StoredRevocationsDeps {
+  /** Gets every revocation that is broadcast to all workers, and the stored ones at each check. */
   readonly onRevoked?: (revocation: Revocation) => Promise<void>
 }
 
-/** Workers of both kinds remember this many. */
-const maxRevocations = 50_000
-/** A starting Python worker waits one second for its answer. */
-const maxReadMs = 500
-const subscribeEveryMs = 2_000
-/** Celery forgets a revocation after three hours, and a worker that was disconnected has missed it. */
-const repeatMs = 300_000
+const tickMs = 2_000
+const checkEveryMs = 300_000
+/** A starting Python worker waits one second, and does not read a later answer. */
+const answerWithinMs = 700
+const mostStartingWorkers = 20_000
 
 /**
  * Makes revocations outlast the workers. A starting worker of either kind sends `hello` and waits for the revoked ids before it
- * takes a task, so the keeper answers as a peer would. It repeats the ids with a `hello` of its own, because Celery would
- * query its result backend for every id of a `revoke`.
+ * takes a task, so the keeper answers as a peer would. A periodic check finds the workers that may have missed some since.
  */
 export class RevocationKeeper implements Service {
   readonly name = 'revocation-keeper'
@@ -44,14 +29,21 @@ export class RevocationKeeper implements Service {
   #isSubscribing = false
   #isStopped = false
   #timers: readonly (() => void)[] = []
-  /** Oldest first, so that a worker with a full list drops the oldest. */
-  #ids: readonly string[] = []
-  #reading: Promise<void> = Promise.resolve()
-  #isReadQueued = false
-  #endedReads = 0
+  readonly #stored: StoredRevocations
+  readonly #sender: RevocationSender
+  readonly #replyKey = newId()
+  /** The workers that have asked and are not online yet, and whether they listen to broadcasts meanwhile, as ours do. */
+  readonly #askers = new RecentMap<string, boolean>(mostStartingWorkers)
+  /** Celery announces a worker just before it declares the control queue, so these are written to once more. */
+  readonly #newcomers = new Set<string>()
+  /** The reply addresses that an answer is being prepared for. */
+  readonly #unanswered = new Set<string>()
+  #answering: Promise<unknown> = Promise.resolve()
 
   constructor(deps: RevocationKeeperDeps) {
     this.#deps = deps
+    this.#stored = new StoredRevocations(deps)
+    this.#sender = new RevocationSender(deps, this.#stored)
     const { taskBroker, topology, name } = deps
     const listen =
       (suffix: string, exchange: string, routingKey: string, handle: (delivery: Delivery) => Promise<void>) =>
@@ -66,10 +58,11 @@ export class RevocationKeeper implements Service {
         )
     this.#unsubscribed = [
       // Our workers take any listener of broadcasts for a peer unless this queue exists, so it comes first.
-      listen('asked', topology.controlReplyExchange, schedulerHelloKey, (delivery) => this.#answer(delivery)),
-      listen('control', topology.controlExchange, '', (delivery) => this.#answer(delivery)),
+      listen('asked', topology.controlReplyExchange, schedulerHelloKey, (delivery) => this.#onControl(delivery)),
+      listen('control', topology.controlExchange, '', (delivery) => this.#onControl(delivery)),
       // A worker with `--without-mingle` does not ask. This may reach it after its first tasks.
       listen('online', topology.eventExchange, 'worker.online', (delivery) => this.#greetOnline(delivery)),
+      listen('checked', topology.controlReplyExchange, this.#replyKey, (delivery) => this.#onChecked(delivery)),
     ]
   }
 
@@ -77,8 +70,8 @@ export class RevocationKeeper implements Service {
   async start(): Promise<void> {
     const { clock } = this.#deps
     this.#timers = [
-      every(subscribeEveryMs, clock, () => void this.#subscribe()),
-      every(repeatMs, clock, () => this.#run(this.#greet())),
+      every(tickMs, clock, () => this.#tick()),
+      every(checkEveryMs, clock, () => this.#run(this.#check())),
     ]
     await this.#subscribe()
   }
@@ -86,7 +79,15 @@ export class RevocationKeeper implements Service {
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const stop of this.#timers) stop()
-    await within(maxReadMs, this.#reading, this.#deps.clock)
+    this.#sender.stop()
+    await this.#stored.stop()
+  }
+
+  #tick(): void {
+    void this.#subscribe()
+    this.#run(this.#sender.flush())
+    for (const worker of this.#newcomers) this.#run(this.#sender.send(worker, null))
+    this.#newcomers.clear()
   }
 
   async #subscribe(): Promise<void> {
@@ -99,7 +100,7 @@ export class RevocationKeeper implements Service {
         this.#unsubscribed.shift()
       }
       // Workers may have started while no scheduler listened.
-      this.#run(this.#greet())
+      this.#run(this.#check())
     } catch (err) {
       this.#deps.logger.warn({ err }, 'cannot listen for starting workers; trying again')
     } finally {
@@ -107,65 +108,93 @@ export class RevocationKeeper implements Service {
     }
   }
 
-  async #answer(delivery: Delivery): Promise<void> {
-    const { method, arguments: given, replyTo, ticket, destination, pattern } = decodeControlMessage(delivery)
+  async #onControl(delivery: Delivery): Promise<void> {
+    const message = decodeControlMessage(delivery)
+    const { method, arguments: given, destination, pattern } = message
     if (destination !== null || pattern !== null) return
     if (method === 'revoke' || method === 'terminate') {
       const ids = [given['task_id']].flat().filter((id) => typeof id === 'string')
+      this.#stored.notePublished(ids)
       return this.#deps.onRevoked?.({ ids, terminate: method === 'terminate' || Boolean(given['terminate']) })
     }
-    if (method !== 'hello' || replyTo === null) return
-    const readsBefore = this.#endedReads
-    const revoked = await this.#readIds()
-    // Our workers ask again while a slow read is under way.
-    const answer = {
-      revoked,
-      is_scheduler: true,
-      ...(this.#endedReads === readsBefore && { is_stale: true }),
-    }
-    await this.#deps.taskBroker.publish([encodeControlReply(replyTo, ticket, this.#deps.name, answer)])
+    if (method === 'hello') await this.#answer(message, delivery.routingKey === schedulerHelloKey)
+  }
+
+  /** Our workers repeat their question until they have an answer. Python's ask once, by broadcast. */
+  async #answer({ arguments: given, replyTo, ticket }: ControlMessage, isOurs: boolean): Promise<void> {
+    if (replyTo === null || this.#unanswered.has(replyTo.routingKey)) return
+    const { taskBroker, clock, name } = this.#deps
+    const worker = typeof given['from_node'] === 'string' ? given['from_node'] : ''
+    // A worker of ours that turns to its peers has asked the schedulers already.
+    if (given['in_pages'] === true && this.#askers.has(worker)) return
+    const askedAt = clock.now()
+    if (isOurs) this.#askers.set(worker, true)
+    this.#unanswered.add(replyTo.routingKey)
+    const read = await this.#stored.refresh()
+    // Answers are encoded one at a time, or a fleet that starts at once would fill the memory with copies of the list.
+    const answered = this.#answering.then(async () => {
+      this.#unanswered.delete(replyTo.routingKey)
+      if (this.#isStopped) return
+      const { version } = this.#stored
+      const answer = {
+        revoked: this.#stored.listSince(0),
+        is_scheduler: true,
+        is_stale: read === 'slow',
+        is_complete: read === 'fresh',
+      }
+      const isInTime = isOurs || clock.now() - askedAt < answerWithinMs
+      const [outcome] = await taskBroker.publish([encodeControlReply(replyTo, ticket, name, answer)])
+      if (outcome !== 'confirmed' || !isInTime) return
+      this.#sender.noteTold(worker, version)
+      if (!isOurs && !this.#askers.has(worker)) this.#askers.set(worker, false)
+    })
+    this.#answering = answered.catch(() => undefined)
+    await answered
   }
 
   async #greetOnline({ headers = {} }: Delivery): Promise<void> {
-    const { hostname } = headers
-    if (typeof hostname === 'string') await this.#greet([hostname])
+    const { hostname: worker } = headers
+    if (typeof worker !== 'string') return
+    const hasListened = this.#askers.get(worker)
+    if (!this.#askers.delete(worker)) this.#sender.noteUptime(worker, 0)
+    if (hasListened === true) return
+    await this.#stored.refreshFully()
+    if (this.#isStopped) return
+    this.#newcomers.add(worker)
+    await this.#sender.send(worker, null)
   }
 
-  async #greet(destination?: readonly string[]): Promise<void> {
-    const { taskBroker, topology, name } = this.#deps
-    const revoked = await this.#readIds()
-    if (revoked.length === 0 || this.#isStopped) return
-    const hello = {
-      method: 'hello',
-      arguments: { from_node: name, revoked },
-      target: destination ? { destination } : {},
+  /**
+   * Every Celery worker answers `stats`, even without heartbeats, and its uptime reveals a restart. Our workers stay silent
+   * if they have listened without a gap and know the sampled ids.
+   */
+  async #check(): Promise<void> {
+    const { taskBroker, topology } = this.#deps
+    this.#sender.forgetOld()
+    const read = await this.#stored.refreshFully()
+    const ids = this.#stored.listSince(0)
+    if (ids.length === 0 || this.#isStopped) return
+    // A worker takes itself for complete when its ticket comes back, which an old list does not justify.
+    const ticket = read === 'fresh' ? newId() : ''
+    const question = {
+      method: 'stats',
+      arguments: { celeriac_sample: this.#stored.takeSample() },
+      replyTo: { exchange: topology.controlReplyExchange, routingKey: this.#replyKey, ticket },
       clock: 0,
     }
-    await taskBroker.publish([
-      { ...encodeControlRequest(topology.controlExchange, hello), maxBytes: maxTaskBytes },
-    ])
+    await taskBroker.publish([encodeControlRequest(topology.controlExchange, question)])
     // The engine may have missed the broadcast too, for example during a takeover.
-    await this.#deps.onRevoked?.({ ids: revoked, terminate: false })
+    await this.#deps.onRevoked?.({ ids, terminate: false })
   }
 
-  /** Workers that start together share a read that began after they asked. If it is slow, they get the previous list. */
-  async #readIds(): Promise<readonly string[]> {
-    if (!this.#isReadQueued && !this.#isStopped) {
-      this.#isReadQueued = true
-      this.#reading = this.#reading.then(() => this.#read())
+  async #onChecked(delivery: Delivery): Promise<void> {
+    if (this.#isStopped) return
+    const { ticket, answers } = decodeControlReply(delivery)
+    for (const [worker, stats] of answers) {
+      const uptimeS = isTaskObject(stats) ? stats['uptime'] : null
+      this.#sender.noteUptime(worker, typeof uptimeS === 'number' ? uptimeS * 1_000 : 0)
+      await this.#sender.send(worker, ticket)
     }
-    await within(maxReadMs, this.#reading, this.#deps.clock)
-    return this.#ids
-  }
-
-  async #read(): Promise<void> {
-    this.#isReadQueued = false
-    try {
-      this.#ids = (await this.#deps.history.listRevocations(maxRevocations)).toReversed()
-    } catch (err) {
-      this.#deps.logger.warn({ err }, 'cannot read the revocations; workers get the previous list')
-    }
-    this.#endedReads += 1
   }
 
   #run(work: Promise<void>): void {

@@ -2,9 +2,11 @@
  * Ends the calls that the history shows as running, but that no worker runs. Celery sends no event for `Ignore` or
  * `replace`, and a dead worker sends none at all. These ends are inferred, so any later report replaces them.
  */
+import { setMaxListeners } from 'node:events'
 import { historyEventQueue, historyQueue } from '@celeriac/broker'
 import type { CallReport, Instant, RecordedCall, TaskHistoryStore } from '@celeriac/core'
 import type { Site } from '@celeriac/fleet'
+import type { Replies } from '@celeriac/queue'
 import { Loop, reportChanges, type PassDeps, type Service } from '@celeriac/runtime'
 import { findStoredEnds, type CallDeps } from './call-selection.ts'
 
@@ -14,6 +16,7 @@ export interface RunningWatchDeps extends PassDeps, Pick<CallDeps, 'taskBroker' 
   /** The broker of plain tasks and its workers. */
   readonly site: {
     readonly control: Pick<Site['control'], 'request'>
+    readonly direct?: Pick<Site['control'], 'request'> | undefined
     readonly survey: Pick<Site['survey'], 'list'>
   }
 }
@@ -105,15 +108,10 @@ export class RunningWatch implements Service {
   }
 
   async #findAbsent(calls: readonly RecordedCall[]): Promise<[RecordedCall, Absence['kind']][]> {
-    const { control, survey } = this.#deps.site
+    const { survey } = this.#deps.site
     const destination = [...new Set(calls.flatMap(({ worker }) => worker ?? []))]
     if (destination.length === 0) return []
-    const ids = calls.map(({ taskId }) => taskId)
-    const replies = await control.request(
-      'query_task',
-      { ids },
-      { destination, timeout: 3, signal: this.#loop.signal },
-    )
+    const replies = await this.#ask(destination, calls)
     const silent = new Set(destination.filter((worker) => !replies.has(worker)))
     if (silent.size > 0) for (const { name, alive } of await survey.list()) if (alive) silent.delete(name)
     return calls.flatMap((call): [RecordedCall, Absence['kind']][] => {
@@ -122,6 +120,21 @@ export class RunningWatch implements Service {
       const isAnswer = typeof held === 'object' && held !== null && !('error' in held)
       return isAnswer && !Object.hasOwn(held, call.taskId) ? [[call, 'unreported']] : []
     })
+  }
+
+  /** Each worker is asked about its own calls alone, where the broker allows that. */
+  async #ask(workers: readonly string[], calls: readonly RecordedCall[]): Promise<Replies> {
+    const { control, direct } = this.#deps.site
+    const { signal } = this.#loop
+    setMaxListeners(2 * callsAtOnce, signal)
+    const destinations = direct === undefined ? [workers] : workers.map((worker) => [worker])
+    const replies = await Promise.all(
+      destinations.map((destination) => {
+        const ids = calls.filter(({ worker }) => destination.includes(worker ?? '')).map(({ taskId }) => taskId)
+        return (direct ?? control).request('query_task', { ids }, { destination, timeout: 3, signal })
+      }),
+    )
+    return new Map(replies.flatMap((each) => [...each]))
   }
 
   async #end(overdue: readonly [RecordedCall, Absence][]): Promise<number> {

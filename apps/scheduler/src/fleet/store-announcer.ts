@@ -2,6 +2,7 @@ import { artifactStoreCommand, ensureStoreId, type ArtifactLayout } from '@celer
 import type { Topology } from '@celeriac/broker'
 import type { Broker, Clock } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
+import { sendToWorkers } from '@celeriac/fleet'
 import { every, type Logger, type Service } from '@celeriac/runtime'
 import { encodeControlRequest } from '@celeriac/queue'
 
@@ -17,7 +18,10 @@ export interface StoreAnnouncerDeps {
 type Recipient = Pick<WorkerInfo, 'name' | 'software'>
 
 const repeatMs = 30_000
-const namesPerMessage = 500
+/** A repetition only covers a lost announcement, so the workers of a larger fleet take turns. */
+const workersPerRepeat = 500
+/** Only a broadcast reaches a worker that had to rename its queue. Every worker reads these names. */
+const mostBroadcastNames = 10
 
 /** Sends the root and id of the artifact store to workers, so that each can check that it sees the same storage. */
 export class StoreAnnouncer implements Service {
@@ -25,6 +29,8 @@ export class StoreAnnouncer implements Service {
   readonly #deps: StoreAnnouncerDeps
   readonly #pending = new Set<string>()
   #sending: Promise<void> = Promise.resolve()
+  #turn = 0
+  #mayBroadcast = true
   #stopRepeating?: () => void
 
   constructor(deps: StoreAnnouncerDeps) {
@@ -32,10 +38,7 @@ export class StoreAnnouncer implements Service {
   }
 
   async start(): Promise<void> {
-    const { clock, liveWorkers } = this.#deps
-    this.#stopRepeating = every(repeatMs, clock, () =>
-      liveWorkers().forEach((worker) => this.announceTo(worker)),
-    )
+    this.#stopRepeating = every(repeatMs, this.#deps.clock, () => this.#repeat())
     await (this.#sending = this.#sending.then(() => this.#send()))
   }
 
@@ -51,6 +54,14 @@ export class StoreAnnouncer implements Service {
     this.#pending.add(name)
   }
 
+  #repeat(): void {
+    const workers = this.#deps.liveWorkers()
+    if (this.#turn >= workers.length) this.#turn = 0
+    for (const worker of workers.slice(this.#turn, this.#turn + workersPerRepeat)) this.announceTo(worker)
+    this.#turn += workersPerRepeat
+    this.#mayBroadcast = true
+  }
+
   async #send(): Promise<void> {
     const { broker, topology, artifacts, logger } = this.#deps
     const names = [...this.#pending]
@@ -61,10 +72,11 @@ export class StoreAnnouncer implements Service {
         arguments: { root: artifacts.root, id: await ensureStoreId(artifacts.root) },
         clock: 0,
       }
-      while (names.length > 0) {
-        const target = { destination: names.splice(0, namesPerMessage) }
-        await broker.publish([encodeControlRequest(topology.controlExchange, { ...command, target })])
-      }
+      const { unreached } = await sendToWorkers(names, encodeControlRequest('', command), this.#deps)
+      if (unreached.length === 0 || !this.#mayBroadcast) return
+      this.#mayBroadcast = false
+      const target = { destination: unreached.slice(0, mostBroadcastNames) }
+      await broker.publish([encodeControlRequest(topology.controlExchange, { ...command, target })])
     } catch (err) {
       logger.warn({ err }, 'could not announce the artifact store to workers')
     }

@@ -85,7 +85,7 @@ export interface ControlReply {
   readonly answers: readonly (readonly [node: string, answer: TaskValue])[]
 }
 
-/** @throws AppError BROKER_MESSAGE_MALFORMED, BROKER_CONTENT_REFUSED */
+/** @throws AppError BROKER_MESSAGE_MALFORMED, BROKER_CONTENT_REFUSED @internal */
 export function decodeControlReply({ body, contentType, headers = {} }: Delivery): ControlReply {
   const { ticket, clock }: JsonObject = headers
   const answers = decode(body, contentType)

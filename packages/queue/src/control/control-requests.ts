@@ -1,6 +1,6 @@
 import { buildTopology, type Topology } from '@celeriac/broker'
 import type { TaskObject, TaskValue } from '@celeriac/celery'
-import { AppError, messageOf, type Broker, type Clock } from '@celeriac/core'
+import { AppError, messageOf, type Broker, type Clock, type PublishOutcome } from '@celeriac/core'
 import { newId, within, type Logger } from '@celeriac/runtime'
 import { declareMissing } from '../declare-missing.ts'
 import { assertKnownOptions } from '../known-options.ts'
@@ -22,6 +22,8 @@ export interface ControlRequestsOptions {
   readonly serializer: string
   /** A request stays valid for so many seconds beyond its timeout. @default 0 */
   readonly expiryMarginS?: number
+  /** Replaces the broadcast. @internal */
+  readonly deliver?: (request: ControlRequest) => Promise<readonly PublishOutcome[]>
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -164,8 +166,9 @@ export class ControlRequests {
 
   async #send(broker: Broker, request: Omit<ControlRequest, 'clock'>): Promise<void> {
     const timed = { ...request, clock: this.#logicalClock.forward() }
-    const message = encodeControlRequest(this.#topology.controlExchange, timed, this.#options.serializer)
-    const [outcome] = await broker.publish([message])
+    const { deliver, serializer } = this.#options
+    const [outcome] = await (deliver?.(timed) ??
+      broker.publish([encodeControlRequest(this.#topology.controlExchange, timed, serializer)]))
     // An unroutable command has found no worker. That is an answer, and it is the empty one.
     if (outcome === 'confirmed' || outcome === 'unroutable') return
     throw new AppError(

@@ -111,6 +111,7 @@ export class Worker {
         new Map([...commands, ...Object.entries(this.#options.commands ?? {})]),
         this.#greetings,
         (isListening) => {
+          this.#greetings.noteGap()
           this.plain?.revocations.onListening(isListening)
           if (isListening) this.#pauses.refresh()
         },

@@ -23,6 +23,8 @@ export class Greetings {
   readonly #node: WorkerNode
   #consumer: Consumer | null = null
   #isSharing = false
+  /** The last check by a scheduler that this worker answered. */
+  #check: string | null = null
 
   constructor(node: WorkerNode) {
     this.#node = node
@@ -64,8 +66,24 @@ export class Greetings {
     await consumer?.cancel()
   }
 
-  /** Learns from a greeting whose answer is up to the shared queue. It returns false for every other message. */
+  /** Remote control was interrupted, so a revocation may have been missed. */
+  noteGap(): void {
+    this.#node.revoked.isComplete = false
+    this.#check = null
+  }
+
+  /**
+   * Returns true for a message that this worker must not answer: a greeting whose answer is up to the shared queue, or a
+   * scheduler's check for missed revocations if it has missed none.
+   */
   overhear(message: ControlMessage): boolean {
+    const { revoked } = this.#node
+    const { celeriac_sample: sample, celeriac_check: check } = message.arguments
+    if (Array.isArray(sample)) {
+      this.#check = message.ticket
+      return (revoked.isComplete &&= sample.every((id: string) => revoked.has(id)))
+    }
+    if (check && check === this.#check) revoked.isComplete = true
     return this.#isSharing && this.#read(message) !== null
   }
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { anyWorkerQueue } from '@celeriac/broker'
 import { schedulerHelloKey, type TaskObject } from '@celeriac/celery'
-import { maxTaskBytes, messageOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
+import { messageOf, type Delivery, type OutgoingMessage } from '@celeriac/core'
 import { within } from '@celeriac/runtime'
 import { z } from 'zod'
 import { encodeControlRequest } from '../../control/control-message.ts'
@@ -18,6 +18,7 @@ const replySchema = z.record(
     page: z.int().optional(),
     pages: z.int().optional(),
     is_scheduler: z.boolean().optional(),
+    is_complete: z.boolean().optional(),
     is_stale: z.boolean().optional(),
   }),
 )
@@ -28,6 +29,8 @@ const patienceMs = 1_000
 const patienceWithSchedulerMs = 200
 /** A scheduler is asked this often, so that a database that hangs does not keep all workers from starting. */
 const mostSchedulerQuestions = 30
+/** A larger fleet gets no broadcast. When it starts at once, answers are late, and broadcasts would delay them further. */
+const mostDisturbed = 20
 
 /**
  * Asks what is revoked, as Celery's workers do when they start, because the sender of a revocation does not repeat it.
@@ -76,7 +79,7 @@ export class Mingle {
     const hasScheduler = await this.#sendTo(schedulerHelloKey, this.#hello({}))
     const isAsked = await this.#sendToOne(this.#hello({ in_pages: true }))
     const isAnswered = isAsked && (await this.#isAnswered(patienceMs))
-    if (!isAnswered) await this.#askAll(hasScheduler && !isAsked)
+    if (!isAnswered) await this.#askAgain(hasScheduler && !isAsked)
     if (hasScheduler && !(await this.#hearFromScheduler()))
       logger.warn('no scheduler has reported its revocations')
     // The reply queue stays after a broadcast, because the first answer may be that of a worker that is just as new.
@@ -98,9 +101,11 @@ export class Mingle {
     }
   }
 
-  async #askAll(mayBeAlone: boolean): Promise<void> {
-    const { broker, publisher, revoked, logger } = this.#node
-    await publisher.send(this.#hello({ revoked: revoked.byTime() }))
+  async #askAgain(mayBeAlone: boolean): Promise<void> {
+    const { broker, topology, publisher, logger } = this.#node
+    const [shared] = mayBeAlone ? [] : await broker.depths([anyWorkerQueue(topology).name]).catch(() => [])
+    const hello = this.#hello({ in_pages: true })
+    await ((shared?.consumers ?? 0) > mostDisturbed ? this.#sendToOne(hello) : publisher.send(hello))
     if (!mayBeAlone && !(await this.#isAnswered(patienceMs)))
       logger.warn('no other worker has told what is revoked')
     // Celery's workers cannot reach a broker in memory.
@@ -128,13 +133,12 @@ export class Mingle {
 
   #hello(given: TaskObject): OutgoingMessage {
     const { worker, topology, logicalClock } = this.#node
-    const hello = encodeControlRequest(topology.controlExchange, {
+    return encodeControlRequest(topology.controlExchange, {
       method: 'hello',
       arguments: { from_node: worker, ...given },
       replyTo: { exchange: topology.controlReplyExchange, routingKey: this.#replyKey, ticket: randomUUID() },
       clock: logicalClock.forward(),
     })
-    return { ...hello, maxBytes: maxTaskBytes }
   }
 
   #onReply({ body }: Delivery): void {
@@ -147,6 +151,7 @@ export class Mingle {
         for (const id of theirs) revoked.add(id)
         if (typeof clock === 'number') logicalClock.adjust(clock)
         if (reply.is_stale === true) continue
+        if (reply.is_complete === true) revoked.isComplete = true
         if (isScheduler === true) this.#endSchedulerWait()
         else if (page === undefined || this.#pages.add(page).size === pages) this.#endWait()
       }

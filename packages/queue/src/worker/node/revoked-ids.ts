@@ -27,6 +27,8 @@ interface Entry extends Revocation {
  * for days in a delay or a backlog.
  */
 export class RevokedIds {
+  /** A scheduler has sent its stored revocations, and the worker has heard every broadcast since. */
+  isComplete = false
   readonly #clock: Clock
   readonly #maxIds: number
   readonly #maxAgeMs: number
