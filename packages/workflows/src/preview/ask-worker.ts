@@ -8,6 +8,7 @@ import {
 } from '@celeriac/contracts'
 import { connectionsOf, isAppError, defaultTeam, isAllowed, type Broker } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
+import { directControlOptions } from '@celeriac/fleet'
 import { ControlRequests } from '@celeriac/queue'
 import { systemClock, type Logger } from '@celeriac/runtime'
 
@@ -35,13 +36,7 @@ export async function askWorker(
   const worker = chooseWorker(request, deps)
   if (worker === undefined) return { code: 'no_worker', message: describeAbsence(deps) }
   const { broker, topology, logger } = deps
-  const requests = new ControlRequests({
-    broker: async () => broker,
-    prefix: topology.prefix,
-    serializer: 'json',
-    clock: systemClock,
-    logger,
-  })
+  const requests = new ControlRequests(directControlOptions({ broker, topology, logger, clock: systemClock }))
   try {
     const given = JSON.parse(JSON.stringify(request)) as TaskObject
     const timeout = request.timeout_s + transitS

@@ -4,6 +4,7 @@ import type { Topology } from '@celeriac/broker'
 import type { TaskObject } from '@celeriac/celery'
 import type { Broker } from '@celeriac/core'
 import type { WorkerInfo } from '@celeriac/engine'
+import { directControlOptions } from '@celeriac/fleet'
 import { ControlRequests } from '@celeriac/queue'
 import { systemClock, type Logger } from '@celeriac/runtime'
 import { createHash } from 'node:crypto'
@@ -43,13 +44,7 @@ export async function sendCommand(
   given: { readonly wait_s: number; readonly [name: string]: unknown },
   { broker, topology, logger, artifacts }: TableWorkerDeps,
 ): Promise<unknown> {
-  const requests = new ControlRequests({
-    broker: async () => broker,
-    prefix: topology.prefix,
-    serializer: 'json',
-    clock: systemClock,
-    logger,
-  })
+  const requests = new ControlRequests(directControlOptions({ broker, topology, logger, clock: systemClock }))
   try {
     const sent = JSON.parse(JSON.stringify({ ...given, artifact_root: artifacts.root })) as TaskObject
     const replies = await requests.request(command, sent, {
