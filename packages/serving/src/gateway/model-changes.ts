@@ -36,6 +36,11 @@ export class ModelChanges {
     const { broker, topology, routes, name } = this.#deps
     const queue = `${topology.modelExchange}.${name}`
     const binding = { exchange: topology.modelExchange, routingKey: '' }
+    await listenToBroadcasts(
+      broker,
+      { exchange: topology.controlReplyExchange, routingKey: topology.modelExchange },
+      { queue: `${queue}.asked`, onDelivery: (delivery) => this.#onDelivery(delivery) },
+    )
     await listenToBroadcasts(broker, binding, {
       queue,
       onDelivery: (delivery) => this.#onDelivery(delivery),

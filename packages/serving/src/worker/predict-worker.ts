@@ -125,6 +125,12 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
     const { broker, topology, clock, queue, logger } = this.options
     const name = `${queue}.changes.${newId()}`
     const question = encodeModelsWanted(topology.modelExchange, name)
+    // Every predict worker would read a broadcast, so it is only for schedulers that do not listen at this address.
+    const route = { exchange: topology.controlReplyExchange, routingKey: topology.modelExchange }
+    const ask = async (): Promise<void> => {
+      const [outcome] = await broker.publish([{ ...question, ...route, mandatory: true }]).catch(() => [])
+      if (outcome !== 'confirmed') this.#send(question, 'schedulers were not asked which models they serve')
+    }
     let onHeard: () => void
     const heard = new Promise<void>((resolve) => (onHeard = resolve))
     this.#stopListening = await listenPrivately(broker, {
@@ -140,7 +146,7 @@ export class PredictWorker extends TaskConsumer<PredictMessage, ConsumerOptions 
           logger.warn({ err }, 'a change of a model cannot be read')
         }
       },
-      onActive: () => this.#send(question, 'schedulers were not asked which models they serve'),
+      onActive: () => void ask(),
     })
     await within(hearMs, heard, clock)
   }
