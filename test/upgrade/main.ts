@@ -27,6 +27,7 @@ import {
   registerSensitiveDag,
 } from './access.ts'
 import { openOldDirectory } from './data-directory.ts'
+import { checkMixedFleet, leaveUnsentRevocation } from './fleet.ts'
 import { endSchedules, makeSchedules, resubmitDocuments, runDraft } from './schedules.ts'
 import { runWithScheduling } from './scheduling.ts'
 import { leaveHeldModel } from './held-models.ts'
@@ -163,6 +164,7 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     await registerSensitiveDag(apiOf(newScheduler))
   }
 
+  const checkRevocation = await leaveUnsentRevocation(apiOf(newScheduler), sql, env)
   log('the new scheduler is killed: its partitions go back to the old one')
   await newScheduler.stop('SIGKILL')
   await untilOwned(oldScheduler, (owned) => owned === 8)
@@ -178,6 +180,9 @@ async function work(old: Version, env: Readonly<Record<string, string>>): Promis
     : null
   const secondScheduler = await start(thisVersion, ['scheduler'])
   await untilOwned(secondScheduler, (owned) => owned === 4)
+  await checkRevocation()
+  await checkMixedFleet(apiOf(secondScheduler))
+  log('workers of both versions are listed, answer, and have learned a revocation that they missed')
 
   log('the old scheduler is killed')
   await oldScheduler.stop('SIGKILL')

@@ -1,0 +1,38 @@
+import { Celeriac } from '@celeriac/tasks'
+import { expect } from 'vitest'
+import type { ApiClient } from '../support/api-client.ts'
+import { until } from '../support/until.ts'
+
+/** A new scheduler lists the workers of both versions, and reaches each through its own queue. */
+export async function checkMixedFleet(api: ApiClient): Promise<void> {
+  const workers = await until(async () => {
+    const { items, summary } = await api.json('GET', '/api/v1/workers?search=celeriac.local')
+    expect(summary).toMatchObject({ workers: 2, paused: 0 })
+    return items
+  })
+  for (const { name } of workers)
+    expect(await api.json('GET', `/api/v1/workers/${encodeURIComponent(name)}`)).toMatchObject({
+      state: 'online',
+    })
+}
+
+/** Stores a revocation that nobody broadcasts. The returned function waits until the workers of both versions know it. */
+export async function leaveUnsentRevocation(
+  api: ApiClient,
+  sql: (text: string) => Promise<unknown>,
+  env: Readonly<Record<string, string>>,
+): Promise<() => Promise<void>> {
+  await api.json('POST', '/api/v1/task-revocations', JSON.stringify({ ids: ['sent'] }))
+  await sql(`update task_calls set task_id = 'unsent' where task_id = 'sent'`)
+  return async () => {
+    const app = new Celeriac({
+      broker: env['CELERIAC_AMQP_URL'],
+      prefix: env['CELERIAC_QUEUE_PREFIX'],
+      backend: 'disabled://',
+    })
+    await until(async () => {
+      const lists = [...(await app.control.request('revoked')).values()]
+      expect(lists.map((ids) => ids.includes('unsent'))).toEqual([true, true])
+    }).finally(() => app.stop())
+  }
+}
