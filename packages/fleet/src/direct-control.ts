@@ -47,7 +47,8 @@ export async function sendToWorkers(
   if (!hasControlQueues(broker)) return { unreached: workers, isInDoubt }
   let unreached = await send(workers, (name) => controlQueue(topology, name))
   // Python Celery puts the prefix after the worker's name.
-  if (topology.prefix !== '') unreached = await send(unreached, (name) => `${name}.${topology.controlExchange}`)
+  if (topology.prefix !== '')
+    unreached = await send(unreached, (name) => `${name}.${topology.controlExchange}`)
   return { unreached, isInDoubt }
 }
 

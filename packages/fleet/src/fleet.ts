@@ -116,7 +116,9 @@ export class Fleet implements Service {
   async stop(): Promise<void> {
     // A pass may wait for the broker, which is stopped after this service.
     void this.#loop.stop()
-    await Promise.all(this.reachableSites.flatMap(({ control, direct = control }) => [control.stop(), direct.stop()]))
+    await Promise.all(
+      this.reachableSites.flatMap(({ control, direct = control }) => [control.stop(), direct.stop()]),
+    )
   }
 }
 
@@ -127,7 +129,10 @@ function createSite(role: BrokerRole, kind: Site['kind'], heartbeats: Heartbeats
   const { topology, clock, logger } = deps
   const broker = role === 'engine' ? deps.broker : deps.taskBroker
   const createClient = (whenUnreached: 'broadcast' | 'skip'): ControlClient =>
-    new ControlClient({ ...directControlOptions({ ...deps, broker }, whenUnreached), expiryMarginS: clockSkewS })
+    new ControlClient({
+      ...directControlOptions({ ...deps, broker }, whenUnreached),
+      expiryMarginS: clockSkewS,
+    })
   const control = createClient('broadcast')
   const direct = hasControlQueues(broker) ? createClient('skip') : undefined
   return {

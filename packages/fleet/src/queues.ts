@@ -17,7 +17,7 @@ interface QueueUsers {
 }
 
 /** @throws AppError BROKER_UNAVAILABLE if the engine's broker is unreachable */
-export async function listQueues(fleet: Fleet): Promise<QueueListView> {
+export async function listQueues(fleet: Fleet, workerLimit?: number): Promise<QueueListView> {
   const uses = await fleet.queueUses.get()
   const readings = await Promise.all(
     fleet.sites.map((site) =>
@@ -26,6 +26,11 @@ export async function listQueues(fleet: Fleet): Promise<QueueListView> {
   )
   const read = readings.filter((reading) => reading !== null)
   const items = read.flatMap((reading) => reading.items)
+  if (workerLimit !== undefined)
+    for (const item of items) {
+      item.worker_count = item.workers.length
+      item.workers = item.workers.slice(0, workerLimit)
+    }
   return {
     items,
     parked: items.reduce((sum, { use, messages }) => sum + (use === 'parked' ? messages : 0), 0),

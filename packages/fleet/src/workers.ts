@@ -5,6 +5,7 @@ import type {
   WorkerListView,
   WorkerOffer,
   WorkerRepliesView,
+  WorkersQuery,
   WorkerView,
 } from '@celeriac/contracts'
 import { AppError } from '@celeriac/core'
@@ -12,23 +13,26 @@ import type { WorkerInfo } from '@celeriac/engine'
 import { isoOf } from '@celeriac/runtime'
 import type { Fleet, Site } from './fleet.ts'
 import { classifyQueue } from './queues.ts'
+import { selectWorkers } from './worker-selection.ts'
 
 const commandTimeoutS = 5
 const longestMessage = 500
 
-export async function listWorkers(fleet: Fleet): Promise<WorkerListView> {
+export async function listWorkers(fleet: Fleet, query: WorkersQuery = {}): Promise<WorkerListView> {
   const lists = await Promise.all(
-    fleet.sites.map(async ({ role, survey }) => (await survey.list()).map((each) => workerView(each, role))),
+    fleet.sites.map(async ({ role, survey }) => (await survey.list()).map((worker) => ({ worker, role }))),
   )
   const { brokers } = fleet
   // Without a connection, the silence of a worker says nothing.
-  const isHeard = ({ broker }: WorkerView): boolean =>
-    brokers.some((each) => each.broker === broker && each.reachable)
-  const workers = lists.flat()
+  const heard = new Set(brokers.flatMap(({ broker, reachable }) => (reachable ? [broker] : [])))
+  const known = lists.flat().filter(({ worker, role }) => worker.alive || heard.has(role))
+  const { page, ...more } = Object.keys(query).length === 0 ? { page: known } : selectWorkers(known, query)
+  const views = page.map(({ worker, role }) => workerView(worker, role))
   return {
-    items: workers.filter(({ alive }) => alive),
-    gone: workers.filter((worker) => !worker.alive && isHeard(worker)),
+    items: views.filter(({ alive }) => alive),
+    gone: views.filter(({ alive }) => !alive),
     brokers,
+    ...more,
   }
 }
 
@@ -102,6 +106,7 @@ export const workerView = (worker: WorkerInfo, broker: BrokerRole): WorkerView =
   processed: worker.processed,
   software: worker.software,
   paused: worker.paused,
+  set_aside: worker.isSetAside,
   offer: worker.offer && offerView(worker.offer),
   connections:
     worker.offer?.connections &&

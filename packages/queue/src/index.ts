@@ -126,7 +126,12 @@ export {
   type ConsumerOptions,
   type RevokeCommandOptions,
 } from './control/control-client.ts'
-export { decodeControlReply, encodeControlRequest, encodeWorkerCommand, type ControlTarget } from './control/control-message.ts'
+export {
+  decodeControlReply,
+  encodeControlRequest,
+  encodeWorkerCommand,
+  type ControlTarget,
+} from './control/control-message.ts'
 export { ControlRequests, type Replies, type RequestOptions } from './control/control-requests.ts'
 export { QueueHandle, type QueueCounts } from './control/queue-handle.ts'
 export * from './control/inspect-replies.ts'

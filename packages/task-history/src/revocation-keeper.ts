@@ -1,5 +1,11 @@
 import { listenToBroadcasts } from '@celeriac/broker'
-import { decodeControlMessage, encodeControlReply, isTaskObject, schedulerHelloKey, type ControlMessage } from '@celeriac/celery'
+import {
+  decodeControlMessage,
+  encodeControlReply,
+  isTaskObject,
+  schedulerHelloKey,
+  type ControlMessage,
+} from '@celeriac/celery'
 import { isAppError, type Delivery } from '@celeriac/core'
 import { decodeControlReply, encodeControlRequest } from '@celeriac/queue'
 import { every, newId, RecentMap, type Service } from '@celeriac/runtime'
@@ -58,11 +64,15 @@ export class RevocationKeeper implements Service {
         )
     this.#unsubscribed = [
       // Our workers take any listener of broadcasts for a peer unless this queue exists, so it comes first.
-      listen('asked', topology.controlReplyExchange, schedulerHelloKey, (delivery) => this.#onControl(delivery)),
+      listen('asked', topology.controlReplyExchange, schedulerHelloKey, (delivery) =>
+        this.#onControl(delivery),
+      ),
       listen('control', topology.controlExchange, '', (delivery) => this.#onControl(delivery)),
       // A worker with `--without-mingle` does not ask. This may reach it after its first tasks.
       listen('online', topology.eventExchange, 'worker.online', (delivery) => this.#greetOnline(delivery)),
-      listen('checked', topology.controlReplyExchange, this.#replyKey, (delivery) => this.#onChecked(delivery)),
+      listen('checked', topology.controlReplyExchange, this.#replyKey, (delivery) =>
+        this.#onChecked(delivery),
+      ),
     ]
   }
 

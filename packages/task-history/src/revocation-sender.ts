@@ -124,7 +124,11 @@ export class RevocationSender {
     const revoked = this.#stored.listSince(Math.min(...before.map((told) => told?.version ?? 0)))
     if (revoked.length === 0) return
     const given = { from_node: name, revoked, celeriac_check: check }
-    const hello = encodeControlRequest(topology.controlExchange, { method: 'hello', arguments: given, clock: 0 })
+    const hello = encodeControlRequest(topology.controlExchange, {
+      method: 'hello',
+      arguments: given,
+      clock: 0,
+    })
     if (!(await publish({ ...hello, maxBytes: maxTaskBytes }))) return
     workers.forEach((worker, at) => this.#told.set(worker, { at: before[at]?.at ?? clock.now(), version }))
   }

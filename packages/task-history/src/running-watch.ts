@@ -130,7 +130,9 @@ export class RunningWatch implements Service {
     const destinations = direct === undefined ? [workers] : workers.map((worker) => [worker])
     const replies = await Promise.all(
       destinations.map((destination) => {
-        const ids = calls.filter(({ worker }) => destination.includes(worker ?? '')).map(({ taskId }) => taskId)
+        const ids = calls
+          .filter(({ worker }) => destination.includes(worker ?? ''))
+          .map(({ taskId }) => taskId)
         return (direct ?? control).request('query_task', { ids }, { destination, timeout: 3, signal })
       }),
     )

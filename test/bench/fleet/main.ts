@@ -34,7 +34,10 @@ const { values } = parseArgs({
   },
 })
 const readCount = (text: string): number => z.coerce.number().int().nonnegative().parse(text)
-const sizes = values.sizes.split(',').map(readCount).toSorted((a, b) => a - b)
+const sizes = values.sizes
+  .split(',')
+  .map(readCount)
+  .toSorted((a, b) => a - b)
 const [idleS, checkout] = [readCount(values.idle), resolve(values.checkout)]
 const replaced = 10
 const cleanUps: (() => unknown)[] = []
@@ -55,7 +58,11 @@ async function* measureSizes(): AsyncIterable<Figures> {
   defer(() => postgres.destroy())
   const dataDir = await mkdtemp(join(tmpdir(), 'celeriac-fleet-'))
   defer(() => rm(dataDir, { recursive: true, force: true }))
-  const env = { CELERIAC_AMQP_URL: rabbit.url, CELERIAC_DATABASE_URL: postgres.url, CELERIAC_DATA_DIR: dataDir }
+  const env = {
+    CELERIAC_AMQP_URL: rabbit.url,
+    CELERIAC_DATABASE_URL: postgres.url,
+    CELERIAC_DATA_DIR: dataDir,
+  }
   const migrated = await command({ name: 'measured', folder: checkout }, ['migrate'], env)
   if (migrated.code !== 0) throw new Error(migrated.output)
   const start = () => startScheduler(checkout, env, defer)
@@ -115,7 +122,8 @@ async function* measureSizes(): AsyncIterable<Figures> {
 /** No cost per worker may grow by more than half. A second is a quarter of a lease. */
 function listMissed(first: Figures, last: Figures): string[] {
   const limits: Figures = { scheduler_peak_mb: 400, scheduler_stall_ms: 1_000 }
-  const limitOf = (name: string): number => limits[name] ?? (name.includes('per_worker') ? 1.5 * first[name] : Infinity)
+  const limitOf = (name: string): number =>
+    limits[name] ?? (name.includes('per_worker') ? 1.5 * first[name] : Infinity)
   return Object.keys(last).filter((name) => last[name] > limitOf(name))
 }
 

@@ -76,6 +76,19 @@ test('a queue can be counted and paused; purging confirms with the count, and is
   expect(await console.findings()).toEqual([])
 })
 
+test('workers are filtered and summed up', async () => {
+  const console = await open()
+  const page = await console.goto('/workers?group=software')
+  await page.getByRole('table', { name: 'Groups' }).getByText('py-celery').waitFor()
+  expect(await console.findings()).toEqual([])
+  await page.getByRole('searchbox').fill('py-celery')
+  await row(page, 'operators@test').waitFor({ state: 'detached' })
+  await row(page, python).waitFor()
+  await page.getByRole('button', { name: 'State' }).click()
+  await page.getByRole('option', { name: 'set aside' }).click()
+  await page.getByText('No worker matches').waitFor()
+})
+
 test('a command for several workers is sent once, and reports who refused it', async () => {
   const console = await open()
   const page = await console.goto('/workers')

@@ -1,15 +1,18 @@
-import type { QueueListView, QueueView, WorkerView } from '@celeriac/contracts/http'
+import type { QueueListView, QueueView, WorkersQuery } from '@celeriac/contracts/http'
+import { Option } from 'commander'
 import { printResult, type AddCommands, type RemoteFlags } from '../cli.ts'
 import { connect } from '../client/connect.ts'
 import { readTaskBrokerState } from '../client/task-broker-state.ts'
 import { defineClientCommand } from '../define-command.ts'
-import { localTime } from '../output/duration.ts'
+import { usageFault } from '../cli-fault.ts'
 import { legible } from '../output/legible.ts'
-import { offerLines } from '../output/offer-table.ts'
 import { renderTable } from '../output/table.ts'
+import { groupLines, workerLines } from '../output/worker-table.ts'
+import { wholeNumber } from './options.ts'
 
-const pauseNotice = ({ name, paused }: WorkerView): readonly string[] =>
-  paused === undefined ? [] : ['', `${legible(name)} is not accepting operators:`, `  ${legible(paused)}`]
+interface WorkerFlags extends RemoteFlags, Omit<WorkersQuery, 'group_by' | 'sort'> {
+  readonly groupBy?: WorkersQuery['group_by']
+}
 
 /** The engine declares its own `celery`, which would look like a second row for the task broker's. */
 const isNotable = ({ use, broker, messages, consumers, warning }: QueueView): boolean =>
@@ -30,30 +33,54 @@ function* queueWarnings({ items, brokers, unreachable, complete }: QueueListView
 export const fleetCommands: AddCommands = (program, { io }) => {
   defineClientCommand(program, 'workers', { group: 'Fleet', json: 'workerList' })
     .description('list live workers')
-    .examples('celeriac workers')
-    .action(async (flags: RemoteFlags) => {
-      const client = await connect(flags)
-      const list = await client.listWorkers()
-      const table = renderTable<WorkerView>(
+    .examples(
+      'celeriac workers',
+      'celeriac workers --state set_aside',
+      'celeriac workers --group-by software',
+    )
+    .option('--search <text>', 'only workers whose name, queue or software contains this text')
+    .addOption(
+      new Option('--state <state>', 'only workers in this state').choices([
+        'online',
+        'paused',
+        'set_aside',
+        'silent',
+      ]),
+    )
+    .option('--queue <name>', 'only workers that consume this queue')
+    .option('--host <name>', 'only workers on this host')
+    .option('--label <name[=value]>', 'only workers with this label')
+    .addOption(
+      new Option('--group-by <field>', 'show sums instead of workers').choices([
+        'queues',
+        'host',
+        'zone',
+        'labels',
+        'software',
+      ]),
+    )
+    .option('-n, --limit <count>', 'maximum number to list (default: 50, and all with --json)', wholeNumber)
+    .option('--cursor <cursor>', 'continue from this cursor (next_cursor in --json output)')
+    .action(async (flags: WorkerFlags) => {
+      const { search, state, queue, host, label, cursor, groupBy } = flags
+      const limit = flags.limit ?? (groupBy !== undefined ? 0 : flags.json === true ? undefined : 50)
+      const selection = { search, state, queue, host, label, cursor, group_by: groupBy }
+      const list = await (await connect(flags)).listWorkers({ ...selection, limit })
+      const { summary, next_cursor: next = null } = list
+      if (summary === undefined && Object.values(selection).some((value) => value !== undefined))
+        throw usageFault('this scheduler is too old to filter or group workers; leave out these options')
+      // Silent workers come last, and are listed only on request.
+      const hasMore = next !== null && (state === 'silent' || list.gone.length === 0)
+      const showsGroups = summary !== undefined && (hasMore || limit === 0 || groupBy !== undefined)
+      printResult(io, flags, list, () =>
         [
-          { title: 'worker', value: (worker) => worker.name, shrinksTo: 12 },
-          { title: 'queues', value: (worker) => worker.queues.join(' '), shrinksTo: 8 },
-          {
-            title: 'running',
-            align: 'right',
-            value: ({ active, concurrency }) => `${active ?? '?'}/${concurrency ?? '?'}`,
-          },
-          { title: 'done', align: 'right', value: (worker) => String(worker.processed ?? '') },
-          { title: 'seen', value: (worker) => localTime(worker.last_seen_at) },
-        ],
-        list.items,
-        io,
+          limit === 0 ? [] : workerLines(state === 'silent' ? list.gone : list.items, io),
+          showsGroups ? groupLines(summary, groupBy ?? 'queues', io) : [],
+          hasMore ? [`more with --cursor ${next}`] : [],
+        ]
+          .flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines]))
+          .slice(1),
       )
-      printResult(io, flags, list, () => [
-        table || 'no workers',
-        ...offerLines(list.items, io),
-        ...list.items.flatMap(pauseNotice),
-      ])
     })
 
   defineClientCommand(program, 'queues', { group: 'Fleet', json: 'queueList' })
@@ -62,7 +89,7 @@ export const fleetCommands: AddCommands = (program, { io }) => {
     .option('--all', 'list the empty queues of the DAG engine even if tasks have their own broker')
     .action(async (flags: RemoteFlags & { readonly all?: boolean }) => {
       const client = await connect(flags)
-      const list = await client.listQueues()
+      const list = await client.listQueues(flags.json === true ? {} : { worker_limit: 0 })
       const { brokers } = list
       const shown = brokers.length > 1 && flags.all !== true ? list.items.filter(isNotable) : list.items
       const table = renderTable<QueueView>(

@@ -16,9 +16,10 @@ const labelsOf = ({ labels }: Offer): string =>
 
 const connectionNames = ({ connections = [] }: Offer): string => connections.map(({ name }) => name).join(',')
 
-/** A table of what the workers offer, or nothing if none of them does. */
+/** A table of what the workers offer, or nothing if none has resources, a zone or connections. */
 export function offerLines(workers: readonly WorkerView[], io: Io): string[] {
   const hasConnections = workers.some(({ connections }) => connections !== undefined)
+  if (!hasConnections && !workers.some(({ offer }) => offer?.capacity ?? offer?.zone)) return []
   const table = renderTable<Offer>(
     [
       { title: 'worker', value: ({ name }) => name, shrinksTo: 12 },

@@ -74,13 +74,14 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     ...read,
     operationId: 'listWorkers',
     summary: 'Lists the workers on both brokers, including Python Celery workers.',
-    answers: { 200: { description: 'All recently seen workers', schema: api.workerListSchema } },
+    query: api.workersQuerySchema,
+    answers: { 200: { description: 'Recently seen workers', schema: api.workerListSchema } },
     errors: [],
     examples: {
       Worker: exampleWorker,
       WorkerList: { items: [exampleWorker], gone: [], brokers: exampleBrokers },
     },
-    handle: (_input, { fleet }) => ok(listWorkers(fleet)),
+    handle: ({ query }, { fleet }) => ok(listWorkers(fleet, query)),
   }),
   defineRoute('GET /api/v1/workers/{worker}', {
     ...ofWorker,
@@ -135,6 +136,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
     ...read,
     operationId: 'listQueues',
     summary: 'Lists the queues that the engine, workers, DAGs, schedules and recorded calls name.',
+    query: api.queuesQuerySchema,
     answers: { 200: { description: 'All queues', schema: api.queueListSchema } },
     examples: {
       QueueList: {
@@ -145,7 +147,7 @@ export const fleetRoutes: readonly Route<FleetDeps>[] = [
         brokers: exampleBrokers,
       },
     },
-    handle: (_input, { fleet }) => ok(listQueues(fleet)),
+    handle: ({ query }, { fleet }) => ok(listQueues(fleet, query.worker_limit)),
   }),
   defineRoute('POST /api/v1/queues/purge', {
     operationId: 'purgeQueue',

@@ -2,7 +2,12 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileUrlOf, readStoreId } from '@celeriac/artifacts'
-import { decodeControlMessage, encodeControlReply, encodeRevoke, encodeWorkerEvent } from '@celeriac/contracts'
+import {
+  decodeControlMessage,
+  encodeControlReply,
+  encodeRevoke,
+  encodeWorkerEvent,
+} from '@celeriac/contracts'
 import { WorkerRegistry } from '@celeriac/engine'
 import { Fleet, listWorkers } from '@celeriac/fleet'
 import { silentLogger } from '@celeriac/runtime'
@@ -12,7 +17,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { setup, withPublish } from '../../../../packages/tasks/test/worker/setup.ts'
 import { StoreAnnouncer } from '../../src/fleet/store-announcer.ts'
 
-const makeIds = (prefix: string, length: number) => Array.from({ length }, (_, n) => `${prefix}-${n}`.padEnd(36, '.'))
+const makeIds = (prefix: string, length: number) =>
+  Array.from({ length }, (_, n) => `${prefix}-${n}`.padEnd(36, '.'))
 
 /** The parts of a scheduler that write to workers, on a broker in memory that counts what each worker receives. */
 async function anInstallation(brokerTraits = {}) {
@@ -33,11 +39,18 @@ async function anInstallation(brokerTraits = {}) {
 
   const startScheduler = async (name: string) => {
     const own = await base.connect()
-    const broker = { ...withPublish(own, (messages) => own.publish(messages)), isDurable: true, ...brokerTraits }
+    const broker = {
+      ...withPublish(own, (messages) => own.publish(messages)),
+      isDurable: true,
+      ...brokerTraits,
+    }
     const deps = { broker, taskBroker: broker, topology, clock, name, logger: silentLogger() }
     const workers = new WorkerRegistry({ ...deps, onJoined: (worker) => announcer.announceTo(worker) })
     const announcer = new StoreAnnouncer({ ...deps, artifacts: { root }, liveWorkers: () => workers.live() })
-    const keeper = new RevocationKeeper({ ...deps, history: { listRevocations: async () => stored.toReversed() } })
+    const keeper = new RevocationKeeper({
+      ...deps,
+      history: { listRevocations: async () => stored.toReversed() },
+    })
     for (const service of [announcer, workers, keeper]) await service.start()
     return { deps, fleet: new Fleet({ ...deps, workers }) }
   }
@@ -67,10 +80,16 @@ async function anInstallation(brokerTraits = {}) {
       const { method, replyTo, ticket } = command
       seen.commands.push(command)
       if (method === 'hello') seen.revoked.push(...command.arguments.revoked)
-      const answers = { stats: { uptime: (clock.now() - seen.startedAt) / 1_000 }, active_queues: [{ name: 'mail' }] }
+      const answers = {
+        stats: { uptime: (clock.now() - seen.startedAt) / 1_000 },
+        active_queues: [{ name: 'mail' }],
+      }
       if (replyTo) void client.publish([encodeControlReply(replyTo, ticket, name, answers[method] ?? {})])
     }
-    await client.declarePrivateQueue({ name: queue, bindings: [{ exchange: topology.controlExchange, routingKey: '' }] })
+    await client.declarePrivateQueue({
+      name: queue,
+      bindings: [{ exchange: topology.controlExchange, routingKey: '' }],
+    })
     await client.consume({ queue, prefetch: 0, noAck: true, onDelivery })
     const event = { type: 'worker-online', hostname: name, sw_ident: 'py-celery', freq: 1_000, ...heartbeat }
     if (heartbeat) await client.publish([encodeWorkerEvent(topology.eventExchange, event, 0)])
@@ -141,30 +160,34 @@ test.each([
   ['without heartbeats', {}, null, undefined],
   ['on Redis', { canDelay: true }, {}, 'channel'],
   ['whose queue was renamed', {}, {}, 'renamed'],
-])('a Python worker %s gets each revocation once, and all again after a restart or an hour', async (_, traits, heartbeat, queue) => {
-  const { startScheduler, startForeigner, stored, pass, passRound } = await anInstallation(traits)
-  await startScheduler('only')
-  await pass(1)
-  const worker = await startForeigner('py', heartbeat, queue)
-  const collect = async () => {
-    await passRound().then(passRound)
-    return worker.revoked.splice(0)
-  }
-  expect(await collect()).toEqual(stored)
-  stored.push('new')
-  expect(await collect()).toEqual(['new'])
-  worker.startedAt += 1_200_000
-  expect(await collect()).toEqual(stored)
-  await pass(3_600, 300)
-  expect(await collect()).toEqual(stored)
-})
+])(
+  'a Python worker %s gets each revocation once, and all again after a restart or an hour',
+  async (_, traits, heartbeat, queue) => {
+    const { startScheduler, startForeigner, stored, pass, passRound } = await anInstallation(traits)
+    await startScheduler('only')
+    await pass(1)
+    const worker = await startForeigner('py', heartbeat, queue)
+    const collect = async () => {
+      await passRound().then(passRound)
+      return worker.revoked.splice(0)
+    }
+    expect(await collect()).toEqual(stored)
+    stored.push('new')
+    expect(await collect()).toEqual(['new'])
+    worker.startedAt += 1_200_000
+    expect(await collect()).toEqual(stored)
+    await pass(3_600, 300)
+    expect(await collect()).toEqual(stored)
+  },
+)
 
 test('schedulers agree on the id of their store, and announce it to Celeriac workers only', async () => {
   const { startScheduler, startForeigner, root, pass } = await anInstallation()
   await Promise.all(['first', 'second'].map(startScheduler))
   const stock = await startForeigner('stock', {})
   const ours = await startForeigner('ours', { sw_ident: 'celeriac' })
-  const listAnnounced = ({ commands }) => commands.filter(({ method }) => method === 'artifact_store').map((each) => each.arguments)
+  const listAnnounced = ({ commands }) =>
+    commands.filter(({ method }) => method === 'artifact_store').map((each) => each.arguments)
   const store = { root, id: await readStoreId(root) }
   await expect.poll(() => listAnnounced(ours)).toEqual([store, store])
   await pass(30, 30)
@@ -176,12 +199,17 @@ test('a large fleet is not asked for what its heartbeats say, and Python workers
   const { startScheduler, startForeigner, stored, pass } = await anInstallation()
   stored.length = 0
   const { fleet } = await startScheduler('only')
-  const [ours] = await Promise.all(makeIds('ours', 120).map((name) => startForeigner(name, { concurrency: 1 })))
+  const [ours] = await Promise.all(
+    makeIds('ours', 120).map((name) => startForeigner(name, { concurrency: 1 })),
+  )
   await Promise.all([startForeigner('beating', {}), startForeigner('quiet', null)])
   await pass(1)
   const list = async () => (await Promise.all([listWorkers(fleet), pass(20)]))[0].items
   await list()
-  expect((await list()).filter(({ queues }) => queues.includes('mail'))).toMatchObject([{ name: 'beating' }, { name: 'quiet' }])
+  expect((await list()).filter(({ queues }) => queues.includes('mail'))).toMatchObject([
+    { name: 'beating' },
+    { name: 'quiet' },
+  ])
   expect(ours.commands.map(({ method }) => method)).toEqual(['ping'])
 })
 
@@ -192,5 +220,7 @@ test('a worker is asked only about the calls that it runs', async () => {
   const items = ['a', 'b', 'dead'].map((worker) => ({ taskId: `on-${worker}`, worker, changedAt: 0 }))
   const history = { listCalls: async () => ({ items, cursor: null }) }
   await Promise.all([new RunningWatch({ ...deps, history, site: fleet.taskSite }).check(), pass(8)])
-  expect(a.commands.filter(({ method }) => method === 'query_task')).toMatchObject([{ arguments: { ids: ['on-a'] } }])
+  expect(a.commands.filter(({ method }) => method === 'query_task')).toMatchObject([
+    { arguments: { ids: ['on-a'] } },
+  ])
 })

@@ -54,7 +54,9 @@ export function SuggestField({ label, value, onChange, suggestions, hint, fault,
 
 /** The queues of plain tasks, each with its live workers. */
 export const useTaskQueues = (isOff = false) =>
-  useRead(requests.listQueues(), { isOff }).data?.items.filter(({ use }) => use === 'tasks') ?? []
+  useRead(requests.listQueues({ worker_limit: 0 }), { isOff }).data?.items.filter(
+    ({ use }) => use === 'tasks',
+  ) ?? []
 
 export function QueueField(props: Omit<SuggestFieldProps, 'suggestions'>) {
   return <SuggestField {...props} suggestions={[...new Set(useTaskQueues().map(({ queue }) => queue))]} />

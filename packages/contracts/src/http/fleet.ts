@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { instantSchema, textSchema } from './common.ts'
+import { countSchema, instantSchema, maxPageSize, textSchema } from './common.ts'
 import { named } from './schema-registry.ts'
 
 const amountsSchema = z.object({
@@ -58,9 +58,11 @@ export const workerSchema = named(
       .describe(
         'Why the worker is not accepting operators, such as a full disk; absent if it is accepting them.',
       ),
-    offer: offerSchema
+    set_aside: z
+      .boolean()
       .optional()
-      .describe('Absent unless it declares resources, a zone, a local directory or connections.'),
+      .describe('True while it is paused because it failed operators that others completed.'),
+    offer: offerSchema.optional().describe('Absent unless it takes assignments of operators.'),
     connections: z
       .array(z.object({ name: z.string(), kind: connectionKind }))
       .optional()
@@ -69,6 +71,49 @@ export const workerSchema = named(
   }),
 )
 export type WorkerView = z.output<typeof workerSchema>
+
+/** It is not strict, because the route has always ignored unknown parameters. */
+export const workersQuerySchema = z.object({
+  limit: countSchema(0, maxPageSize)
+    .optional()
+    .describe('Workers per page; default: all. 0 gives only the summary.'),
+  cursor: textSchema(4_000).optional().describe('`next_cursor` of the previous page.'),
+  search: textSchema(255).optional().describe('A part of the name, a queue or the software, in any case.'),
+  state: z
+    .enum(['online', 'paused', 'set_aside', 'silent'])
+    .optional()
+    .describe('Only workers in this state.'),
+  queue: textSchema(255).optional().describe('Only workers that consume this queue.'),
+  host: textSchema(255).optional().describe('Only workers on this host.'),
+  label: textSchema(255).optional().describe('Only workers with this label: `NAME` or `NAME=VALUE`.'),
+  sort: z
+    .enum(['name', '-name', 'active', '-active', 'processed', '-processed'])
+    .optional()
+    .describe('Default: `name`. A minus reverses the order. Silent workers come last.'),
+  group_by: z
+    .enum(['queues', 'host', 'zone', 'labels', 'software'])
+    .optional()
+    .describe('The workers of a group have this in common; default: `queues`.'),
+})
+export type WorkersQuery = z.output<typeof workersQuerySchema>
+
+const workerTotalsSchema = z.object({
+  workers: z.int().describe('Live workers, including those that are paused or set aside.'),
+  paused: z.int(),
+  set_aside: z.int(),
+  silent: z.int(),
+  active: z.int(),
+  concurrency: z.int(),
+  processed: z.int(),
+})
+const workerSummarySchema = workerTotalsSchema.extend({
+  groups: z
+    .array(workerTotalsSchema.extend({ name: z.string().describe('Empty for workers that report none.') }))
+    .describe('Up to 50 groups: first those with the most workers out of service, then the largest.'),
+  group_count: z.int(),
+})
+export type WorkerSummaryView = z.output<typeof workerSummarySchema>
+
 export const workerListSchema = named(
   'WorkerList',
   z.object({
@@ -78,6 +123,14 @@ export const workerListSchema = named(
       .default([])
       .describe('Workers that fell silent in the last ten minutes without shutting down.'),
     brokers: brokersSchema,
+    summary: workerSummarySchema
+      .optional()
+      .describe('Sums up the matching workers of all pages. Absent without parameters.'),
+    next_cursor: z
+      .string()
+      .nullable()
+      .optional()
+      .describe('Null on the last page. Absent without parameters.'),
   }),
 )
 export type WorkerListView = z.output<typeof workerListSchema>
@@ -131,6 +184,10 @@ export type ConnectionCheckView = z.output<typeof connectionCheckSchema>['items'
 const namesOfUsers = (what: string) =>
   z.array(z.string()).default([]).describe(`The first five ${what}, by name.`)
 
+export const queuesQuerySchema = z.object({
+  worker_limit: countSchema(0).optional().describe('The most workers to name for each queue; default: all.'),
+})
+
 const queueSchema = z.object({
   queue: z.string(),
   messages: z.number().int().describe('Messages that wait for a consumer.'),
@@ -148,6 +205,7 @@ const queueSchema = z.object({
       '`no_consumer`: messages wait and no consumer is known. `missing`: a DAG or schedule names the queue, but it does not exist.',
     ),
   workers: z.array(z.string()).default([]).describe('The live workers that consume it.'),
+  worker_count: z.int().optional().describe('The number of those workers. Present with `worker_limit`.'),
   dags: namesOfUsers('DAGs that use it'),
   dag_count: z.number().int().default(0),
   schedules: namesOfUsers('enabled schedules that send to it'),

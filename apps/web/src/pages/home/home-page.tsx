@@ -24,15 +24,13 @@ export function HomePage() {
 
 function Capacity() {
   const { t } = useTranslation('home')
-  const { data, isError } = useRead(requests.listWorkers(), { everyMs: 10_000 })
-  const alive = data?.items.filter((worker) => worker.alive) ?? []
-  if (isError || alive.length === 0) return null
-  const sum = (field: 'active' | 'concurrency'): number =>
-    alive.reduce((total, worker) => total + (worker[field] ?? 0), 0)
+  const { data, isError } = useRead(requests.listWorkers({ limit: 0 }), { everyMs: 10_000 })
+  const summary = data?.summary
+  if (isError || summary === undefined || summary.workers === 0) return null
   return (
     <Link to="/workers" className={styles['capacity'] ?? ''}>
       <Server size={15} aria-hidden />
-      {t('capacity', { count: alive.length, active: sum('active'), slots: sum('concurrency') })}
+      {t('capacity', { count: summary.workers, active: summary.active, slots: summary.concurrency })}
     </Link>
   )
 }

@@ -18,7 +18,7 @@ import { PauseDialog } from './pause-dialog.tsx'
 import { PurgeDialog } from './purge-dialog.tsx'
 
 const views = ['work', 'problems', 'all'] as const
-const shownWorkers = 2
+export const shownWorkers = 2
 const isWork = ({ use }: QueueView): boolean => use !== 'engine' && use !== 'parked'
 
 export function QueueList({ items, parked, brokers, unreachable, complete }: QueueListView) {
@@ -166,14 +166,14 @@ function useColumns(
     {
       title: t('workers.title'),
       isOptional: true,
-      cell: ({ queue, broker, workers }) => (
+      cell: ({ queue, broker, workers, worker_count: count = workers.length }) => (
         <span className={styles['links']}>
           {workers.slice(0, shownWorkers).map((name) => (
             <WorkerLink key={name} name={name} broker={broker} />
           ))}
-          {workers.length > shownWorkers && (
+          {count > shownWorkers && (
             <Link to="/workers" search={{ search: queue }}>
-              {t('andMore', { count: workers.length - shownWorkers })}
+              {t('andMore', { count: count - shownWorkers })}
             </Link>
           )}
         </span>

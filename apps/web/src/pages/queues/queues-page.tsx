@@ -7,13 +7,13 @@ import { Loaded } from '../../ui/loaded.tsx'
 import { Page, Stack } from '../../ui/page.tsx'
 import { Tabs } from '../../ui/tabs.tsx'
 import { ParkedMessages } from './parked-messages.tsx'
-import { QueueList } from './queue-list.tsx'
+import { QueueList, shownWorkers } from './queue-list.tsx'
 
 export function QueuesPage() {
   const { t } = useTranslation('fleet')
   const { number } = useFormats()
   const [tab, setTab] = useSearchState<'queues' | 'parked'>('tab', 'queues')
-  const queues = useRead(requests.listQueues(), { everyMs: 3_000 })
+  const queues = useRead(requests.listQueues({ worker_limit: shownWorkers }), { everyMs: 3_000 })
   const parked = queues.data?.parked ?? 0
   return (
     <Page title={t('queues.title')}>

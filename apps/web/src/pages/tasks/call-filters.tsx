@@ -27,7 +27,9 @@ export function CallFilters({ filter, isForStats = false }: CallFiltersProps) {
   // Suggestions cost requests to the broker, so they wait until a field is used.
   const [suggests, setSuggests] = useState(false)
   const queues = useTaskQueues(!suggests).map(({ queue }) => queue)
-  const workers = useRead(requests.listWorkers(), { isOff: !suggests }).data?.items.map(({ name }) => name)
+  const workers = useRead(requests.listWorkers({ limit: 50, search: filter.worker }), {
+    isOff: !suggests,
+  }).data?.items.map(({ name }) => name)
   const field = (
     key: 'search' | 'name' | 'error_type' | 'queue' | 'worker',
     suggestions?: readonly string[],

@@ -54,7 +54,7 @@ export function WorkerOverview({ worker, stats, active, reserved, scheduled, con
 function Queues({ worker, control: { whyNot, open } }: Pick<OverviewProps, 'worker' | 'control'>) {
   const { t } = useTranslation('fleet')
   const { number } = useFormats()
-  const depths = useRead(requests.listQueues(), { everyMs: 5_000 }).data?.items
+  const depths = useRead(requests.listQueues({ worker_limit: 0 }), { everyMs: 5_000 }).data?.items
   const rows = listSharedQueues(worker).map((queue) => ({
     queue,
     depth: depths?.find((each) => each.queue === queue && each.broker === worker.broker),

@@ -9,6 +9,7 @@ import styles from './workers.module.css'
 const tones = {
   online: 'good',
   paused: 'warn',
+  set_aside: 'bad',
   not_answering: 'warn',
   silent: 'bad',
   offline: 'idle',
@@ -22,7 +23,8 @@ export function WorkerState({
   readonly worker: WorkerView | null
 }) {
   const { t } = useTranslation('fleet')
-  const shown = state === 'online' && worker?.paused !== undefined ? 'paused' : state
+  const pause = worker?.set_aside === true ? 'set_aside' : 'paused'
+  const shown = state === 'online' && worker?.paused !== undefined ? pause : state
   return <Tag tone={tones[shown]}>{t(`state.${shown}`)}</Tag>
 }
 

@@ -1,14 +1,17 @@
-import type { WorkerListView, WorkerView } from '@celeriac/contracts/http'
+import type { WorkerView } from '@celeriac/contracts/http'
 import { SlidersHorizontal } from 'lucide-react'
 import { useState } from 'react'
 import { useTranslation } from 'react-i18next'
+import { requests } from '../../api/client.ts'
+import { useRead } from '../../api/queries.ts'
 import { useWhyNot } from '../../api/session.ts'
 import { useSearchState } from '../../app/search.ts'
 import { Small } from '../../learn/tag.tsx'
 import { Button } from '../../ui/button.tsx'
-import { TextField } from '../../ui/fields.tsx'
+import { Select, TextField } from '../../ui/fields.tsx'
 import { useFormats, When } from '../../ui/format.tsx'
-import { FilterBar, StatTiles } from '../../ui/page.tsx'
+import { Loaded } from '../../ui/loaded.tsx'
+import { FilterBar, Stack } from '../../ui/page.tsx'
 import { Table, type Column } from '../../ui/table.tsx'
 import { CommandDialog } from './command-dialog.tsx'
 import {
@@ -19,53 +22,53 @@ import {
   WorkerLink,
   WorkerState,
 } from './fleet-parts.tsx'
+import { WorkerGroups, WorkerTotals } from './worker-summary.tsx'
 import styles from './workers.module.css'
 
 const keyOf = ({ broker, name }: WorkerView): string => `${broker} ${name}`
 
-export function WorkerList({ items, gone, brokers }: WorkerListView) {
+const pageSize = 50
+const states = ['any', 'online', 'paused', 'set_aside', 'silent'] as const
+const groupings = ['none', 'queues', 'host', 'zone', 'labels', 'software'] as const
+const sorts = ['name', '-name', 'active', '-active', 'processed', '-processed'] as const
+
+/** An unknown value in the address counts as the first choice. */
+function useChoice<Value extends string>(name: string, choices: readonly [Value, ...Value[]]) {
+  const [given, set] = useSearchState<string>(name, choices[0])
+  return [choices.find((each) => each === given) ?? choices[0], set] as const
+}
+
+export function WorkerList() {
   const { t } = useTranslation('fleet')
-  const { number } = useFormats()
   const [search, setSearch] = useSearchState<string>('search', '')
   const [typed, setTyped] = useState(search)
-  const [sortText, setSort] = useSearchState<string>('sort', 'name')
+  const [sort, setSort] = useChoice('sort', sorts)
+  const [state, setState] = useChoice('state', states)
+  const [grouping, setGrouping] = useChoice('group', groupings)
+  const filter = { search: search.trim(), state: state === 'any' ? undefined : state, sort }
+  // Another filter or order starts at the first page.
+  const [trail, setTrail] = useState({ of: '', cursors: [] as readonly string[] })
+  const cursors = trail.of === JSON.stringify(filter) ? trail.cursors : []
+  const turnTo = (to: readonly string[]): void => setTrail({ of: JSON.stringify(filter), cursors: to })
+  const query = {
+    ...filter,
+    limit: pageSize,
+    cursor: cursors.at(-1),
+    group_by: grouping === 'none' ? undefined : grouping,
+  }
+  const list = useRead(requests.listWorkers(query), { everyMs: 3_000 })
+  const { items = [], gone = [], brokers = [], summary, next_cursor: next = null } = list.data ?? {}
   const [keys, setKeys] = useState<ReadonlySet<string>>(new Set())
   const [isControlling, setControlling] = useState(false)
   const whyNot = useWhyNot('admin')
   const columns = useColumns(brokers.length > 1)
-  const sort = { key: sortText.replace(/^-/, ''), isDescending: sortText.startsWith('-') }
-  const compare = (a: WorkerView, b: WorkerView): number =>
-    sort.key === 'active' || sort.key === 'processed'
-      ? (a[sort.key] ?? -1) - (b[sort.key] ?? -1)
-      : a.name.localeCompare(b.name, undefined, { numeric: true })
-  const rows = [...gone, ...items.toSorted((a, b) => (sort.isDescending ? -1 : 1) * compare(a, b))].filter(
-    ({ name, queues, software }) =>
-      [name, software ?? '', ...queues].some((text) =>
-        text.toLowerCase().includes(search.trim().toLowerCase()),
-      ),
-  )
+  const rows = [...gone, ...items]
   const chosen = rows.filter((worker) => keys.has(keyOf(worker)))
-  const sum = (field: 'active' | 'concurrency' | 'processed'): string =>
-    number(items.reduce((total, worker) => total + (worker[field] ?? 0), 0))
+  const isWhole = filter.search === '' && state === 'any' && cursors.length === 0
   return (
-    <>
+    <Stack>
       <UnreachableBrokers brokers={brokers} />
-      <StatTiles
-        stats={[
-          {
-            name: t('workers.online'),
-            value: number(items.length),
-            tone: items.length === 0 ? 'bad' : undefined,
-          },
-          { name: t('column.slots'), value: `${sum('active')} / ${sum('concurrency')}` },
-          { name: t('workers.processed'), value: sum('processed') },
-          {
-            name: t('workers.silent'),
-            value: number(gone.length),
-            tone: gone.length > 0 ? 'bad' : undefined,
-          },
-        ]}
-      />
+      {summary && <WorkerTotals summary={summary} />}
       <FilterBar label={t('workers.filter')}>
         <TextField
           label={t('workers.search')}
@@ -75,6 +78,18 @@ export function WorkerList({ items, gone, brokers }: WorkerListView) {
             setTyped(text)
             setSearch(text)
           }}
+        />
+        <Select
+          label={t('column.state')}
+          value={state}
+          choices={states.map((value) => ({ value, label: t(`state.${value}`) }))}
+          onChange={setState}
+        />
+        <Select
+          label={t('workers.groupBy')}
+          value={grouping}
+          choices={groupings.map((value) => ({ value, label: t(`workers.group.${value}`) }))}
+          onChange={setGrouping}
         />
         <div className={styles['end']}>
           <Button
@@ -86,16 +101,41 @@ export function WorkerList({ items, gone, brokers }: WorkerListView) {
           </Button>
         </div>
       </FilterBar>
-      <Table
-        label={t('workers.title')}
-        rows={rows}
-        keyOf={keyOf}
-        columns={columns}
-        sort={sort}
-        onSort={({ key, isDescending }) => setSort(isDescending ? `-${key}` : key)}
-        selection={{ keys, onChange: setKeys, nameOf: ({ name }) => name }}
-        empty={t(items.length + gone.length === 0 ? 'workers.none' : 'workers.noMatch')}
-      />
+      {summary && grouping !== 'none' && (
+        <WorkerGroups summary={summary} title={t(`workers.group.${grouping}`)} />
+      )}
+      <Loaded from={list}>
+        {() => (
+          <Table
+            label={t('workers.title')}
+            rows={rows}
+            keyOf={keyOf}
+            columns={columns}
+            sort={{ key: sort.replace(/^-/, ''), isDescending: sort.startsWith('-') }}
+            onSort={({ key, isDescending }) => setSort(isDescending ? `-${key}` : key)}
+            selection={{ keys, onChange: setKeys, nameOf: ({ name }) => name }}
+            empty={t(isWhole ? 'workers.none' : 'workers.noMatch')}
+          />
+        )}
+      </Loaded>
+      {(next !== null || cursors.length > 0) && (
+        <div className={styles['end']}>
+          <Button
+            whyNot={cursors.length === 0 ? t('workers.isFirst') : null}
+            onPress={() => turnTo(cursors.slice(0, -1))}
+          >
+            {t('workers.previous')}
+          </Button>
+          <Button
+            whyNot={next === null ? t('workers.isLast') : null}
+            onPress={() => {
+              if (next !== null && !list.isPlaceholderData) turnTo([...cursors, next])
+            }}
+          >
+            {t('workers.next')}
+          </Button>
+        </div>
+      )}
       {isControlling && (
         <CommandDialog
           workers={chosen}
@@ -103,7 +143,7 @@ export function WorkerList({ items, gone, brokers }: WorkerListView) {
           onClose={() => setControlling(false)}
         />
       )}
-    </>
+    </Stack>
   )
 }
 

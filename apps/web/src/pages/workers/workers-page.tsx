@@ -21,20 +21,11 @@ export function WorkersPage() {
         value={tab === 'schedulers' ? tab : 'workers'}
         onChange={setTab}
         tabs={[
-          { id: 'workers', title: t('workers.title'), content: () => <Workers /> },
+          { id: 'workers', title: t('workers.title'), content: () => <WorkerList /> },
           { id: 'schedulers', title: t('schedulers.title'), content: () => <Schedulers /> },
         ]}
       />
     </Page>
-  )
-}
-
-function Workers() {
-  const workers = useRead(requests.listWorkers(), { everyMs: 3_000 })
-  return (
-    <Stack>
-      <Loaded from={workers}>{(list) => <WorkerList {...list} />}</Loaded>
-    </Stack>
   )
 }
 

@@ -34,7 +34,11 @@ export class WorkerIndex {
   }
 
   list(): { key: string; first: string; size: number }[] {
-    return Array.from(this.#members, ([key, { workers }]) => ({ key, first: workers[0] ?? '', size: workers.length }))
+    return Array.from(this.#members, ([key, { workers }]) => ({
+      key,
+      first: workers[0] ?? '',
+      size: workers.length,
+    }))
   }
 
   /** The first worker is in every sample, because room for a large operator must be saved up at one worker. */
