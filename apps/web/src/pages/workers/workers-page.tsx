@@ -22,21 +22,12 @@ export function WorkersPage() {
         value={tab === 'schedulers' || tab === 'pauses' ? tab : 'workers'}
         onChange={setTab}
         tabs={[
-          { id: 'workers', title: t('workers.title'), content: () => <Workers /> },
+          { id: 'workers', title: t('workers.title'), content: () => <WorkerList /> },
           { id: 'schedulers', title: t('schedulers.title'), content: () => <Schedulers /> },
           { id: 'pauses', title: t('pauses.title'), content: () => <WorkerPauses /> },
         ]}
       />
     </Page>
-  )
-}
-
-function Workers() {
-  const workers = useRead(requests.listWorkers(), { everyMs: 3_000 })
-  return (
-    <Stack>
-      <Loaded from={workers}>{(list) => <WorkerList {...list} />}</Loaded>
-    </Stack>
   )
 }
 
