@@ -1,6 +1,6 @@
 import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/broker'
 import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
-import { AppError, servedPartitions, type QueueUses } from '@celeriac/core'
+import { AppError, isAdminPause, servedPartitions, type QueueUses } from '@celeriac/core'
 import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
 import { QueueHandle, reportPurge } from '@celeriac/queue'
 import type { Fleet, Site } from './fleet.ts'
@@ -63,7 +63,8 @@ async function readSite(site: Site, uses: QueueUses | null, fleet: Fleet) {
     const use = classifyQueue(queue, topology)
     const messages = use === 'parked' ? parked : (depth?.messages ?? 0)
     const counted = depth?.consumers ?? 0
-    const consumers = site.kind === 'redis' ? Math.max(counted, workers.length) : counted
+    const taking = workers.filter(({ paused = '' }) => !isAdminPause(paused))
+    const consumers = site.kind === 'redis' ? Math.max(counted, taking.length) : counted
     // A busy worker may cancel its subscription until it has a free slot.
     const isServed = consumers > 0 || workers.some(({ paused }) => paused === undefined)
     const isStuck = messages > 0 && !isServed && use !== 'parked'
