@@ -7,6 +7,7 @@ import {
   createEngineMetrics,
   reportDemand,
   reportEngine,
+  reportSetAside,
   UndeliveredConsumer,
   WorkerRegistry,
   explainView,
@@ -28,7 +29,7 @@ import {
 } from '@celeriac/runtime'
 import { defaultHttpTimes } from '@celeriac/runtime/http'
 import { createPredictions, ModelMemory, PredictionCounts, reportLiveErrors } from '@celeriac/serving'
-import { Fleet, reportTaskBacklog } from '@celeriac/fleet'
+import { Fleet, keepWorkerPauses, reportTaskBacklog } from '@celeriac/fleet'
 import {
   createTaskBroker,
   historyMetricTable,
@@ -203,6 +204,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
     broadcastsEvents: isTaskBrokerRedis,
     metrics: metrics.register(historyMetricTable),
   })
+  reportSetAside(metrics, engine.listSetAsideWorkers)
   reportLiveErrors(metrics, store, clock)
   reportPlatform(metrics, {
     servedPartitions,
@@ -321,6 +323,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ...fleetView.deps,
         fleet: fleetView,
         recorder,
+        listSetAside: engine.listSetAsideWorkers,
         poolUsage: engine.poolUsage,
         listUnplaced: engine.listUnplaced,
         ...parts,
@@ -364,6 +367,7 @@ export async function startScheduler(given: SchedulerParts): Promise<RunningSche
         ]),
     announcer,
     fleetView,
+    keepWorkerPauses(fleetView),
     { name: 'workers', start: () => workers.start(), stop: async () => {} },
     { name: 'undelivered', start: () => undelivered.start(), stop: () => undelivered.stop() },
     predictions,

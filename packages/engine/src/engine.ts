@@ -20,6 +20,7 @@ import { Inbox } from './batch/inbox.ts'
 import { countDemand, type ClassDemand } from './demand/count-demand.ts'
 import { mergeUnplaced, WaitingWork, type WaitSummary } from './demand/waiting-work.ts'
 import { Dispatcher } from './dispatch/dispatcher.ts'
+import type { SetAsideWorker } from './dispatch/placement/worker-health.ts'
 import type { EngineDeps } from './engine-deps.ts'
 import type { EngineState } from './engine-state.ts'
 import type { EngineLoad } from './metrics.ts'
@@ -74,6 +75,9 @@ export class Engine {
   get offers(): Dispatcher['offers'] {
     return this.#state.dispatcher.offers
   }
+
+  readonly listSetAsideWorkers = (): SetAsideWorker[] =>
+    this.#state.dispatcher.placement.health.listSetAside()
 
   /** The partitions that need an owner, as far as this scheduler knows. */
   get servedPartitions(): readonly number[] {
@@ -141,7 +145,7 @@ export class Engine {
     this.#runs.leases.heard(event)
     const { offers, placement } = this.#state.dispatcher
     offers.heard(event)
-    if (event.offer !== undefined) placement.wake()
+    placement.heard(event)
   }
 
   /**

@@ -1,6 +1,6 @@
 import { historyQueue, queueNames, workerQueue, type Topology } from '@celeriac/broker'
 import type { PartitionListView, PurgeQueueBody, QueueListView, QueueView } from '@celeriac/contracts'
-import { AppError, servedPartitions, type QueueUses } from '@celeriac/core'
+import { AppError, isAdminPause, servedPartitions, type QueueUses } from '@celeriac/core'
 import { partitionStandings, type WorkerInfo } from '@celeriac/engine'
 import { QueueHandle, reportPurge } from '@celeriac/queue'
 import type { Fleet, Site } from './fleet.ts'
@@ -17,7 +17,7 @@ interface QueueUsers {
 }
 
 /** @throws AppError BROKER_UNAVAILABLE if the engine's broker is unreachable */
-export async function listQueues(fleet: Fleet): Promise<QueueListView> {
+export async function listQueues(fleet: Fleet, workerLimit?: number): Promise<QueueListView> {
   const uses = await fleet.queueUses.get()
   const readings = await Promise.all(
     fleet.sites.map((site) =>
@@ -26,6 +26,11 @@ export async function listQueues(fleet: Fleet): Promise<QueueListView> {
   )
   const read = readings.filter((reading) => reading !== null)
   const items = read.flatMap((reading) => reading.items)
+  if (workerLimit !== undefined)
+    for (const item of items) {
+      item.worker_count = item.workers.length
+      item.workers = item.workers.slice(0, workerLimit)
+    }
   return {
     items,
     parked: items.reduce((sum, { use, messages }) => sum + (use === 'parked' ? messages : 0), 0),
@@ -58,7 +63,8 @@ async function readSite(site: Site, uses: QueueUses | null, fleet: Fleet) {
     const use = classifyQueue(queue, topology)
     const messages = use === 'parked' ? parked : (depth?.messages ?? 0)
     const counted = depth?.consumers ?? 0
-    const consumers = site.kind === 'redis' ? Math.max(counted, workers.length) : counted
+    const taking = workers.filter(({ paused = '' }) => !isAdminPause(paused))
+    const consumers = site.kind === 'redis' ? Math.max(counted, taking.length) : counted
     // A busy worker may cancel its subscription until it has a free slot.
     const isServed = consumers > 0 || workers.some(({ paused }) => paused === undefined)
     const isStuck = messages > 0 && !isServed && use !== 'parked'

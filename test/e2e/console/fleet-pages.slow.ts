@@ -57,6 +57,26 @@ test('a queue without a consumer is flagged, and is drained by adding it to a wo
   expect(await console.findings()).toEqual([])
 })
 
+test('a host is paused and resumed, and a worker that ignores its pause is named', async () => {
+  const console = await open()
+  const page = await console.goto('/workers?tab=pauses')
+  for (const [host, report] of [
+    ['test', 'Workers paused: 1'],
+    ['mail.example.com', `No answer from ${python}`],
+  ] as const) {
+    await button(page, 'Pause').click()
+    await page.getByRole('textbox', { name: 'Name' }).fill(host)
+    await button(page.getByRole('dialog'), 'Pause').click()
+    await closeReport(page, report)
+    await row(page, host).waitFor()
+    expect(await console.findings()).toEqual([])
+    await button(row(page, host), 'Resume').click()
+    await button(page.getByRole('dialog'), 'Resume').click()
+    await closeReport(page, 'Held by another pause: 0')
+    await page.getByText('No worker, host or label is paused.').waitFor()
+  }
+})
+
 test('a queue can be counted and paused; purging confirms with the count, and is refused for the queue of operators', async () => {
   const queue = `${fleet.prefix}junk`
   await Promise.all([send('junk'), send('junk'), send('junk')])
@@ -74,6 +94,19 @@ test('a queue can be counted and paused; purging confirms with the count, and is
   await button(page, 'Delete 3 messages').click()
   await page.getByText('3 messages were deleted.').waitFor()
   expect(await console.findings()).toEqual([])
+})
+
+test('workers are filtered and summed up', async () => {
+  const console = await open()
+  const page = await console.goto('/workers?group=software')
+  await page.getByRole('table', { name: 'Groups' }).getByText('py-celery').waitFor()
+  expect(await console.findings()).toEqual([])
+  await page.getByRole('searchbox').fill('py-celery')
+  await row(page, 'operators@test').waitFor({ state: 'detached' })
+  await row(page, python).waitFor()
+  await page.getByRole('button', { name: 'State' }).click()
+  await page.getByRole('option', { name: 'set aside' }).click()
+  await page.getByText('No worker matches').waitFor()
 })
 
 test('a command for several workers is sent once, and reports who refused it', async () => {

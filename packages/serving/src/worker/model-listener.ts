@@ -42,15 +42,21 @@ export class ModelListener {
   async start(): Promise<void> {
     const { broker, topology, clock, queue } = this.#options
     const name = `${queue}.changes.${this.#id}`
-    const ask = (): void => this.#send(encodeModelsWanted(topology.modelExchange, name))
+    const question = encodeModelsWanted(topology.modelExchange, name)
+    const route = { exchange: topology.controlReplyExchange, routingKey: topology.modelExchange }
+    const ask = async (): Promise<boolean> => {
+      const [outcome] = await broker.publish([{ ...question, ...route, mandatory: true }]).catch(() => [])
+      return outcome === 'confirmed'
+    }
     this.#stopListening = await listenPrivately(broker, {
       name,
       bindings: [{ exchange: topology.modelExchange, routingKey: '' }],
       onDelivery: (delivery) => this.#onDelivery(delivery),
-      onActive: ask,
+      // Every predict worker reads a broadcast, so it is sent once, and only if no scheduler listens at that address.
+      onActive: () => void ask().then((isHeard) => isHeard || this.#send(question)),
     })
     // The schedulers may start later than this worker.
-    this.#stopAsking = every(hearMs, clock, () => broker.state === 'open' && ask())
+    this.#stopAsking = every(hearMs, clock, () => broker.state === 'open' && void ask())
     void this.#heard.then(this.#stopAsking)
     void this.#heard.then(() => this.waitForModels()).then(() => (this.#isStarting = false))
   }
