@@ -3,6 +3,7 @@ import type { Client } from '@celeriac/client'
 import { queueListSchema, workerDetailsSchema, workerListSchema } from '@celeriac/contracts/http'
 import { encodeWorkerEvent } from '@celeriac/contracts/messages'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { inProcessCli } from '../support/in-process-cli.ts'
 import { startMixedFleet, type MixedFleet } from '../support/mixed-fleet.ts'
 
 const queues = ['py', 'js', 'quiet', 'extra', 'orphan', 'nightly', 'steps', 'back', 'foreign']
@@ -47,6 +48,33 @@ describe.each(['rabbitmq', 'redis'] as const)('with plain tasks on %s', (kind) =
     await expect.poll(() => findWorker('js@test')).toMatchObject({ broker: role, concurrency: 2 })
     expect(await findQueue('py')).toMatchObject({ consumers: 1, workers: ['py@test'], warning: null })
     expect(await findQueue('js')).toMatchObject({ consumers: 1, workers: ['js@test'], use: 'tasks' })
+  })
+
+  test('the command line pages, filters and sums up workers', async () => {
+    const list = async (...args: string[]) => (await inProcessCli(fleet.platform, 'workers', ...args)).stdout
+    const first = await list('-n', '1')
+    expect(first).toMatch(/js@test.*total +2 /s)
+    expect(await list('--cursor', first.trim().split(' ').at(-1))).toMatch(/^[^@]*py@test[^@]*$/)
+    expect(await list('--queue', `${fleet.prefix}py`, '--group-by', 'software')).toMatch(/py-celery \S+ +1 /)
+    expect(JSON.parse(await list('--json'))).not.toHaveProperty('summary')
+    expect((await api.listQueues({ worker_limit: 0 })).items).toContainEqual(
+      expect.objectContaining({ queue: `${fleet.prefix}py`, workers: [], worker_count: 1 }),
+    )
+  })
+
+  test('Python workers that do not ask are sent the stored revocations, even without heartbeats', async () => {
+    await api.revokeTaskCalls({ ids: ['stored'] })
+    const workers = await Promise.all([
+      fleet.startPython('late@test', 'py'),
+      fleet.startPython('mute@test', 'py', '--without-heartbeat', '--without-gossip'),
+    ])
+    const listRevoked = async (name: string) =>
+      (await fleet.app.control.inspect.revoked({ destination: [name] })).get(name)
+    await expect.poll(() => listRevoked('late@test')).toEqual(['stored'])
+    const scheduler = await fleet.startScheduler()
+    await expect.poll(() => listRevoked('mute@test')).toEqual(['stored'])
+    for (const { output } of workers) expect(output).not.toMatch(/ERROR|Traceback/)
+    await Promise.all([scheduler.stop(), ...workers.map((worker) => worker.stop())])
   })
 
   test('calls that wait in a queue without a consumer cause a warning, and can be purged', async () => {
