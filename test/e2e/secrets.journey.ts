@@ -12,12 +12,15 @@ import { OwnMinio } from '../support/own-minio.ts'
 import { Platform } from '../support/platform.ts'
 import { until } from '../support/until.ts'
 import { Canaries, marker } from './canary/canaries.ts'
-import { crawl, type Page } from './canary/crawl.ts'
+import { crawl, type Page, readAgain } from './canary/crawl.ts'
 import { Receivers } from './canary/receivers.ts'
 import { plantSettings } from './canary/settings.ts'
 import { callTasks, fillCatalogs, post, runDags, type Scene } from './canary/workload.ts'
+import { makePrivate, plantData } from './canary/private-team.ts'
 
 const canaries = new Canaries()
+/** The data of a private team. */
+const data = new Canaries()
 const roles: string[] = []
 /** Everything that was read, by where it came from. */
 const channels = new Map<string, string>()
@@ -31,6 +34,8 @@ const operatorPaths = ['', 'login', 'refused', 'prints/logs', 'table/outputs/0/r
 const privileged = { editor: {} as Record<string, string>, admin: {} as Record<string, string> }
 const storedResult: Record<string, object> = {}
 let crawled: { routes: string[]; pages: Page[] }
+let outsiderPages: Page[]
+let memberPages: Page[]
 
 async function createLogin(password: string): Promise<string> {
   const username = uniqueName('canary')
@@ -85,7 +90,8 @@ async function untilReported({ admin }: Scene): Promise<void> {
     (await admin.json<{ items: Record<string, unknown>[] }>('GET', `/api/v1/${path}?limit=200`)).items
   await until(async () => {
     const open = (await list('task-calls')).filter(({ state }) => /waiting|running|retr/.test(String(state)))
-    expect(open).toMatchObject([{ name: 'sensitive.fetches', state: 'running' }])
+    const held = { name: expect.stringContaining('.fetches'), state: 'running' }
+    expect(open).toMatchObject([held, held])
     expect(await list('notifications')).not.toContainEqual(expect.objectContaining({ attempts: 0 }))
     expect(await list('parked-messages')).toHaveLength(1)
   })
@@ -103,8 +109,20 @@ beforeAll(async () => {
     runDags(scene),
     fillCatalogs(scene),
     callTasks(scene),
+    plantData(scene, data),
   ])
   await untilReported(scene)
+  const { secret: token } = await post<{ secret: string }>(admin, '/api/v1/tokens', {
+    name: 'editor',
+    role: 'editor',
+  })
+  for (const [role, api] of [
+    ['admin', admin],
+    ['editor', new ApiClient(admin.url, token)],
+  ] as const)
+    for (const path of operatorPaths)
+      privileged[role][path] = await (await api.request('GET', `/api/v1/runs/${fetched}${path}`)).text()
+  const { member, outsider } = await makePrivate(scene)
   const idsOf = async (path: string): Promise<string[]> =>
     (await admin.json<{ items: { id: string }[] }>('GET', `/api/v1/${path}?limit=200`)).items.map(
       ({ id }) => id,
@@ -132,18 +150,23 @@ beforeAll(async () => {
       '/api/v1/queues/counts': `queue=${platform.topology.celeryQueue}`,
     },
   })
+  // A search or a count must not confirm a guess. All canaries begin with these letters.
+  const searches = ['task-calls?error=Zq', 'task-calls?search=Zq', 'task-stats'].map((path) => ({
+    route: 'search',
+    url: `/api/v1/${path}`,
+  }))
+  outsiderPages = await readAgain(outsider, [...crawled.pages, ...searches])
+  // Only editors see the arguments of tasks.
+  memberPages = [
+    ...(await readAgain(member, searches)),
+    ...crawled.pages,
+    ...(await readAgain(
+      member,
+      crawled.pages.filter(({ route }) => /workers|schedules/.test(route)),
+    )),
+  ]
   for (const { route, text } of crawled.pages) channels.set(route, `${channels.get(route) ?? ''}\n${text}`)
   channels.set('live events and previews', events)
-  const { secret: token } = await post<{ secret: string }>(admin, '/api/v1/tokens', {
-    name: 'editor',
-    role: 'editor',
-  })
-  for (const [role, api] of [
-    ['admin', admin],
-    ['editor', new ApiClient(admin.url, token)],
-  ] as const)
-    for (const path of operatorPaths)
-      privileged[role][path] = await (await api.request('GET', `/api/v1/runs/${fetched}${path}`)).text()
   const calls = await admin.json<{ items: { id: string }[] }>(
     'GET',
     '/api/v1/task-calls?name=sensitive.returns&state=succeeded',
@@ -244,4 +267,57 @@ test('no secret shows in a route, log, metric, trace or notification', () => {
       .map(({ place, excerpt }) => `${channel} shows ${place}: ${JSON.stringify(excerpt)}`),
   )
   expect(leaks.length, `\n${leaks.join('\n')}\n`).toBe(0)
+})
+
+const listShown = (pages: Page[]): string[] => [
+  ...new Set(
+    pages.flatMap(({ route, text }) =>
+      data.findIn(text).map(({ place }) => `${route.split('/').at(-1)}: ${place}`),
+    ),
+  ),
+]
+
+test('the members of a private team see its data', () => {
+  const shown = listShown(memberPages)
+  const expected = [
+    'rows: row',
+    'preview: row',
+    'download: row',
+    'datasets: column',
+    'dags: description',
+    'logs: log',
+    'file: file',
+    '{operator}: value',
+    'events: error',
+    'experiments: parameter',
+    'annotations: note',
+    'approvals: question',
+    'attention: error',
+    'attention: task error',
+    'task-calls: task error',
+    'result: task result',
+    '{worker}: running task',
+    'schedules: scheduled task',
+  ]
+  expect(expected.filter((each) => !shown.includes(each))).toEqual([])
+})
+
+test("no route shows a private team's data to another team", () => {
+  expect(listShown(outsiderPages)).toEqual([])
+  const countHits = (pages: Page[]) =>
+    pages.filter(({ route, text }) => route === 'search' && text.includes('plain.refuses')).length
+  expect([countHits(memberPages), countHits(outsiderPages)]).toEqual([3, 0])
+})
+
+test("another team is refused each of a private team's objects, and its lists work without them", () => {
+  const routesWith = (isChosen: (page: Page) => boolean) => [
+    ...new Set(outsiderPages.filter(isChosen).map(({ route }) => route)),
+  ]
+  const ofObject = /\/(runs|tasks|task-calls|dags|datasets|models|schedules)\/\{|\/api\/train/
+  expect(routesWith(({ route, status }) => ofObject.test(route) && status < 400)).toEqual([])
+  const ofList = /v1\/(runs|task-calls|dags|datasets|models|schedules|approvals|experiments|notifications)$/
+  expect(
+    routesWith(({ route, status, hasContent }) => ofList.test(route) && (hasContent || status === 403)),
+  ).toEqual([])
+  expect(routesWith(({ status }) => status === 500)).toEqual([])
 })

@@ -16,6 +16,7 @@ interface Operation {
 export interface Page {
   readonly route: string
   readonly url: string
+  readonly status: number
   readonly text: string
   /** It is a success with a body, and no empty list. */
   readonly hasContent: boolean
@@ -57,7 +58,25 @@ export async function crawl(options: CrawlOptions): Promise<{ routes: string[]; 
   return { routes: routes.map(({ route }) => route), pages }
 }
 
-async function read({ url: server, token }: ApiClient, url: string, { responses }: Operation) {
+/** Reads the same addresses as someone else. */
+export async function readAgain(
+  reader: ApiClient,
+  pages: readonly Pick<Page, 'route' | 'url'>[],
+): Promise<Page[]> {
+  const unread = pages.values()
+  const again: Page[] = []
+  const readOn = async (): Promise<void> => {
+    for (const page of unread) again.push({ ...page, ...(await read(reader, page.url, { responses: {} })) })
+  }
+  await Promise.all([readOn(), readOn(), readOn(), readOn()])
+  return again
+}
+
+async function read(
+  { url: server, token }: ApiClient,
+  url: string,
+  { responses }: Pick<Operation, 'responses'>,
+) {
   const response = await fetchPrepared(server + url, {
     headers: { authorization: `Bearer ${token}` },
     redirect: 'manual',
@@ -71,6 +90,7 @@ async function read({ url: server, token }: ApiClient, url: string, { responses 
   }
   const isEmpty = body === '' ? responses[response.status]?.content !== undefined : isEmptyList(body)
   return {
+    status: response.status,
     text: `${JSON.stringify([...response.headers])}\n${body}`,
     hasContent: response.status < 400 && !isEmpty,
   }

@@ -52,3 +52,9 @@ app.task('sensitive.fetches', z.tuple([z.string()]), async ([url]) => (await fet
 })
 
 app.task('sensitive.strict', z.tuple([z.enum(['a', 'b'])]), () => null, { sensitive: true })
+
+app.task('plain.fetches', z.tuple([z.string()]), async ([url]) => (await fetch(url)).json())
+
+app.task('plain.refuses', z.tuple([z.string()]), ([text]) => {
+  throw new Error(text)
+})
