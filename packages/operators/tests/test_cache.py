@@ -321,3 +321,13 @@ def test_cross_validation_always_runs_if_it_repeats_an_own_algorithm(
         table = run(step, params, run.read().out()).out()
         validated = run("cross_validate", {"algorithm": f"algo_local_{trainer}", "folds": 2, **COLUMNS}, table)
     assert kinds(validated) == [expected]
+
+
+def test_isolated_teams_neither_take_nor_quote_the_entries_of_others(workspace: Workspace) -> None:
+    def read(run: str, team: str, **owner: bool) -> dict[str, Any]:
+        return Run(workspace, run, owner={"team": team, **owner}).read().raw["reuse"]
+
+    assert [read("a", "risk")["kind"], read("b", "growth")["kind"]] == ["miss", "hit"]
+    assert read("c", "risk", isolated=True) == {"kind": "miss"}
+    assert read("d", "growth", isolated=True) == {"kind": "miss"}
+    assert read("e", "risk", isolated=True) == {"kind": "hit", "run": "c"}

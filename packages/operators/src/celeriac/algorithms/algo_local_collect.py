@@ -53,7 +53,8 @@ def run(ctx: Context) -> None:
 def read_list(ctx: Context) -> dict[str, Any]:
     given, root = ctx.params["list_uri"], (ctx.artifact_root or "").rstrip("/")
     uri = f"{root}/{given}" if given.startswith("runs/") else references.resolve(given, root)
-    if not uri.startswith(f"{root}/runs/") or ".." in unquote(uri).split("/"):
+    is_own = uri.startswith(f"{root}/runs/{ctx.run_id}/") and uri.endswith(".job/items.json")
+    if (ctx.isolated_team and not is_own) or not uri.startswith(f"{root}/runs/") or ".." in unquote(uri).split("/"):
         raise ctx.invalid("list_uri", "must be a file of a run in the artifact store; use for_each instead")
     try:
         return dict(json.loads(storage.read_bytes(uri)))

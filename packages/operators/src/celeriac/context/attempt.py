@@ -52,6 +52,8 @@ class AttemptContext:
         self.connections: dict[str, dict[str, Any]] | None = task.get("connections")
         # The team and the DAG of the run, which decide the connections and write roots that it may use.
         self.owner: dict[str, str] | None = task.get("owner")
+        # The team of the run, but only while some team of the installation is private.
+        self.isolated_team: str | None = self.owner["team"] if self.owner and self.owner.get("isolated") else None
         # The secrets among the sensitive values in `params`, which its public outputs must not repeat.
         self.sensitive_inputs: list[str] = task.get("sensitive_inputs") or []
         self.run_context: dict[str, Any] = task.get("context") or {}

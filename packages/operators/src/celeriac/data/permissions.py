@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import posixpath
 import re
 import sys
 from collections.abc import Sequence
@@ -18,6 +19,8 @@ from ..storage import references, uris
 # Ends the name of the default data directory, and of the folders in which `write_file` keeps its receipts.
 PRIVATE_SUFFIX = ".celeriac"
 OWN_DIRECTORIES = ("CELERIAC_DATA_DIR", "CELERIAC_CONFINED_DATA_DIR", "CELERIAC_ALGORITHMS_DIR", "CELERIAC_CODE_ROOTS")
+# Each folder of the store may be a link to another disk.
+STORE_FOLDERS = ("", "runs", "datasets", "cache", "bundles", "predictions")
 # One entry of a list. The colons of a scheme, an IPv6 address and a port separate nothing.
 _ROOT = re.compile(r"[A-Za-z][\w+.-]*://(?:\[[^\]/]*\]|[^:/]|:(?![A-Za-z][\w+.-]*://)(?=[^:/]))*[^:]*|[^:]+")
 
@@ -29,7 +32,11 @@ def readable(ctx: Context, uri: str) -> str:
     if uris.is_s3(uri):
         return _below_prefix(ctx, name_read_param(ctx), uri, "CELERIAC_READ_ROOTS")
     places = "the artifact root or a directory listed in CELERIAC_READ_ROOTS"
-    return _below(ctx, name_read_param(ctx), uri, roots, places)
+    source = _below(ctx, name_read_param(ctx), uri, roots, places)
+    if is_in_store(ctx, source):
+        problem = f"{uri} is in Celeriac's artifact store, which no path may read while a team is private"
+        raise ctx.invalid(name_read_param(ctx), f"{problem}; use a data set, or a directory in CELERIAC_READ_ROOTS")
+    return source
 
 
 def name_read_param(ctx: Context) -> str:
@@ -58,8 +65,8 @@ def writable(ctx: Context, uri: str) -> str:
         raise ctx.invalid("path", f"{uri} is itself listed in CELERIAC_WRITE_ROOTS; name a file or folder inside it")
     own = [root for variable in OWN_DIRECTORIES for root in _listed(variable)]
     own += [str(Path(__file__).parents[1]), str(find_root()), *([sys.prefix] if sys.prefix != sys.base_prefix else [])]
-    if ctx.artifact_root:  # Each folder of the store may be a link to another disk.
-        own += [uris.join(ctx.artifact_root, name) for name in ("", "runs", "datasets", "cache", "bundles")]
+    if ctx.artifact_root:
+        own += [uris.join(ctx.artifact_root, name) for name in STORE_FOLDERS]
     if any(path.is_relative_to(root) for root in _resolve_local(own)) or any(
         place.name.endswith(PRIVATE_SUFFIX) or os.path.lexists(place / "pglite") for place in (path, *path.parents)
     ):
@@ -90,9 +97,16 @@ def writable_on_cluster(ctx: Context, uri: str) -> str:
 
 
 def is_in_store(ctx: Context, uri: str) -> bool:
-    """Whether a canonical URI belongs to an artifact store on S3."""
+    """Whether a URI belongs to a store that paths may not read: one on S3, or any while a team is private."""
     root = ctx.artifact_root
-    return bool(root and uris.is_s3(root) and uris.is_s3(uri) and _is_within(unquote(uri), unquote(root)))
+    if not root or not (uris.is_s3(root) or ctx.isolated_team):
+        return False
+    if not uris.is_local(uri):
+        # Unlike S3, a cluster's file system ignores // and . in a path.
+        normalize = unquote if uris.is_s3(uri) else lambda text: posixpath.normpath(unquote(text))
+        return _is_within(normalize(uri), normalize(root))
+    folders = _resolve_local([uris.join(root, name) for name in STORE_FOLDERS])
+    return bool(folders) and any(map(uris.to_path(uri).resolve().is_relative_to, folders))
 
 
 def runnable(ctx: Context, uri: str) -> str:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..context import Context
 from ..data.files.buckets import WRITING_MARKER, refuse_incomplete
-from ..data.permissions import readable
+from ..data.permissions import is_in_store, readable
 from ..errors import ArtifactNotFound, EmptyInputFolder, InvalidInput
 from ..storage import storage, uris
 from .columns import unused_name
@@ -28,6 +28,8 @@ def data_files(ctx: Context, uri: str) -> list[str]:
         return [uri]
     if storage.exists(uris.join(uri, WRITING_MARKER)):
         raise refuse_incomplete(uri)
+    if ctx.isolated_team and not uris.is_local(uri):
+        below = [name for name in below if not is_in_store(ctx, uris.join(uri, name))]
     if not below:
         raise EmptyInputFolder(f"the folder {uri} has no data files")
     return [uris.join(uri, name) for name in below]
@@ -56,6 +58,8 @@ def _local_names(ctx: Context, folder: Path) -> list[str] | None:
         return None
     names = []
     for path in sorted(folder.rglob("*")):
+        if is_in_store(ctx, uris.from_path(path)):
+            continue
         if path.is_symlink():
             readable(ctx, str(path))
             if path.is_dir():

@@ -30,6 +30,8 @@ class CachedAttempt:
         self._run_fields = key.run_fields(ctx)
         # A document without a name is another DAG after each edit, and is then compared by the second of these.
         self._last_names = [[task["cache"]["dag"], ctx.operator_id], [algorithm.name, ctx.operator_id]]
+        if ctx.isolated_team:  # A miss quotes the parameters of the last entry.
+            self._last_names = [[*name, ctx.isolated_team] for name in self._last_names]
         self._names: list[Any] = []
 
     def result(self, compute: Callable[[], Result]) -> Result:
@@ -66,6 +68,8 @@ class CachedAttempt:
                 return why
             self._fields = key.fields_of(self._task, self._algorithm, self._ctx.params, self._inputs)
             self._fields |= key.connection_fields(self._ctx)
+            if self._ctx.isolated_team:
+                self._fields["team"] = self._ctx.isolated_team
             return key.inner_obstacle(self._ctx.params, self._inputs)
         except (code.ChangedCode, ArtifactNotFound, OSError, ValueError) as problem:
             return str(problem)
